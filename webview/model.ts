@@ -3,6 +3,7 @@
  * ended and a history file. It knows nothing of the screen.
  */
 
+import { faults } from '../src/protocol/faults.ts';
 import type {
   Completion,
   Fault,
@@ -169,10 +170,9 @@ export class RunModel {
     const { id, fault: kind, target, by, at, time: from } = event;
     const stretch: Stretch = { id, kind, target, by, at, from, to: undefined };
     this.faults.push(stretch);
-    // One that was promoted serves on.
-    if (service && kind !== 'promote') service.down.push(stretch);
+    if (service && faults[kind].server?.silences) service.down.push(stretch);
     else if (client && event.target.includes('>')) client.links.push(stretch);
-    else if (client && (kind === 'freeze' || kind === 'stop')) client.frozen.push(stretch);
+    else if (client && faults[kind].client?.silences) client.frozen.push(stretch);
   }
 
   #life(event: Life): void {

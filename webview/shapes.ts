@@ -1,5 +1,7 @@
 /** What a run is made of, as the panel draws it. The model fills these, the timeline reads them. */
-import type { Completion, Fault, FaultKind, Passed, SourceLine } from '../src/protocol/history.ts';
+
+import type { FaultKind } from '../src/protocol/faults.ts';
+import type { Completion, Fault, Passed, SourceLine } from '../src/protocol/history.ts';
 
 /** What a client did, from its invoke to its completion. All times are ns of the run's clock. */
 export interface Operation {

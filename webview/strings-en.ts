@@ -1,10 +1,15 @@
-/** The panel's words in English. */
-import type { Strings } from './strings.ts';
+/** The panel's words in English. Another language has the same: these are their type. */
+import { faultWords } from '../src/protocol/faults.ts';
+import type { Passed } from '../src/protocol/history.ts';
 import { findingsIn } from './strings-findings.ts';
 import { storyEn } from './strings-story-en.ts';
 
-export const en: Strings = {
+/** Words for what a server or a history says, which may be something that has none. */
+const byName = (words: Record<string, string>): Readonly<Record<string, string>> => words;
+
+export const en = {
   story: storyEn,
+  /** What was found, by the name that a verdict has for it; `violation` is for all others. */
   findings: findingsIn('en'),
   tracks: { locks: 'Locks', transactions: 'Transactions', services: 'Services' },
   emptyTitle: 'Start a lab',
@@ -16,8 +21,8 @@ export const en: Strings = {
   asExpected: 'as the lab says',
   notAsExpected: 'not what the lab says',
   serviceStates: { stopped: 'stopped', starting: 'starting', ready: 'ready', failed: 'failed' },
-  clientCount: (n) => (n === 1 ? '1 client' : `${n} clients`),
-  spokenBy: (library) => `by ${library}`,
+  clientCount: (n: number) => (n === 1 ? '1 client' : `${n} clients`),
+  spokenBy: (library: string) => `by ${library}`,
   run: 'Run scene',
   stop: 'Stop',
   stopping: 'Stopping',
@@ -39,45 +44,51 @@ export const en: Strings = {
     none: 'not run yet',
   },
   allHold: 'Your code holds in every scene.',
+  /** What to do when every scene holds. */
   tryPlaces: 'Now try it at every place between two commands.',
   breakIt: 'Break my code',
   nextLab: 'Next lab',
+  /** After the last scene. */
   yourCode: 'Your code',
   everyPlace: 'Every place between two commands',
   openFile: 'Open file',
   hint: 'Hint',
   nextHint: 'Next hint',
-  hintNumber: (n, of) => `Hint ${n} of ${of}`,
+  hintNumber: (n: number, of: number) => `Hint ${n} of ${of}`,
   solution: 'Solution',
   markDone: 'Mark as done',
   takeMarkBack: 'Take mark back',
   startingServices: 'Starting the services…',
-  serviceFailed: (service) => `${service} did not start. Run “Distributed Lab: Doctor” to see why.`,
-  moreLanes: (n) => ({ short: `+${n}`, whole: n === 1 ? 'Show 1 more lane' : `Show ${n} more lanes` }),
+  serviceFailed: (service: string) => `${service} did not start. Run “Distributed Lab: Doctor” to see why.`,
+  /** What brings the lanes into sight that the story is not about: as little as fits under their names, and in full. */
+  moreLanes: (n: number) => ({ short: `+${n}`, whole: n === 1 ? 'Show 1 more lane' : `Show ${n} more lanes` }),
   fewerLanes: 'Show only the lanes of the story',
+  /** Of a scene, of which only the question is shown. */
   wholeText: 'Show the whole text',
   thisMoment: 'At this moment',
+  /** Of another run of the scene: where the two part, or that they do not. */
   beside: {
     title: 'Side by side',
     first: 'The first difference:',
     same: 'Both did the same, one thing after the other.',
     nothing: 'nothing more',
-    before: (name) => `${name}, before`,
+    before: (name: string) => `${name}, before`,
   },
   clientsBelieve: 'Clients believe',
-  serverSays: (service) => `${service} says`,
+  serverSays: (service: string) => `${service} says`,
+  /** Of many servers of one kind. */
   serversSay: 'Servers say',
   linksAndFaults: 'links · faults',
   notRunYet: 'Run the scene to see what happens',
   waitingForEvents: 'The clients are starting…',
-  timeline: (scene) => `Timeline of ${scene}`,
+  timeline: (scene: string) => `Timeline of ${scene}`,
   playhead: 'Moment of the run',
   live: 'live',
   play: 'Play',
   pause: 'Pause',
   previousStep: 'Previous event',
   nextStep: 'Next event',
-  speed: (factor) => `Speed of replay: ${factor}`,
+  speed: (factor: string) => `Speed of replay: ${factor}`,
   beliefs: {
     absent: 'not started',
     idle: 'ready',
@@ -89,53 +100,32 @@ export const en: Strings = {
     done: 'done',
     killed: 'killed',
   },
-  attempts: (n) => (n === 1 ? '1 attempt' : `${n} attempts`),
+  attempts: (n: number) => (n === 1 ? '1 attempt' : `${n} attempts`),
   frozen: 'frozen',
-  stoppedAt: (side, words, where) => `stopped ${side} ${words} on ${where}`,
+  /** A client stands before or after a command. */
+  stoppedAt: (side: Passed['side'], words: string, where: string) => `stopped ${side} ${words} on ${where}`,
   paused: 'paused',
+  /** Of the client that has a debugger. */
   atBreakpoint: 'paused at a breakpoint',
+  /** The same on the timeline. */
   breakpoint: 'at a breakpoint',
   goesOn: 'goes on',
-  over: (fault) => `${fault}: over`,
-  linkFaults: {
-    cut: 'link cut',
-    hold: 'link held',
-    delay: 'link slow',
-    sever: 'link broken off',
-    freeze: 'frozen',
-    kill: 'killed',
-    restart: 'restart',
-    'restart-empty': 'restart without data',
-    promote: 'promoted',
-    stop: 'stopped',
-    'clock-ahead': 'clock 5 min ahead',
-    'clock-behind': 'clock 5 min behind',
-  },
-  serverFaults: {
-    cut: 'cut off',
-    hold: 'held',
-    delay: 'slow',
-    sever: 'broken off',
-    freeze: 'frozen',
-    kill: 'down',
-    restart: 'restarting',
-    'restart-empty': 'restarting empty',
-    promote: 'leads from here',
-    stop: 'stopped',
-    'clock-ahead': 'clock 5 min ahead',
-    'clock-behind': 'clock 5 min behind',
-  },
-  contradicted: (service, owner) => `${service} says ${owner}`,
+  /** A fault has been undone. */
+  over: (fault: string) => `${fault}: over`,
+  linkFaults: faultWords('link', 'en'),
+  serverFaults: faultWords('server', 'en'),
+  contradicted: (service: string, owner: string) => `${service} says ${owner}`,
   holdsBar: 'holds',
   believesBar: 'believes it holds',
   waitsBar: 'waits',
   killedMark: 'killed',
   noReply: 'no reply',
-  watchTold: (event, key) => `watch: ${event} ${key}`,
-  bothHold: (length) => `both hold · ${length}`,
+  watchTold: (event: string, key: string) => `watch: ${event} ${key}`,
+  bothHold: (length: string) => `both hold · ${length}`,
   violation: 'violation',
   free: 'free',
-  ends: { expired: 'expired', closeSession: 'session ended', seen: 'gone' },
+  /** How the end of a key is called, by the server's word for it, where that is no word for people. */
+  ends: byName({ expired: 'expired', closeSession: 'session ended', seen: 'gone' }),
   comparison: {
     title: 'Measured in this session, the last run of each',
     charts: {
@@ -147,6 +137,7 @@ export const en: Strings = {
       written: 'Until it is in the database, p50 · p99',
       changeRate: 'Changes a second',
     },
+    /** Which way is good. */
     better: {
       commands: 'less is better',
       handover: 'less is better',
@@ -159,10 +150,13 @@ export const en: Strings = {
     notRun: 'not run yet',
   },
   processes: 'Processes',
+  /** Over the processes of a run of services, and over their servers. */
   servers: 'Servers',
   flow: {
     title: 'Who asks whom',
-    picture: (processes, servers) => `${processes} processes and ${servers} servers, and what passed between them last`,
+    picture: (processes: number, servers: number) =>
+      `${processes} processes and ${servers} servers, and what passed between them last`,
+    /** What became of the last command along a link. */
     states: {
       none: 'nothing yet',
       way: 'under way',
@@ -171,13 +165,14 @@ export const en: Strings = {
       unknown: 'no reply: may have happened',
     },
     stopped: 'stopped',
-    inDoubt: (n, age) => (n === 1 ? `in doubt for ${age}` : `${n} in doubt, for ${age}`),
-    waitsFor: (target) => `waits for ${target}`,
-    halves: (n) => (n === 1 ? '1 half message' : `${n} half messages`),
+    inDoubt: (n: number, age: string) => (n === 1 ? `in doubt for ${age}` : `${n} in doubt, for ${age}`),
+    waitsFor: (target: string) => `waits for ${target}`,
+    halves: (n: number) => (n === 1 ? '1 half message' : `${n} half messages`),
   },
   branches: {
     title: 'Transactions',
     nothing: 'None has left a trace yet.',
+    /** The column with the word of the coordinator's log. */
     whole: 'coordinator’s log',
     states: {
       running: 'running',
@@ -198,78 +193,88 @@ export const en: Strings = {
   doubt: {
     title: 'Prepared transactions and locks',
     nothing: 'Nothing is in doubt, and nobody waits.',
+    /** Of a bar of the timeline. */
     prepared: 'prepared: in doubt',
-    inDoubt: (age) => `in doubt for ${age}`,
-    ends: { committed: 'committed', aborted: 'rolled back' },
-    waits: (process, time, target) => `${process} has waited ${time} for ${target}`,
+    inDoubt: (age: string) => `in doubt for ${age}`,
+    /** By the server's word for what became of it. */
+    ends: byName({ committed: 'committed', aborted: 'rolled back' }),
+    waits: (process: string, time: string, target: string) => `${process} has waited ${time} for ${target}`,
     heldBy: {
-      prepared: (gid) => `held by the prepared transaction ${gid}`,
-      session: (process) => (process ? `held by a transaction of ${process}` : 'held by another transaction'),
+      prepared: (gid: string) => `held by the prepared transaction ${gid}`,
+      session: (process: string) => (process ? `held by a transaction of ${process}` : 'held by another transaction'),
     },
   },
   messages: {
     title: 'Messages on their way',
-    rows: (n) => (n === 1 ? '1 row' : `${n} rows`),
-    unsent: (n) => `${n} not marked as sent`,
+    rows: (n: number) => (n === 1 ? '1 row' : `${n} rows`),
+    unsent: (n: number) => `${n} not marked as sent`,
     allSent: 'all sent',
-    entries: (n) => (n === 1 ? '1 entry' : `${n} entries`),
-    group: (name) => `group ${name}`,
-    waiting: (n) => (n === 0 ? 'all handed out' : `${n} not handed out yet`),
-    pending: (consumer, n) => `not acknowledged by ${consumer}, handed out ${n === 1 ? 'once' : `${n} times`}`,
+    entries: (n: number) => (n === 1 ? '1 entry' : `${n} entries`),
+    group: (name: string) => `group ${name}`,
+    waiting: (n: number) => (n === 0 ? 'all handed out' : `${n} not handed out yet`),
+    pending: (consumer: string, n: number) =>
+      `not acknowledged by ${consumer}, handed out ${n === 1 ? 'once' : `${n} times`}`,
     allAcknowledged: 'none to be acknowledged',
-    parked: (tries) => (tries === undefined ? 'parked' : `parked after ${tries === 1 ? '1 try' : `${tries} tries`}`),
-    halves: (undecided, decided) => `half messages: ${undecided} undecided, ${decided} decided`,
-    checked: (checks, age) =>
+    parked: (tries: number | undefined) =>
+      tries === undefined ? 'parked' : `parked after ${tries === 1 ? '1 try' : `${tries} tries`}`,
+    halves: (undecided: number, decided: number) => `half messages: ${undecided} undecided, ${decided} decided`,
+    /** Of a half message: how often its producer was asked, and for how long it has waited. */
+    checked: (checks: number, age: string) =>
       `half message for ${age}, ${checks === 0 ? 'not checked yet' : checks === 1 ? 'checked once' : `checked ${checks} times`}`,
-    parkedHalf: (checks) => `half message, parked after ${checks === 1 ? '1 check' : `${checks} checks`}`,
-    notices: (n) => (n === 1 ? '1 notice' : `${n} notices`),
-    unanswered: (n) => `${n} ${n === 1 ? 'notice' : 'notices'} not answered`,
+    parkedHalf: (checks: number) => `half message, parked after ${checks === 1 ? '1 check' : `${checks} checks`}`,
+    notices: (n: number) => (n === 1 ? '1 notice' : `${n} notices`),
+    unanswered: (n: number) => `${n} ${n === 1 ? 'notice' : 'notices'} not answered`,
     allAnswered: 'all answered',
-    tried: (tries) => (tries === 0 ? 'not sent yet' : `sent ${tries === 1 ? 'once' : `${tries} times`}, no answer yet`),
-    givenUp: (tries) => `given up after ${tries === 1 ? '1 try' : `${tries} tries`}`,
+    tried: (tries: number) =>
+      tries === 0 ? 'not sent yet' : `sent ${tries === 1 ? 'once' : `${tries} times`}, no answer yet`,
+    givenUp: (tries: number) => `given up after ${tries === 1 ? '1 try' : `${tries} tries`}`,
   },
   rows: {
     title: 'Rows that changed',
     nothing: 'No row has changed yet.',
     inserted: 'new',
     deleted: 'deleted',
-    by: (process) => `by ${process}`,
-    same: (n) => (n === 1 ? '1 row is as it was' : `${n} rows are as they were`),
+    by: (process: string) => `by ${process}`,
+    same: (n: number) => (n === 1 ? '1 row is as it was' : `${n} rows are as they were`),
   },
   queue: {
-    title: (key) => `Queue for ${key}`,
+    title: (key: string) => `Queue for ${key}`,
     empty: 'nobody stands in it',
-    first: (owner) => `${owner} has the lock`,
-    watches: (n) => (n === 1 ? '1 watcher' : `${n} watchers`),
-    woke: (n) => (n === 1 ? 'The last change woke 1.' : `The last change woke ${n}.`),
-    session: (process) => `Session of ${process}`,
-    silent: (left) => `silent · ends within ${left}`,
+    first: (owner: string) => `${owner} has the lock`,
+    watches: (n: number) => (n === 1 ? '1 watcher' : `${n} watchers`),
+    woke: (n: number) => (n === 1 ? 'The last change woke 1.' : `The last change woke ${n}.`),
+    session: (process: string) => `Session of ${process}`,
+    silent: (left: string) => `silent · ends within ${left}`,
     ending: 'silent · about to end',
     ended: 'session ended',
-    picture: (nodes, watchers) => `${nodes} nodes in the queue, ${watchers} watching`,
+    picture: (nodes: number, watchers: number) => `${nodes} nodes in the queue, ${watchers} watching`,
   },
   replication: {
     title: 'Replication',
     roles: { primary: 'primary', replica: 'replica' },
     down: 'down',
     cut: 'cut off from the others',
-    promoted: (time) => `promoted at ${time}`,
-    behind: (bytes) => `${bytes} bytes behind`,
+    promoted: (time: string) => `promoted at ${time}`,
+    behind: (bytes: number) => `${bytes} bytes behind`,
     inStep: 'in step',
-    offset: (bytes) => `offset ${bytes}`,
+    offset: (bytes: number) => `offset ${bytes}`,
   },
   answers: {
     title: 'Who answered',
+    /** Over the table: when, who, at which server, what, and whether that was right. */
     columns: ['at', 'asked by', 'of', 'answer', ''],
-    roles: { leader: 'leads', follower: 'follows', undecided: 'has no leader' },
+    /** By what a server takes itself for. */
+    roles: byName({ leader: 'leads', follower: 'follows', undecided: 'has no leader' }),
     right: 'right',
-    outdated: (age) => `out of date for ${age}`,
-    unknown: (times) => (times > 1 ? `not known, ${times} times` : 'not known'),
+    outdated: (age: string) => `out of date for ${age}`,
+    /** It was not told, so many times in a row. */
+    unknown: (times: number) => (times > 1 ? `not known, ${times} times` : 'not known'),
   },
   replies: {
     title: 'One request, all its answers',
     alike: 'answered alike',
     unlike: 'answered differently',
+    /** By what became of it at one of those who had it. */
     states: {
       way: 'at work',
       answered: '',
@@ -280,22 +285,23 @@ export const en: Strings = {
     },
   },
   masters: {
-    title: (masters) => `Votes of ${masters} masters`,
-    tally: (votes, masters) => `${votes} of ${masters}`,
-    majority: (process, votes, masters) => `${process} has ${votes} of ${masters} votes: a majority`,
-    noMajorityOf: (masters) => `No majority of ${masters} masters`,
+    title: (masters: number) => `Votes of ${masters} masters`,
+    tally: (votes: number, masters: number) => `${votes} of ${masters}`,
+    majority: (process: string, votes: number, masters: number) =>
+      `${process} has ${votes} of ${masters} votes: a majority`,
+    noMajorityOf: (masters: number) => `No majority of ${masters} masters`,
     nobody: 'no majority',
-    quorum: (quorum, masters) => `${quorum} of ${masters} needed`,
-    votesFor: (process, votes, masters) => `${votes} of ${masters} votes for ${process}`,
-    validFor: (left) => `majority for ${left}`,
-    believesWith: (votes, masters) => `believes it holds, with ${votes} of ${masters}`,
+    quorum: (quorum: number, masters: number) => `${quorum} of ${masters} needed`,
+    votesFor: (process: string, votes: number, masters: number) => `${votes} of ${masters} votes for ${process}`,
+    validFor: (left: string) => `majority for ${left}`,
+    believesWith: (votes: number, masters: number) => `believes it holds, with ${votes} of ${masters}`,
     forgot: 'came back empty',
   },
   store: {
-    title: (key) => `Store · ${key}`,
+    title: (key: string) => `Store · ${key}`,
     empty: 'nothing written yet',
-    highest: (fence) => `highest token ${fence}`,
-    token: (token) => `token ${token}`,
+    highest: (fence: number) => `highest token ${fence}`,
+    token: (token: string) => `token ${token}`,
     noToken: 'no token',
     last: 'what the row holds',
     stale: 'taken too late',
@@ -308,43 +314,47 @@ export const en: Strings = {
     },
   },
   leaseLeft: 'lease left',
-  leaseOf: (left, length) => `${left} of ${length}`,
+  leaseOf: (left: string, length: string) => `${left} of ${length}`,
   leaseOut: 'its lease ran out',
   noLease: 'no lease',
+  /** Of a lock on ZooKeeper. */
   withSession: 'for as long as its session lives',
   noKeys: 'holds nothing yet',
   ownerUnknown: 'unknown owner',
-  freeze: (c) => `Freeze ${c}`,
-  thaw: (c) => `Thaw ${c}`,
-  kill: (c) => `Kill ${c}`,
-  cut: (c) => `Cut the link of ${c}`,
-  heal: (c) => `Heal the link of ${c}`,
-  cutOff: (s) => `Cut ${s} off from the other servers`,
-  rejoin: (s) => `Let ${s} reach the other servers again`,
-  promote: (s) => `Have ${s} lead`,
-  cutLink: (c, s) => `Cut ${c}’s link to ${s}`,
-  healLink: (c, s) => `Heal ${c}’s link to ${s}`,
-  startAgain: (s) => `Start ${s} again`,
-  restart: (s) => `Restart ${s}`,
-  restartEmpty: (s) => `Restart ${s} without its data`,
+  freeze: (c: string) => `Freeze ${c}`,
+  thaw: (c: string) => `Thaw ${c}`,
+  kill: (c: string) => `Kill ${c}`,
+  cut: (c: string) => `Cut the link of ${c}`,
+  heal: (c: string) => `Heal the link of ${c}`,
+  /** Of a server, from the others of its group; and back to them. */
+  cutOff: (s: string) => `Cut ${s} off from the other servers`,
+  rejoin: (s: string) => `Let ${s} reach the other servers again`,
+  promote: (s: string) => `Have ${s} lead`,
+  cutLink: (c: string, s: string) => `Cut ${c}’s link to ${s}`,
+  healLink: (c: string, s: string) => `Heal ${c}’s link to ${s}`,
+  startAgain: (s: string) => `Start ${s} again`,
+  restart: (s: string) => `Restart ${s}`,
+  restartEmpty: (s: string) => `Restart ${s} without its data`,
   faultsOfRun: 'Faults can be placed while a scene runs',
   judging: 'Recording. The verdict comes when the scene ends.',
   outcomes: { holds: 'It held', violated: 'It broke', unknown: 'Not proven', aborted: 'Not judged' },
   expectedViolation: 'this is what the lab shows',
+  /** Of a scene that shows what no client's code can mend. */
   beyondCode: 'no code can prevent this',
   expectedHold: 'as it should',
   unexpectedViolation: 'this client should have held',
   unexpectedHold: 'this lab expects this client to break',
+  /** Of the learner's own code. */
   ownViolation: 'your code does not hold here yet',
   ownHold: 'passed',
-  abortReasons: {
+  abortReasons: byName({
     'service-down': 'A service went down, so the clients are not to blame.',
     cancelled: 'You stopped the scene.',
     timeout: 'The scene did not come to its end in time.',
     'client-error': 'A client’s code failed before it could be judged.',
-  },
+  }),
   stepToIt: 'Step to it',
-  goTo: (place) => `Open ${place}`,
+  goTo: (place: string) => `Open ${place}`,
   facts: {
     from: 'at',
     took: 'took',
@@ -370,12 +380,15 @@ export const en: Strings = {
   byLearner: 'you',
   releasedFalse: 'it was no longer its own',
   operations: { acquire: 'acquire', release: 'release', work: 'work' },
+  /** What the read-out says of the lab's operations as they begin and end. */
   does: {
     acquire: { invoke: 'asks for', ok: 'now holds' },
     release: { invoke: 'gives up', ok: 'has given up' },
     work: { invoke: 'begins to work on', ok: 'has done its work on' },
   },
-  andMore: (n) => `and ${n} more`,
+  /** After the beginning of a list. */
+  andMore: (n: number) => `and ${n} more`,
+  /** Between two parts of a sentence. */
   comma: ', ',
-  speaksOf: (who, what) => `${who}: ${what}`,
+  speaksOf: (who: string, what: string) => `${who}: ${what}`,
 };

@@ -1,87 +1,59 @@
-/** The words of a run's story in English. */
-import type { StoryWords } from './strings-story.ts';
+/** The words of a run's story in English: each a short clause with who and what. */
+import type { Text } from '../src/protocol/text.ts';
 
 const about = (what: string): string => (what ? ` for ${what}` : '');
 
-const are = (many: boolean): string => (many ? 'are' : 'is');
-
-export const storyEn: StoryWords = {
+export const storyEn = {
+  /** What the list of moments is called. */
   title: 'How it came about',
-  asks: (who) => `${who} asks for the lock`,
-  gets: (who, tries) => (tries > 1 ? `${who} gets the lock, at try ${tries}` : `${who} gets the lock`),
-  getsBeside: (who, others) => `${who} gets the lock as well, beside ${others}`,
-  believes: (who) => `${who} believes that it has the lock`,
-  isRefused: (who) => `${who} does not get the lock`,
-  givesBack: (who) => `${who} gives the lock back`,
-  runsOut: (who) => `${who}’s lease runs out`,
-  sessionEnds: (who) => `${who}’s session ends, and its lock with it`,
-  removes: (who, command, whose) => `${who}’s ${command} removes ${whose}’s lock`,
-  findsItLost: (who) => `${who} finds that the lock is no longer its own`,
-  stopsWork: (who) => `${who} stops its work`,
-  writes: (who) => `${who} writes`,
-  writesOver: (who, whose) => `${who} writes over what ${whose} wrote`,
-  isWithheld: (who) => `${who} knows that it is late, and writes nothing`,
-  storeRefuses: (who) => `The store refuses ${who}’s write`,
-  wakes: (n) => (n === 1 ? 'One waiter is woken' : `${n} waiters are woken`),
-  clientFaults: {
-    freeze: (who) => `${who} stands still`,
-    pause: (who) => `${who} stands still`,
-    stop: (who) => `${who} stands still between two commands`,
-    kill: (who) => `${who} is killed`,
-    cut: (who) => `${who} is cut off`,
-    hold: (who) => `${who} is held up`,
-    delay: (who) => `${who} is slowed down`,
-    sever: (who) => `${who} loses its connection`,
-    restart: (who) => `${who} is started again`,
-    'restart-empty': (who) => `${who} is started again`,
-    promote: (who) => `${who} leads from now on`,
-    'clock-ahead': (who) => `${who}’s clock is 5 minutes ahead`,
-    'clock-behind': (who) => `${who}’s clock is 5 minutes behind`,
-  },
-  linkFaults: {
-    freeze: (from, to) => `${from} cannot reach ${to}`,
-    kill: (from, to) => `${from} cannot reach ${to}`,
-    stop: (from, to) => `${from} cannot reach ${to}`,
-    cut: (from, to) => `${from} cannot reach ${to}`,
-    hold: (from, to) => `${from} gets no answers from ${to}`,
-    delay: (from, to) => `${from} gets late answers from ${to}`,
-    sever: (from, to) => `The connection from ${from} to ${to} breaks`,
-    restart: (from, to) => `The connection from ${from} to ${to} breaks`,
-    'restart-empty': (from, to) => `The connection from ${from} to ${to} breaks`,
-    promote: (from, to) => `${from} is led to ${to}`,
-    'clock-ahead': (from) => `${from}’s clock is 5 minutes ahead`,
-    'clock-behind': (from) => `${from}’s clock is 5 minutes behind`,
-  },
-  serverFaults: {
-    freeze: (servers, many) => `${servers} ${are(many)} frozen`,
-    kill: (servers, many) => `${servers} ${are(many)} down`,
-    stop: (servers, many) => `${servers} ${are(many)} stopped`,
-    cut: (servers, many) => `${servers} ${are(many)} cut off from the other servers`,
-    hold: (servers, many) => `${servers} ${are(many)} held up`,
-    delay: (servers, many) => `${servers} ${are(many)} slow`,
-    sever: (servers, many) => `${servers} ${many ? 'lose' : 'loses'} every connection`,
-    restart: (servers, many) => `${servers} ${many ? 'restart' : 'restarts'}`,
-    'restart-empty': (servers, many) => `${servers} ${many ? 'restart' : 'restarts'} without data`,
-    promote: (servers, many) => `${servers} ${many ? 'lead' : 'leads'} from now on`,
-    'clock-ahead': (servers) => `${servers}: the clock is 5 minutes ahead`,
-    'clock-behind': (servers) => `${servers}: the clock is 5 minutes behind`,
-  },
-  isBack: (who) => `${who} is back`,
-  sends: (who, command, to) => `${who} sends ${command} to ${to}`,
-  hearsNothing: (who, command, from, id) => `${who} gets no reply to its ${command}${about(id)} from ${from}`,
-  fails: (who, command, to, id) => `${who}’s ${command}${about(id)} fails at ${to}`,
-  does: (who, task, id, times) => `${who} does ${task}${about(id)}${times > 1 ? `, ${times} times` : ''}`,
-  refuses: (who, task, id, reason) => `${who} refuses ${task}${about(id)}${reason ? `: ${reason}` : ''}`,
-  ignores: (who, task, id) => `${who} ignores ${task}${about(id)}: nothing is new in it`,
-  isTold: (who, answer) => `${who} is told ${answer}`,
-  knowsNot: (who) => `${who} says that it does not know`,
-  isLeft: (who, task, id) => `Nobody asks ${who} to take back ${task}${about(id)}`,
-  stopsTrying: (who, row) => `${who} gives up on ${row}`,
-  answers: (who, answer, id) => `${who} answers ${answer}${about(id)}`,
-  isAsked: (who, task, id) => `${who} is asked to ${task}${about(id)}`,
-  knows: (server, value, key) => `${server} has ${value} as ${key}`,
-  changes: (who, row, server, state) =>
+  asks: (who: string) => `${who} asks for the lock`,
+  /** @param tries how often it had to ask */
+  gets: (who: string, tries: number) => (tries > 1 ? `${who} gets the lock, at try ${tries}` : `${who} gets the lock`),
+  /** @param others who have it, too */
+  getsBeside: (who: string, others: string) => `${who} gets the lock as well, beside ${others}`,
+  /** It is wrong. */
+  believes: (who: string) => `${who} believes that it has the lock`,
+  isRefused: (who: string) => `${who} does not get the lock`,
+  givesBack: (who: string) => `${who} gives the lock back`,
+  runsOut: (who: string) => `${who}’s lease runs out`,
+  sessionEnds: (who: string) => `${who}’s session ends, and its lock with it`,
+  removes: (who: string, command: string, whose: string) => `${who}’s ${command} removes ${whose}’s lock`,
+  findsItLost: (who: string) => `${who} finds that the lock is no longer its own`,
+  stopsWork: (who: string) => `${who} stops its work`,
+  writes: (who: string) => `${who} writes`,
+  /** @param whose write it replaces */
+  writesOver: (who: string, whose: string) => `${who} writes over what ${whose} wrote`,
+  isWithheld: (who: string) => `${who} knows that it is late, and writes nothing`,
+  storeRefuses: (who: string) => `The store refuses ${who}’s write`,
+  wakes: (n: number) => (n === 1 ? 'One waiter is woken' : `${n} waiters are woken`),
+  say: (words: Text) => words.en,
+  /** It was started again. */
+  isBack: (who: string) => `${who} is back`,
+  sends: (who: string, command: string, to: string) => `${who} sends ${command} to ${to}`,
+  hearsNothing: (who: string, command: string, from: string, id: string) =>
+    `${who} gets no reply to its ${command}${about(id)} from ${from}`,
+  fails: (who: string, command: string, to: string, id: string) => `${who}’s ${command}${about(id)} fails at ${to}`,
+  /** @param id the order or the request that it is for */
+  does: (who: string, task: string, id: string, times: number) =>
+    `${who} does ${task}${about(id)}${times > 1 ? `, ${times} times` : ''}`,
+  refuses: (who: string, task: string, id: string, reason: string) =>
+    `${who} refuses ${task}${about(id)}${reason ? `: ${reason}` : ''}`,
+  /** It has the same already, or something newer. */
+  ignores: (who: string, task: string, id: string) => `${who} ignores ${task}${about(id)}: nothing is new in it`,
+  /** It has asked, and this is what it heard. */
+  isTold: (who: string, answer: string) => `${who} is told ${answer}`,
+  /** It has asked, and nobody could say; it does not guess. */
+  knowsNot: (who: string) => `${who} says that it does not know`,
+  /** Nobody has it undo what it did. */
+  isLeft: (who: string, task: string, id: string) => `Nobody asks ${who} to take back ${task}${about(id)}`,
+  stopsTrying: (who: string, row: string) => `${who} gives up on ${row}`,
+  answers: (who: string, answer: string, id: string) => `${who} answers ${answer}${about(id)}`,
+  isAsked: (who: string, task: string, id: string) => `${who} is asked to ${task}${about(id)}`,
+  knows: (server: string, value: string, key: string) => `${server} has ${value} as ${key}`,
+  /** @param state what the row has come to, where it says so */
+  changes: (who: string, row: string, server: string, state: string) =>
     state ? `${who} sets ${row} to ${state}` : `${who} writes ${row} to ${server}`,
-  deletes: (who, row, server) => `${who} deletes ${row} from ${server}`,
-  waits: (who, row) => `${who} waits for ${row}, which is locked`,
+  deletes: (who: string, row: string, server: string) => `${who} deletes ${row} from ${server}`,
+  /** Another transaction has locked it. */
+  waits: (who: string, row: string) => `${who} waits for ${row}, which is locked`,
 };

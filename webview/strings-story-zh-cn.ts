@@ -1,5 +1,5 @@
 /** The words of a run's story in Simplified Chinese. */
-import type { StoryWords } from './strings-story.ts';
+import type { StoryWords } from './strings.ts';
 
 const about = (what: string): string => (what ? `（${what}）` : '');
 
@@ -21,49 +21,7 @@ export const storyZhCn: StoryWords = {
   isWithheld: (who) => `${who} 知道自己晚了，没有写入`,
   storeRefuses: (who) => `数据库拒绝了 ${who} 的写入`,
   wakes: (n) => `${n} 个等待者被唤醒`,
-  clientFaults: {
-    freeze: (who) => `${who} 卡住不动`,
-    pause: (who) => `${who} 卡住不动`,
-    stop: (who) => `${who} 停在两条命令之间`,
-    kill: (who) => `${who} 被杀掉`,
-    cut: (who) => `${who} 断网`,
-    hold: (who) => `${who} 的消息被扣住`,
-    delay: (who) => `${who} 变慢`,
-    sever: (who) => `${who} 的连接断开`,
-    restart: (who) => `${who} 重新启动`,
-    'restart-empty': (who) => `${who} 重新启动`,
-    promote: (who) => `${who} 成为主节点`,
-    'clock-ahead': (who) => `${who} 的时钟快了 5 分钟`,
-    'clock-behind': (who) => `${who} 的时钟慢了 5 分钟`,
-  },
-  linkFaults: {
-    freeze: (from, to) => `${from} 连不上 ${to}`,
-    kill: (from, to) => `${from} 连不上 ${to}`,
-    stop: (from, to) => `${from} 连不上 ${to}`,
-    cut: (from, to) => `${from} 连不上 ${to}`,
-    hold: (from, to) => `${from} 收不到 ${to} 的回复`,
-    delay: (from, to) => `${to} 给 ${from} 的回复变慢`,
-    sever: (from, to) => `${from} 到 ${to} 的连接断开`,
-    restart: (from, to) => `${from} 到 ${to} 的连接断开`,
-    'restart-empty': (from, to) => `${from} 到 ${to} 的连接断开`,
-    promote: (from, to) => `${from} 改连 ${to}`,
-    'clock-ahead': (from) => `${from} 的时钟快了 5 分钟`,
-    'clock-behind': (from) => `${from} 的时钟慢了 5 分钟`,
-  },
-  serverFaults: {
-    freeze: (servers) => `${servers} 卡住不动`,
-    kill: (servers) => `${servers} 宕机`,
-    stop: (servers) => `${servers} 停止`,
-    cut: (servers) => `${servers} 与其他服务器断开`,
-    hold: (servers) => `${servers} 的消息被扣住`,
-    delay: (servers) => `${servers} 变慢`,
-    sever: (servers) => `${servers} 的连接断开`,
-    restart: (servers) => `${servers} 重启`,
-    'restart-empty': (servers) => `${servers} 重启，数据全丢`,
-    promote: (servers) => `${servers} 成为主节点`,
-    'clock-ahead': (servers) => `${servers} 的时钟快了 5 分钟`,
-    'clock-behind': (servers) => `${servers} 的时钟慢了 5 分钟`,
-  },
+  say: (words) => words['zh-cn'],
   isBack: (who) => `${who} 重新上线`,
   sends: (who, command, to) => `${who} 向 ${to} 发送 ${command}`,
   hearsNothing: (who, command, from, id) => `${who} 没收到 ${from} 对 ${command} 的回复${about(id)}`,

@@ -1,4 +1,5 @@
 /** The panel's words in Simplified Chinese. */
+import { faultWords } from '../src/protocol/faults.ts';
 import type { Strings } from './strings.ts';
 import { findingsIn } from './strings-findings.ts';
 import { storyZhCn } from './strings-story-zh-cn.ts';
@@ -96,34 +97,8 @@ export const zhCn: Strings = {
   breakpoint: '断点',
   goesOn: '恢复运行',
   over: (fault) => `${fault}：解除`,
-  linkFaults: {
-    cut: '链路断开',
-    hold: '链路阻塞',
-    delay: '链路延迟',
-    sever: '连接中断',
-    freeze: '冻结',
-    kill: '被杀死',
-    restart: '重启',
-    'restart-empty': '清空重启',
-    promote: '提升为主',
-    stop: '停住',
-    'clock-ahead': '时钟快 5 分钟',
-    'clock-behind': '时钟慢 5 分钟',
-  },
-  serverFaults: {
-    cut: '断开',
-    hold: '阻塞',
-    delay: '延迟',
-    sever: '中断',
-    freeze: '冻结',
-    kill: '宕机',
-    restart: '重启中',
-    'restart-empty': '清空重启中',
-    promote: '由它做主',
-    stop: '停住',
-    'clock-ahead': '时钟快 5 分钟',
-    'clock-behind': '时钟慢 5 分钟',
-  },
+  linkFaults: faultWords('link', 'zh-cn'),
+  serverFaults: faultWords('server', 'zh-cn'),
   contradicted: (service, owner) => `${service} 说是 ${owner}`,
   holdsBar: '持有',
   believesBar: '以为自己持有',

@@ -1,6 +1,7 @@
 /** What a schema cannot say of a lab's file: that its names are known, and that its faults can be placed. */
+
 import type { JsonPath } from '../history/json-position.ts';
-import type { FaultKind } from '../protocol/history.ts';
+import { type FaultKind, faultKinds, faults } from '../protocol/faults.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import type { LabFile, SceneData, Step } from './schema.ts';
@@ -10,13 +11,6 @@ export interface Inconsistency {
   /** The rest of a sentence. */
   readonly why: Text;
 }
-
-/** Faults by what they strike, and whether they can be undone; as engine/faults.ts does it. */
-const faults: Readonly<Record<'client' | 'service' | 'link', Partial<Record<FaultKind, 'heals' | 'stays'>>>> = {
-  client: { freeze: 'heals', kill: 'stays', 'clock-ahead': 'heals', 'clock-behind': 'heals' },
-  service: { freeze: 'heals', kill: 'heals', restart: 'stays', 'restart-empty': 'stays' },
-  link: { cut: 'heals', hold: 'heals', delay: 'heals', sever: 'stays' },
-};
 
 /** The first thing that does not fit; undefined: all does. */
 export function inconsistency(lab: LabFile): Inconsistency | undefined {
@@ -117,16 +111,16 @@ function* placed(kind: FaultKind, target: string, { lab, scene, path, heals }: P
   const links = scene.clients.flatMap((client) => lab.services.map((service) => `${client}>${service}`));
   const services: readonly string[] = lab.services;
   yield* among(target, [...scene.clients, ...services, ...links], [...path, 'target']);
-  const what = scene.clients.includes(target) ? 'client' : services.includes(target) ? 'service' : 'link';
-  const possible = faults[what][kind];
-  if (possible === undefined) {
-    const known = Object.keys(faults[what]).join(', ');
+  const what = scene.clients.includes(target) ? 'client' : services.includes(target) ? 'server' : 'link';
+  const possible = faultKinds.filter((one) => faults[one][what] && !faults[one][what].needs);
+  if (!possible.includes(kind)) {
+    const known = possible.join(', ');
     const why = text(
       `"${kind}" cannot be done to "${target}" (${known} can)`,
       `不能对 "${target}" 施加 "${kind}"（可用：${known}）`,
     );
     yield { path: [...path, heals ? 'heal' : 'fault'], why };
-  } else if (heals && possible === 'stays') {
+  } else if (heals && faults[kind][what]?.course !== 'heals') {
     yield { path: [...path, 'heal'], why: text(`"${kind}" cannot be undone`, `"${kind}" 无法解除`) };
   }
 }

@@ -1,7 +1,7 @@
 /** The heart of the lab process, and of the command line: the current lab, its services, its run, and the view of them. */
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
-import type { FaultKind } from '../protocol/history.ts';
+import type { FaultKind } from '../protocol/faults.ts';
 import type { TrialName } from '../protocol/places.ts';
 import { brokenScene, type SearchResult } from '../protocol/search.ts';
 import type { ServiceKind } from '../protocol/servers.ts';

@@ -1,7 +1,7 @@
 /** Of each group in which servers follow one: who leads at present. Clients are led there, as by an address that moves. */
 import type { Link } from '../network/link.ts';
 import type { Endpoint } from '../servers/service.ts';
-import type { Effect } from './faults.ts';
+import type { Effect } from './effects.ts';
 import type { LabService } from './lab.ts';
 import type { RunningService } from './run-options.ts';
 

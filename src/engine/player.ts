@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { HistoryWriter } from '../history/write.ts';
-import type { FaultKind, HistoryEvent, LogLine, RunHeader, Verdict } from '../protocol/history.ts';
+import type { FaultKind } from '../protocol/faults.ts';
+import type { HistoryEvent, LogLine, RunHeader, Verdict } from '../protocol/history.ts';
 import type { View } from '../protocol/view.ts';
 import { newHistoryFile } from './history-folder.ts';
 import { type Code, idOf } from './lookup.ts';

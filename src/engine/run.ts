@@ -5,7 +5,8 @@ import type { Judgement } from '../checkers/judgement.ts';
 import { placesOf } from '../checkers/places.ts';
 import { Link } from '../network/link.ts';
 import { HumanError, reportOf } from '../protocol/errors.ts';
-import type { FaultKind, HistoryEvent, Verdict } from '../protocol/history.ts';
+import type { FaultKind } from '../protocol/faults.ts';
+import type { HistoryEvent, Verdict } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import type { Endpoint, Observation, Seen } from '../servers/service.ts';
 import { Turns } from '../turns.ts';
@@ -145,10 +146,7 @@ export class Run {
 
   /** Has every service say what it holds, but those that a fault keeps from speaking. */
   async #look(): Promise<void> {
-    const isSilent = (id: string): boolean =>
-      (['kill', 'freeze', 'restart', 'restart-empty', 'cut'] as const).some((fault) =>
-        this.#faults?.isActive(fault, id),
-      );
+    const isSilent = (id: string): boolean => this.#faults?.silence(id) ?? false;
     const looks = [...this.#observations].map(async ([id, observation]) => {
       if (isSilent(id)) return;
       await observation.look().catch((error) => {

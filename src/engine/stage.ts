@@ -1,7 +1,8 @@
 /** What a scene is played on: the clients it asks, the faults it places, the events it waits for. */
 import { isPreparation } from '../protocol/commands.ts';
 import { HumanError } from '../protocol/errors.ts';
-import type { Completion, FaultKind, Invoke, ServerState, Unrecorded } from '../protocol/history.ts';
+import type { FaultKind } from '../protocol/faults.ts';
+import type { Completion, Invoke, ServerState, Unrecorded } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { within } from '../servers/limit.ts';
 import type { Cast } from './cast.ts';

@@ -3,7 +3,9 @@
  * One JSON object a line, the header first. `docs/history.md` describes it for people.
  * Operations follow Jepsen: an `invoke`, then one of `ok` (it happened), `fail` (it did not) or `info` (nobody knows).
  */
+
 import * as v from 'valibot';
+import { faultKinds } from './faults.ts';
 
 /**
  * Nanoseconds since the run began, on one monotonic clock shared by all processes of the machine.
@@ -105,22 +107,7 @@ export const watch = v.object({
   line: v.optional(sourceLine),
 });
 
-export const faultKind = v.picklist([
-  'freeze',
-  'kill',
-  'cut',
-  'hold',
-  'delay',
-  'restart',
-  'restart-empty',
-  'sever',
-  'promote',
-  'stop',
-  'clock-ahead',
-  'clock-behind',
-]);
-/** freeze, kill, stop, clock-ahead, clock-behind: a client. cut, hold, delay, sever: a link. kill, restart, restart-empty, freeze: a service node. */
-export type FaultKind = v.InferOutput<typeof faultKind>;
+export const faultKind = v.picklist(faultKinds);
 
 /** A boundary between two commands of a client: before one is sent, or after its reply has come and before the code has it. */
 export const passed = v.object({

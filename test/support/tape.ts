@@ -1,13 +1,7 @@
 /** Writes histories by hand, as a recorder would: for tests that need one without running a lab. Times are in ms. */
-import type {
-  Completion,
-  FaultKind,
-  History,
-  HistoryEvent,
-  RunHeader,
-  Unrecorded,
-  Verdict,
-} from '../../src/protocol/history.ts';
+
+import type { FaultKind } from '../../src/protocol/faults.ts';
+import type { Completion, History, HistoryEvent, RunHeader, Unrecorded, Verdict } from '../../src/protocol/history.ts';
 
 export const lockKey = 'lock:order-42';
 

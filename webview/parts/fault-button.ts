@@ -1,6 +1,6 @@
 /** Buttons that place a fault or undo it, while a run is under way. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { FaultKind } from '../../src/protocol/history.ts';
+import type { FaultKind } from '../../src/protocol/faults.ts';
 import { initials } from '../format.ts';
 import type { Frame } from '../frame.ts';
 import type { RunModel } from '../model.ts';

@@ -1,7 +1,7 @@
 /** What may be told of a run: a moment with who did what, and how much of the story it carries. */
 import type { RunModel } from '../model.ts';
 import type { Operation } from '../shapes.ts';
-import type { StoryWords } from '../strings-story.ts';
+import type { StoryWords } from '../strings.ts';
 
 export interface Beat {
   /** When it happened, ns. */

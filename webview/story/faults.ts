@@ -1,8 +1,9 @@
 /** What was done to the processes, links and servers of a run. */
+
+import { blowOf } from '../../src/protocol/faults.ts';
 import { serviceName } from '../../src/protocol/servers.ts';
 import type { RunModel } from '../model.ts';
 import type { Stretch } from '../shapes.ts';
-import type { StoryWords } from '../strings-story.ts';
 import { type Beat, weights } from './beat.ts';
 
 /** What begins so close together is one moment, ns. */
@@ -62,23 +63,20 @@ function beatOf(model: RunModel, group: readonly Stretch[]): Beat {
   const targets = [...new Set(group.map((fault) => fault.target))];
   const named = (names: readonly string[]): string => names.map(serviceName).join(', ');
   const [sender = '', receiver] = target.split('>');
-  const tell = (t: StoryWords): string => {
-    if (receiver !== undefined && kind !== 'pause') {
-      return t.linkFaults[kind](sender, named(targets.map((link) => link.split('>')[1] ?? '')));
-    }
-    if (model.client(target) || kind === 'pause') return t.clientFaults[kind](target);
-    return t.serverFaults[kind](named(targets), targets.length > 1);
-  };
-  // What makes a run slow is seldom what breaks it.
-  const isMild = kind === 'stop' || kind === 'hold' || kind === 'delay';
+  const victim = receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server';
+  const { told, mild } = blowOf(kind === 'pause' ? 'freeze' : kind, victim);
+  const words = told({
+    who: victim === 'server' ? named(targets) : sender,
+    to: named(targets.map((link) => link.split('>')[1] ?? '')),
+    many: targets.length > 1,
+  });
   // Whoever stands still or is dead comes late: without that there is nothing to tell.
-  const isHeavy = model.client(target) !== undefined && !isMild;
-  const weight = isMild ? weights.next : isHeavy ? weights.fault + 0.5 : weights.fault;
+  const weight = mild ? weights.next : victim === 'client' ? weights.fault + 0.5 : weights.fault;
   return {
     time: from,
     weight,
     who: [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,
-    tell,
+    tell: (t) => t.say(words),
   };
 }

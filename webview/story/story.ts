@@ -9,7 +9,7 @@ import { serviceName } from '../../src/protocol/servers.ts';
 import { taskText } from '../format.ts';
 import type { RunModel } from '../model.ts';
 import type { Operation } from '../shapes.ts';
-import type { StoryWords } from '../strings-story.ts';
+import type { StoryWords } from '../strings.ts';
 import { remembered } from '../told.ts';
 import { aboutOf, type Beat, issuedBy, rootOf, weights } from './beat.ts';
 import { faultBeats } from './faults.ts';

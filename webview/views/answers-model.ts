@@ -1,5 +1,5 @@
 /** Servers of an ensemble and what they have answered, as a history tells it: who leads by whose word, who was right. */
-import type { FaultKind } from '../../src/protocol/history.ts';
+import type { FaultKind } from '../../src/protocol/faults.ts';
 import type { RunModel } from '../model.ts';
 import { covers } from '../moment.ts';
 

@@ -1,5 +1,5 @@
 /** Independent masters at one moment: whom each has voted for, who has a majority, and for how long. */
-import type { FaultKind } from '../../src/protocol/history.ts';
+import type { FaultKind } from '../../src/protocol/faults.ts';
 import type { RunModel } from '../model.ts';
 import { type Belief, clientAt, covers, keyAt } from '../moment.ts';
 import type { ServiceLane, Stretch } from '../shapes.ts';

@@ -1,26 +1,21 @@
 /** Schedules of faults: which fault strikes whom, when it begins and when it ends. Pure, and made from a seed. */
+import type { FaultKind } from '../../protocol/faults.ts';
 import type { Moment, MomentKind } from './moment.ts';
 import { pick, type Random, randomFrom } from './random.ts';
 
-export const plannedKinds = [
-  'freeze',
-  'kill',
-  'cut',
-  'drop',
-  'hold',
-  'lose',
-  'delay',
-  'sever',
-  'restart',
-  'promote',
-  'clock-ahead',
-  'clock-behind',
-] as const;
-/**
- * As faults on the history are called; 'lose' holds replies and then severs the connection, so that they never come, and 'drop'
- * does so with all that is sent.
- */
-export type PlannedKind = (typeof plannedKinds)[number];
+/** Faults at whose end the connection is severed, so that what they have kept back never comes: the replies, or all that is sent. */
+const losses = { lose: 'hold', drop: 'cut' } as const;
+
+export type PlannedKind = FaultKind | keyof typeof losses;
+
+export function isLoss(kind: PlannedKind): kind is keyof typeof losses {
+  return Object.hasOwn(losses, kind);
+}
+
+/** What a planned fault is on the history. */
+export function faultOf(kind: PlannedKind): FaultKind {
+  return isLoss(kind) ? losses[kind] : kind;
+}
 
 /** A fault that is placed when its moment comes. */
 export interface PlannedFault {

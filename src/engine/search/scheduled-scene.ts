@@ -1,12 +1,13 @@
 /** A scene made of a lab's workload and a schedule of faults. */
-import type { FaultKind, Unrecorded } from '../../protocol/history.ts';
+import { faults as entries } from '../../protocol/faults.ts';
+import type { Unrecorded } from '../../protocol/history.ts';
 import { brokenScene } from '../../protocol/search.ts';
 import type { Scene } from '../lab.ts';
 import type { Stage } from '../stage.ts';
 import { placeOf, watchFor } from './moment.ts';
 import { boundaryOf } from './place.ts';
 import { randomFrom } from './random.ts';
-import type { PlannedFault, PlannedKind, Schedule } from './schedule.ts';
+import { faultOf, isLoss, type PlannedFault, type Schedule } from './schedule.ts';
 import type { Workload } from './workload.ts';
 
 /** The workload, with the schedule's faults placed when their moments come. */
@@ -30,22 +31,6 @@ export function scheduledScene(workload: Workload, schedule: Schedule): Scene {
     judge: (events) => workload.judge(events),
   };
 }
-
-/** What a planned fault is on the history. */
-const faultOf: Readonly<Record<PlannedKind, FaultKind>> = {
-  freeze: 'freeze',
-  kill: 'kill',
-  cut: 'cut',
-  drop: 'cut',
-  hold: 'hold',
-  lose: 'hold',
-  delay: 'delay',
-  sever: 'sever',
-  restart: 'restart',
-  promote: 'promote',
-  'clock-ahead': 'clock-ahead',
-  'clock-behind': 'clock-behind',
-};
 
 /** Watches a run and places faults; with the run all of them end. */
 class Placing {
@@ -111,10 +96,10 @@ class Placing {
   /** Resolves when it has struck. */
   #place(fault: PlannedFault, at?: Unrecorded): Promise<void> {
     const { target, until } = fault;
-    const placed = this.#stage.fault(faultOf[fault.kind], target);
+    const placed = this.#stage.fault(faultOf(fault.kind), target);
     // A target may die in the meantime, and some servers cannot be struck: the run goes on without this fault.
     const settled = placed.catch(() => {});
-    if (fault.kind === 'restart') this.#restarts.push(settled);
+    if (entries[faultOf(fault.kind)].server?.course === 'instant') this.#restarts.push(settled);
     if (!until) return settled;
     const owners = new Map(this.#owners);
     if (at?.type === 'state') owners.set(placeOf(at), at.owner);
@@ -136,7 +121,7 @@ class Placing {
   }
 
   async #heal({ kind, target }: PlannedFault): Promise<void> {
-    if (kind === 'lose' || kind === 'drop') await this.#stage.fault('sever', target);
-    await this.#stage.heal(faultOf[kind], target);
+    if (isLoss(kind)) await this.#stage.fault('sever', target);
+    await this.#stage.heal(faultOf(kind), target);
   }
 }

@@ -1,9 +1,11 @@
 /** What is tried at each place between two commands: a fault that strikes there, and when it is over. */
+
 import { isModule } from '../../languages.ts';
+import { canStrike } from '../../protocol/faults.ts';
 import type { TrialName } from '../../protocol/places.ts';
 import type { Moment } from './moment.ts';
 import type { Place, Visited } from './place.ts';
-import type { End, PlannedFault, PlannedKind } from './schedule.ts';
+import { type End, faultOf, type PlannedFault, type PlannedKind } from './schedule.ts';
 
 export interface Trial {
   readonly name: TrialName;
@@ -85,7 +87,7 @@ function faultAt(place: Place, trial: Trial): PlannedFault | undefined {
 function targetAt({ process, service, side }: Place, trial: Trial): string | undefined {
   const { name, processes, links = [], servers = [] } = trial;
   if (name === 'cut-off') return servers.includes(service) ? service : undefined;
-  if (['kill', 'freeze'].includes(kinds[name]) || isOfRun(trial)) {
+  if (canStrike(faultOf(kinds[name]), 'client')) {
     return processes?.includes(process) === false ? undefined : process;
   }
   const link = `${process}>${service}`;

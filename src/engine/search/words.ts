@@ -1,14 +1,15 @@
 /** A schedule in words, for people. */
+import { faults } from '../../protocol/faults.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Moment } from './moment.ts';
 import type { Place } from './place.ts';
-import type { PlannedFault } from './schedule.ts';
+import { faultOf, type PlannedFault } from './schedule.ts';
 
 /** What a fault does, when it begins and when it ends, in a sentence. */
 export function inWords(fault: PlannedFault): Text {
-  if (fault.kind === 'clock-ahead' || fault.kind === 'clock-behind') return ofClock(fault);
   if (fault.from.at) return atPlace(fault, fault.from.at);
-  const what = deeds[fault.kind](targetName(fault.target));
+  const what = faults[faultOf(fault.kind)].deed(targetName(fault.target));
+  if (fault.from.when === 'start' && !fault.until) return text(`${what.en}.`, spaced(`${what['zh-cn']}。`));
   const from = momentInWords(fault.from);
   if (!fault.until) return text(`${what.en} when ${from.en}.`, spaced(`${from['zh-cn']}时，${what['zh-cn']}。`));
   const [en, zh] = thens[fault.kind] ?? ['', ''];
@@ -24,11 +25,6 @@ export function inWords(fault: PlannedFault): Text {
     `${what.en} from when ${from.en} until ${until.en} (${most} s at most)${en}.`,
     spaced(`${from['zh-cn']}时，${what['zh-cn']}，直到${until['zh-cn']}（最长${most}秒）${zh}。`),
   );
-}
-
-function ofClock({ kind, target }: PlannedFault): Text {
-  const [en, zh] = kind === 'clock-ahead' ? ['ahead', '快'] : ['behind', '慢'];
-  return text(`${target}'s clock is 5 minutes ${en}.`, spaced(`${target}的时钟${zh}了5分钟。`));
 }
 
 /** A fault that strikes at a place between two commands. */
@@ -76,19 +72,6 @@ function atPlace({ kind, target, until }: PlannedFault, { process, during, side,
 function spaced(words: string): string {
   return words.replace(/(?<=\w)(?=\p{Script=Han})|(?<=\p{Script=Han})(?=\w)/gu, ' ');
 }
-
-const deeds: Readonly<Record<Exclude<PlannedFault['kind'], 'clock-ahead' | 'clock-behind'>, (target: Text) => Text>> = {
-  freeze: (t) => text(`Freeze ${t.en}`, `冻结${t['zh-cn']}`),
-  kill: (t) => text(`Kill ${t.en}`, `杀死${t['zh-cn']}`),
-  cut: (t) => text(`Cut ${t.en}`, `切断${t['zh-cn']}`),
-  drop: (t) => text(`Cut ${t.en}`, `切断${t['zh-cn']}`),
-  hold: (t) => text(`Hold the replies on ${t.en}`, `扣住${t['zh-cn']}上的回复`),
-  lose: (t) => text(`Hold the replies on ${t.en}`, `扣住${t['zh-cn']}上的回复`),
-  delay: (t) => text(`Slow down ${t.en}`, `拖慢${t['zh-cn']}`),
-  sever: (t) => text(`Break ${t.en}`, `断开${t['zh-cn']}`),
-  restart: (t) => text(`Kill and restart ${t.en}`, `杀死并重启${t['zh-cn']}`),
-  promote: (t) => text(`Promote ${t.en}`, `把${t['zh-cn']}提升为主`),
-};
 
 /** What is done at a fault's end beside undoing it. */
 const thens: Readonly<Partial<Record<PlannedFault['kind'], readonly [en: string, zh: string]>>> = {

@@ -4,7 +4,7 @@ import { judgeRefusal } from '../../checkers/judge-refusal.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { clients } from '../../engine/participants.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
-import type { FaultKind } from '../../protocol/history.ts';
+import type { FaultKind } from '../../protocol/faults.ts';
 import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
 

@@ -1,5 +1,7 @@
 /** Writes a history by hand: times in ms, the rest of an event filled in. */
-import type { Completion, FaultKind, HistoryEvent, ServerState, Unrecorded } from '../../../src/protocol/history.ts';
+
+import type { FaultKind } from '../../../src/protocol/faults.ts';
+import type { Completion, HistoryEvent, ServerState, Unrecorded } from '../../../src/protocol/history.ts';
 
 export const key = 'lock:order-42';
 

@@ -1,5 +1,7 @@
 /** Writes a history of services by hand: times in ms, the rest of an event filled in. */
-import type { Completion, FaultKind, HistoryEvent, Unrecorded } from '../../../src/protocol/history.ts';
+
+import type { FaultKind } from '../../../src/protocol/faults.ts';
+import type { Completion, HistoryEvent, Unrecorded } from '../../../src/protocol/history.ts';
 
 interface Row {
   /** Who made it. */

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { inLaboratory } from '../src/cli/laboratory.ts';
 import { catalogueOf } from '../src/engine/catalogue.ts';
 import type { Lab } from '../src/engine/lab.ts';
-import type { AsideChoice } from '../src/engine/laboratory.ts';
+import type { Choice } from '../src/engine/laboratory.ts';
 import type { Judged } from '../src/engine/player.ts';
 import { labs as all } from '../src/labs/index.ts';
 import { mine } from '../src/protocol/catalogue.ts';
@@ -32,7 +32,7 @@ if (labs.length < named.length) {
 const wrong: string[] = [];
 let played = 0;
 
-type Play = (choice: AsideChoice) => Promise<Judged>;
+type Play = (choice: Choice) => Promise<Judged>;
 
 /** Plays what is not recorded of a lab, or was made of something else; as much at once as the machine carries. */
 async function recordLab(lab: Lab, play: Play): Promise<void> {

@@ -39,14 +39,8 @@ export function activate(context: vscode.ExtensionContext): void {
   const dist = join(context.extensionPath, 'dist');
   const log = vscode.window.createOutputChannel('Distributed Lab', { log: true });
   const memory = context.workspaceState;
-  const session = new Session(
-    (choice) => {
-      labProcess?.ask({ method: 'choose', ...choice }).catch((error) => showError(error, log));
-    },
-    memory.get<Results>(lastResults),
-    (results) => void memory.update(lastResults, results),
-  );
-  const panel = new Panel(context.extensionUri, (message) => void obeyPanel(message, deeds, parts));
+  const session = new Session(memory.get<Results>(lastResults), (results) => void memory.update(lastResults, results));
+  const panel = new Panel(context.extensionUri);
   const code = new Code(dist);
   labProcess = new LabProcess(forkFrom(dist), {
     view: (message) => {
@@ -54,7 +48,7 @@ export function activate(context: vscode.ExtensionContext): void {
     },
     log: (level, line) => log[level](line),
     // The page still shows what the process before it knew.
-    up: () => void labProcess?.ask({ method: 'snapshot' }).catch(() => undefined),
+    up: (process) => void process.ask({ method: 'snapshot' }).catch(() => undefined),
     down: (error) => {
       session.closed();
       panel.update(session.snapshot());
@@ -70,7 +64,6 @@ export function activate(context: vscode.ExtensionContext): void {
   const opening = new Opening(session, labProcess, workspace);
   const exercises = new Exercises(dist);
   const faultMap = new FaultMap();
-  const place = { dist, memory };
   const parts: Parts = {
     catalogue,
     session,
@@ -81,7 +74,8 @@ export function activate(context: vscode.ExtensionContext): void {
     exercises,
     faultMap,
     log,
-    ...place,
+    dist,
+    memory,
   };
   const actions = new Actions(parts);
   const learning = new Learning(exercises, session, panel, log);
@@ -91,6 +85,7 @@ export function activate(context: vscode.ExtensionContext): void {
     log,
     code,
     workspace,
+    panel.onMessage((message) => obeyPanel(message, deeds, parts)),
     registerCommands(deeds, parts, labCommands(context)),
     followWithStatusBar(session),
     followWithContexts(session),

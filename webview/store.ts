@@ -40,6 +40,10 @@ export class Store {
       this.#exercise = message;
       return;
     }
+    if (message.type === 'chosen') {
+      this.#change({ type: 'standing', standing: message.chosen });
+      return;
+    }
     if (message.type === 'past') {
       this.#past = message.runs.map(({ header, events }) => this.#folded(header, events));
       this.#choose();

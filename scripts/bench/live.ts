@@ -14,6 +14,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { LabProcess } from '../../src/host/lab-process.ts';
+import { Session } from '../../src/host/session.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import type { ViewMessage } from '../../src/protocol/view.ts';
 import { PanelBrowser } from '../../test/support/panel-browser.ts';
@@ -59,8 +60,9 @@ await panel.page.evaluate(
 const [, stream] = (await connected) as [unknown, ServerResponse];
 stream.writeHead(200, { 'content-type': 'text/event-stream', 'access-control-allow-origin': '*' });
 
+const session = new Session();
 const lab = new LabProcess(() => fork(entry, [], { stdio: ['ignore', 'pipe', 'inherit', 'ipc'] }), {
-  view: take,
+  view: (message) => take(session.receive(message)),
   log: () => {},
   up: () => {},
   down: () => {},
@@ -84,7 +86,7 @@ async function measure(which: string): Promise<void> {
   [events.length, arrivals.length, zero, counting] = [0, 0, Number.POSITIVE_INFINITY, false];
   loop.reset();
   loop.enable();
-  await lab.ask({ method: 'run' });
+  await lab.ask({ method: 'run', scene: 'busy', client: 'naive' });
   loop.disable();
   await panel.until(`host.painted().seen.at(-1)?.[0] >= ${events.length}`);
   const { seen, longTasks, frames } = await panel.page.evaluate<Painted>('host.painted()');

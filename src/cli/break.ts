@@ -35,10 +35,10 @@ export async function breakIt(args: string[]): Promise<number> {
   // Before any server is started.
   if (lab && !lab.search) throw noSearch(id);
   const note = noteTaker(values.json);
-  const [client] = lab ? await codeOf(lab, values.client, note) : [];
+  const [client = { client: values.client }] = lab ? await codeOf(lab, values.client, note) : [];
   return inLaboratory(all, settings, async ({ laboratory, signal, runtime }) => {
     await laboratory.open(id, signal, ({ text: words }) => note(words[language]));
-    const result = await laboratory.search(client ?? {}, { seconds, seed }, signal, (words) => note(words[language]));
+    const result = await laboratory.search(client, { seconds, seed }, signal, (words) => note(words[language]));
     note('');
     const about = { lab: id, client: values.client ?? '', runtime: runtime() };
     process.stdout.write(values.json ? jsonLine(about, result) : plainLines(result));

@@ -1,6 +1,8 @@
 /** Whose code a call runs. */
+
 import { realpath } from 'node:fs/promises';
 import type { Lab } from '../engine/lab.ts';
+import type { Whose } from '../engine/laboratory.ts';
 import { findClient } from '../engine/lookup.ts';
 import { mine } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
@@ -9,17 +11,11 @@ import { interruptible } from './interruption.ts';
 import type { Note } from './note.ts';
 import { language } from './usage.ts';
 
-export interface Chosen {
-  readonly client: string;
-  /** The file that the client 'mine' runs. */
-  readonly mine?: string;
-}
-
 /**
  * The named client's, that of a library, a file's, or each client's in turn.
  * @throws HumanError 'unknown-client', 'no-file', 'unfit-library'; what is wrong when a library cannot be built
  */
-export async function codeOf(lab: Lab, wanted: string | undefined, note: Note): Promise<Chosen[]> {
+export async function codeOf(lab: Lab, wanted: string | undefined, note: Note): Promise<Whose[]> {
   if (wanted === undefined) return lab.clients.map(({ id }) => ({ client: id }));
   if (!/[/\\]|\.\w+$/.test(wanted)) {
     const file = await libraryNamed(lab, wanted, note);

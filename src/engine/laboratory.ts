@@ -3,18 +3,18 @@ import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
 import type { TrialName } from '../protocol/places.ts';
-import { brokenScene, type SearchResult } from '../protocol/search.ts';
+import type { SearchResult } from '../protocol/search.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import { parseSettings, type Settings } from '../protocol/settings.ts';
 import { type Text, text } from '../protocol/text.ts';
 import type { View, ViewMessage } from '../protocol/view.ts';
 import type { Progress, Runtime } from '../runtimes/runtime.ts';
 import type { Service } from '../servers/service.ts';
-import { Aside } from './aside.ts';
+import { Aside, type AsidePlay } from './aside.ts';
 import { emptied } from './emptied.ts';
 import { Found } from './found.ts';
 import type { Lab, Scene } from './lab.ts';
-import { choiceIn, codeOf, findScene, firstChoice, idOf, noLab, noSearch, notReady, unknown } from './lookup.ts';
+import { codeOf, findScene, idOf, noLab, noSearch, notReady, unknown } from './lookup.ts';
 import { namesOf } from './participants.ts';
 import { type Judged, Player } from './player.ts';
 import { Publisher } from './publisher.ts';
@@ -37,20 +37,18 @@ export interface LaboratoryOptions {
   log(line: string): void;
 }
 
-/** What `run` is to run; what is left out stays as it is. */
-export interface Choice {
-  readonly scene?: string | undefined;
-  readonly client?: string | undefined;
-  /** The learner's own file, an absolute path. */
+/** Whose code the clients run. */
+export interface Whose {
+  readonly client: string;
+  /** The learner's own file, an absolute path: what the client 'mine' runs. */
   readonly mine?: string | undefined;
-  /** This time, the scene is played without its faults. */
-  readonly faultless?: boolean | undefined;
 }
 
-/** What {@link Laboratory.runAside} is to run. */
-export interface AsideChoice extends Omit<Choice, 'scene' | 'client'> {
+/** What is to be run. Nothing of it is kept for the next run. */
+export interface Choice extends Whose {
   readonly scene: string;
-  readonly client: string;
+  /** The scene is played without its faults. */
+  readonly faultless?: boolean | undefined;
 }
 
 export interface SearchLimits {
@@ -128,7 +126,7 @@ export class Laboratory {
     if (!lab || !info || lab === this.#lab) return;
     this.#lab = lab;
     this.#forget();
-    this.#publisher.standing({ lab: info, ...choiceIn(lab, this.#publisher.view) });
+    this.#publisher.standing({ lab: info });
   }
 
   /**
@@ -153,7 +151,6 @@ export class Laboratory {
     this.#publisher.standing({
       lab: this.#found.described(info),
       phase: 'starting',
-      ...(changes ? firstChoice(lab) : {}),
       results: changes ? before : view.results,
     });
     try {
@@ -167,44 +164,31 @@ export class Laboratory {
     } catch (error) {
       this.#publisher.standing({ phase: 'closed' });
       throw error;
+    } finally {
+      // Who has asked knows of the lab by the time of the answer.
+      this.#publisher.flush();
     }
   }
 
   /**
-   * Chooses what `run` runs. The client 'mine' runs the learner's own file, from the first time that one is named.
-   * @throws HumanError 'no-lab', 'unknown-scene', 'unknown-client'
-   */
-  choose(choice: Choice): void {
-    const lab = this.#current();
-    const { scene, client, mine: file } = choice;
-    if (scene !== undefined) findScene(lab, scene);
-    if (client !== undefined) codeOf(lab, client, file ?? this.#publisher.view.mine);
-    this.#publisher.standing({
-      ...(scene ? { scene } : {}),
-      ...(client ? { client } : {}),
-      ...(file === undefined ? {} : { mine: file }),
-    });
-  }
-
-  /**
-   * Runs a scene (default: the chosen one) to its verdict. A run under way is ended first.
+   * Runs a scene to its verdict. A run under way is ended first.
    * @param debug the client that waits for a debugger
    * @throws HumanError 'no-lab', 'unknown-scene', 'unknown-client', 'not-ready' when the services do not run
    */
   async run(choice: Choice, signal: AbortSignal, debug?: RunOptions['debug']): Promise<Judged> {
     await this.stop();
-    const lab = this.#current();
-    this.choose(choice);
-    const { view } = this.#publisher;
-    const scene = findScene(lab, view.scene);
-    const client = codeOf(lab, view.client, view.mine);
-    const names = namesOf(scene.processes);
+    const play = this.#playOf(choice);
+    const names = namesOf(play.scene.processes);
     if (debug && !names.includes(debug.process)) throw unknown('client', debug.process, names);
-    if (!this.#isReady()) throw notReady();
-    const { faultless } = choice;
     const ends = AbortSignal.any([signal, this.#ending.signal]);
-    const play = { lab, scene, client, services: this.#services, signal: ends, debug, faultless };
-    return this.#noted(this.#player.play(play));
+    return this.#noted(this.#player.play({ ...play, services: this.#services, signal: ends, debug }));
+  }
+
+  #playOf({ scene, client, mine, faultless }: Choice): AsidePlay {
+    const lab = this.#current();
+    const play = { lab, scene: findScene(lab, scene), client: codeOf(lab, client, mine), faultless };
+    if (!this.#isReady()) throw notReady();
+    return play;
   }
 
   /**
@@ -213,21 +197,13 @@ export class Laboratory {
    * not come to what it should is shown when it is over. A run in sight is ended first.
    * @throws HumanError as {@link run}, and 'cancelled' when it is ended; the signal's reason
    */
-  async runAside({ scene: id, client, mine: own, faultless }: AsideChoice, signal: AbortSignal): Promise<Judged> {
+  async runAside(choice: Choice, signal: AbortSignal): Promise<Judged> {
     if (this.#player.busy) await this.stop();
-    const lab = this.#current();
-    if (!this.#isReady()) throw notReady();
-    const play = {
-      lab,
-      scene: findScene(lab, id),
-      client: codeOf(lab, client, own ?? this.#publisher.view.mine),
-      faultless,
-    };
+    const play = this.#playOf(choice);
     return this.#outOfSight(signal, (ends) =>
       this.#aside.run(play, ends, (evidence) => {
         if (this.#shown) return;
         this.#shown = true;
-        this.choose({ scene: id, client, mine: own });
         this.#player.show(evidence);
       }),
     );
@@ -240,19 +216,17 @@ export class Laboratory {
    * signal's reason
    */
   async search(
-    { client, mine: file }: Choice,
+    { client, mine }: Whose,
     { seconds, seed, most }: SearchLimits,
     signal: AbortSignal,
     progress: (words: Text, fraction: number) => void,
   ): Promise<SearchResult> {
     await this.stop();
-    this.choose({ client, mine: file });
     const lab = this.#current();
     const workload = lab.search;
     if (!workload) throw noSearch(lab.id);
-    const { view } = this.#publisher;
     if (!this.#isReady()) throw notReady();
-    const play = { lab, client: codeOf(lab, view.client, view.mine) };
+    const play = { lab, client: codeOf(lab, client, mine) };
     const map = new PlaceMap(workload.trials && trialsOf(workload.trials, play.client.file));
     this.#map = map;
     const found = (scene: Scene, faults: readonly Text[]): void => this.#keepScene(scene, faults);
@@ -261,7 +235,7 @@ export class Laboratory {
   }
 
   /**
-   * Makes what the last search has tried at a place the scene that it leaves, and chooses that.
+   * Makes what the last search has tried at a place the scene that it leaves.
    * @param place its number in {@link SearchResult}, from 0
    * @throws HumanError 'no-search' when that was not tried
    */
@@ -345,11 +319,12 @@ export class Laboratory {
     return this.#services.has(this.#current().services);
   }
 
-  /** Adds a scene to the current lab, in the place of the one that a search had found before, and chooses it. */
+  /** Adds a scene to the current lab, in the place of the one that a search had found before. */
   #keepScene(scene: Scene, faults: readonly Text[]): void {
     this.#found.take(scene, faults);
     const lab = this.#catalogue.find(({ id }) => id === this.#lab?.id);
-    if (lab) this.#publisher.standing({ lab: this.#found.described(lab), scene: brokenScene });
+    if (lab) this.#publisher.standing({ lab: this.#found.described(lab) });
+    this.#publisher.flush();
   }
 
   /** Latest result of each scene with each client. */

@@ -4,7 +4,6 @@ import { labsFolder } from '../paths.ts';
 import { mine } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
-import type { View } from '../protocol/view.ts';
 import type { Lab, Scene } from './lab.ts';
 
 /** Code that clients can run. */
@@ -34,7 +33,7 @@ export function findClient(lab: Lab, id: string): Lab['clients'][number] {
  * @param own the learner's file, which the client 'mine' runs
  * @throws HumanError 'unknown-client', 'no-file'
  */
-export function codeOf(lab: Lab, client: string, own: string | null): Code {
+export function codeOf(lab: Lab, client: string, own: string | undefined): Code {
   if (client !== mine) return { id: client, file: resolve(labsFolder, findClient(lab, client).file) };
   if (own && isAbsolute(own)) return { id: mine, file: own };
   throw new HumanError(
@@ -42,20 +41,6 @@ export function codeOf(lab: Lab, client: string, own: string | null): Code {
     text('There is no file of yours to run yet.', '还没有可以运行的你自己的代码。'),
     text('Open the exercise first.', '请先打开练习。'),
   );
-}
-
-/** What is chosen in a lab that was not open before. */
-export function firstChoice({ scenes, clients }: Lab): Pick<View, 'scene' | 'client'> {
-  return { scene: scenes[0]?.id ?? '', client: clients[0]?.id ?? '' };
-}
-
-/** What stays chosen in a lab that has changed: all that it still has. */
-export function choiceIn(lab: Lab, { scene, client }: Pick<View, 'scene' | 'client'>): Pick<View, 'scene' | 'client'> {
-  const first = firstChoice(lab);
-  return {
-    scene: lab.scenes.some(({ id }) => id === scene) ? scene : first.scene,
-    client: client === mine || lab.clients.some(({ id }) => id === client) ? client : first.client,
-  };
 }
 
 const chinese = { lab: '实验', scene: '场景', client: '客户端' } as const;

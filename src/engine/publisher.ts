@@ -1,7 +1,15 @@
 /** Sends the view to whoever shows it: a snapshot on request, then numbered batches of changes. */
 
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
-import { applyChange, type Change, emptyView, type Standing, type View, type ViewMessage } from '../protocol/view.ts';
+import {
+  applyChange,
+  type Change,
+  type Chosen,
+  emptyView,
+  type Standing,
+  type View,
+  type ViewMessage,
+} from '../protocol/view.ts';
 
 /** Between two batches, ms: two frames of a 60 Hz screen, since each is drawn when it comes, and drawing takes one. */
 const gap = 33;
@@ -26,7 +34,7 @@ export class Publisher {
     return this.#view;
   }
 
-  standing(standing: Partial<Standing> & { readonly run?: null }): void {
+  standing(standing: Partial<Omit<Standing, keyof Chosen>> & { readonly run?: null }): void {
     this.#change({ type: 'standing', standing });
   }
 

@@ -15,7 +15,7 @@ import type { Opening } from './opening.ts';
 import type { Panel } from './panel.ts';
 import { pickClient, pickLab, pickScene } from './pick.ts';
 import { withProgress } from './progress.ts';
-import type { Session } from './session.ts';
+import type { Choice, Session } from './session.ts';
 
 export interface Parts {
   readonly catalogue: () => Promise<readonly LabInfo[]>;
@@ -92,7 +92,7 @@ export class Actions {
     const { ask, quiet, aside, signal, debug } = manner;
     const lab = await this.lab(target.lab);
     if (!lab) return undefined;
-    const chosen = this.#chosenIn(lab);
+    const chosen = session.chosenIn(lab);
     const scene = target.scene ?? (ask ? await pickScene(lab, session.resultsOf(lab.id), chosen.scene) : chosen.scene);
     if (scene === undefined) return undefined;
     const client = target.client ?? chosen.client;
@@ -103,7 +103,7 @@ export class Actions {
     await this.#open(lab);
     // A scene takes seconds: one that begins before the panel is drawn is half missed.
     if (!aside) await panel.drawn(drawing);
-    // All by name: a lab process that has just started would run the lab's first.
+    this.#choose(aside ? own : { scene, client, ...own });
     const request = { method: 'run', scene, client, ...own, ...(aside ? { aside } : {}) } as const;
     const result = await process.ask(debug ? { ...request, debug: debug.process } : request, {
       ...(signal ? { signal } : {}),
@@ -129,7 +129,7 @@ export class Actions {
   /** The lab and the scene that are meant: the named ones, else the chosen ones. Nothing when the person turns away. */
   async meant(target: Target): Promise<{ lab: LabInfo; scene: SceneInfo } | undefined> {
     const lab = await this.lab(target.lab);
-    const id = lab && (target.scene ?? this.#chosenIn(lab).scene);
+    const id = lab && (target.scene ?? this.#parts.session.chosenIn(lab).scene);
     const scene = lab?.scenes.find((candidate) => candidate.id === id);
     return lab && scene && { lab, scene };
   }
@@ -140,16 +140,11 @@ export class Actions {
   }
 
   /** Chooses what Run runs; the code that is chosen comes into sight. */
-  async choose(choice: { scene?: string | undefined; client?: string | undefined }): Promise<void> {
-    const { session, process, exercises, panel } = this.#parts;
+  async choose(choice: Omit<Choice, 'mine'>): Promise<void> {
+    const { session, exercises, panel } = this.#parts;
     const current = session.standing.lab;
     const own = current && choice.client === mine ? { mine: (await exercises.ensure(current)).fsPath } : {};
-    if (session.live) {
-      await process.ask({ method: 'choose', ...choice, ...own });
-    } else {
-      session.choose({ ...choice, ...own });
-      panel.update(session.snapshot());
-    }
+    this.#choose({ ...choice, ...own });
     const { lab } = session.standing;
     if (lab && choice.client) await this.#showCode(lab, choice.client);
     if (choice.client === mine) panel.show();
@@ -279,11 +274,11 @@ export class Actions {
     return { lab, scene, client };
   }
 
-  /** What is chosen in a lab; its first scene and client while it is not the current one. */
-  #chosenIn(lab: LabInfo): { scene: string; client: string } {
-    const { standing } = this.#parts.session;
-    if (standing.lab?.id === lab.id) return standing;
-    return { scene: lab.scenes[0]?.id ?? '', client: lab.clients[0]?.id ?? '' };
+  #choose(choice: Choice): void {
+    const { session, panel } = this.#parts;
+    session.choose(choice);
+    if (session.live) panel.choose(session.chosen);
+    else panel.update(session.snapshot());
   }
 
   /** The learner's file, as it is in the editor. @throws HumanError 'untrusted-workspace', 'no-folder'… */
@@ -297,7 +292,7 @@ export class Actions {
   }
 
   /** Brings the lab's code and the panel beside it into sight. */
-  async #show(lab: LabInfo, client = this.#chosenIn(lab).client): Promise<void> {
+  async #show(lab: LabInfo, client = this.#parts.session.chosenIn(lab).client): Promise<void> {
     const { session, panel } = this.#parts;
     await this.leaveReplay();
     if (!session.open && session.standing.lab?.id !== lab.id) session.choose({ lab });

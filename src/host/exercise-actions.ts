@@ -91,10 +91,9 @@ export class ExerciseActions {
   async markDone(target: Target = {}): Promise<void> {
     const lab = await this.#actions.lab(target.lab);
     if (!lab) return;
-    const { standing } = this.#parts.session;
-    const scene = target.scene ?? (standing.lab?.id === lab.id ? standing.scene : lab.scenes[0]?.id);
+    const scene = target.scene ?? this.#parts.session.chosenIn(lab).scene;
     const { withMark } = await import('../exercises/progress.ts');
-    if (scene !== undefined) await this.#learning.change(lab, (before) => withMark(before, scene));
+    await this.#learning.change(lab, (before) => withMark(before, scene));
   }
 
   /** Begins an exercise again, once the person has agreed; the file is kept beside the new one. */

@@ -15,7 +15,7 @@ export interface Listeners {
   readonly view: (message: ViewMessage) => void;
   readonly log: (level: Log['level'], line: string) => void;
   /** The process came up; it knows nothing of the one before. */
-  readonly up: () => void;
+  readonly up: (process: LabProcess) => void;
   /** The process is gone; `error` when it went by itself and no request was there to be told. */
   readonly down: (error?: HumanError) => void;
 }
@@ -124,7 +124,7 @@ export class LabProcess {
       stream?.setEncoding('utf8').on('data', (chunk: string) => this.#listeners.log('warn', chunk.trimEnd()));
     }
     this.#listeners.log('info', `Lab process ${child.pid ?? '(not started)'} started.`);
-    this.#listeners.up();
+    this.#listeners.up(this);
     return child;
   }
 

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as vscode from 'vscode';
 import type { SourceLine } from '../protocol/history.ts';
 import type { FromPanel, ToPanel } from '../protocol/panel.ts';
-import type { View, ViewMessage } from '../protocol/view.ts';
+import type { Chosen, View, ViewMessage } from '../protocol/view.ts';
 import { panelType } from './ids.ts';
 import { languageNow } from './language.ts';
 import { panelHtml } from './panel-html.ts';
@@ -19,7 +19,9 @@ const mostLosses = 3;
 
 export class Panel implements vscode.WebviewPanelSerializer {
   readonly #extension: vscode.Uri;
-  readonly #receive: (message: FromPanel) => void;
+  readonly #messages = new vscode.EventEmitter<FromPanel>();
+  /** Each message of the page that is in the protocol; 'ready' asks for a snapshot. */
+  readonly onMessage: vscode.Event<FromPanel> = this.#messages.event;
   #panel: vscode.WebviewPanel | undefined;
   /** What the page has: nothing yet, its script, or also a snapshot that batches can build on. */
   #page: 'blank' | 'ready' | 'in step' = 'blank';
@@ -30,10 +32,8 @@ export class Panel implements vscode.WebviewPanelSerializer {
   /** A run from a file, in sight instead of the lab. */
   #replay: View | undefined;
 
-  /** @param receive called with each message of the page that is in the protocol; 'ready' asks for a snapshot */
-  constructor(extension: vscode.Uri, receive: (message: FromPanel) => void) {
+  constructor(extension: vscode.Uri) {
     this.#extension = extension;
-    this.#receive = receive;
   }
 
   /** Whether the person can see it. */
@@ -109,6 +109,11 @@ export class Panel implements vscode.WebviewPanelSerializer {
     this.#postView(message);
   }
 
+  /** Shows what is chosen; a page without a snapshot gets it with that. */
+  choose(chosen: Chosen): void {
+    if (this.visible && this.#page === 'in step' && !this.#replay) this.#post({ type: 'chosen', chosen });
+  }
+
   /** Moves the playhead to what a line of the code did, if it did anything in the run that is shown. */
   reveal(line: SourceLine): void {
     if (this.visible && this.#page === 'in step') this.#post({ type: 'reveal', line });
@@ -178,7 +183,7 @@ export class Panel implements vscode.WebviewPanelSerializer {
       this.speak();
       if (this.#replay) return this.#postReplay(this.#replay);
     }
-    this.#receive(read);
+    this.#messages.fire(read);
   }
 
   #postReplay(view: View): void {

@@ -1,32 +1,25 @@
-/** What this window knows of its lab: the lab process's view without the run's events, and each lab's results. */
+/** What this window knows of its lab: what is chosen, the lab process's view without the run's events, and each lab's results. */
+
 import type { LabInfo } from '../protocol/catalogue.ts';
+import { codeChoices } from '../protocol/choices.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../protocol/history.ts';
-import type { Standing, ViewMessage } from '../protocol/view.ts';
+import type { Chosen, Standing, ViewMessage } from '../protocol/view.ts';
 
 export type Result = Standing['results'][number];
 
 /** By lab. */
 export type Results = Readonly<Record<string, readonly Result[]>>;
 
-const nothing: Standing = {
-  lab: null,
-  services: [],
-  scene: '',
-  client: '',
-  mine: null,
-  phase: 'closed',
-  results: [],
-};
+const nothing: Standing = { lab: null, services: [], scene: '', client: '', mine: null, phase: 'closed', results: [] };
 
 /** What Run runs; `mine` is the learner's own file, an absolute path. */
-interface Choice {
+export interface Choice {
   readonly scene?: string | undefined;
   readonly client?: string | undefined;
   readonly mine?: string | undefined;
 }
 
 export class Session {
-  readonly #keep: (choice: Choice) => void;
   #standing = nothing;
   #header: RunHeader | undefined;
   #verdict: Verdict | undefined;
@@ -36,17 +29,10 @@ export class Session {
   readonly #listeners = new Set<() => void>();
 
   /**
-   * @param keep called when the lab process has taken a lab over, which it does with its first scene and client, and the
-   * person had chosen others: it is to be told
    * @param results those of earlier windows
    * @param save called with all results whenever there is another
    */
-  constructor(
-    keep: (choice: Choice) => void = () => {},
-    results: Results = {},
-    save: (results: Results) => void = () => {},
-  ) {
-    this.#keep = keep;
+  constructor(results: Results = {}, save: (results: Results) => void = () => {}) {
     this.#results = new Map(Object.entries(results));
     this.#save = save;
   }
@@ -65,7 +51,7 @@ export class Session {
     return this.#verdict;
   }
 
-  /** Whether the lab process has a current lab; until then what is chosen is known here alone. */
+  /** Whether the lab process has a current lab. */
   get live(): boolean {
     return this.#live;
   }
@@ -86,23 +72,33 @@ export class Session {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Takes a message of the lab process; returns it as the panel is to have it. */
+  /** What Run runs. */
+  get chosen(): Chosen {
+    const { scene, client, mine } = this.#standing;
+    return { scene, client, mine };
+  }
+
+  /** What is chosen in a lab, as far as it has that (still); otherwise its first scene and its first client. */
+  chosenIn(lab: LabInfo): Chosen {
+    const { scene, client, mine } = this.#standing.lab?.id === lab.id ? this.#standing : nothing;
+    return { scene: among(lab.scenes, scene), client: among(codeChoices(lab), client), mine };
+  }
+
+  /** Takes a message of the lab process; returns it as the panel is to have it, with what is chosen. */
   receive(message: ViewMessage): ViewMessage {
-    const before = this.#live ? undefined : this.#standing;
-    const shown = message.type === 'snapshot' ? this.#receiveSnapshot(message) : this.#receiveBatch(message);
-    if (before && this.#live) this.#takenOver(before);
-    return shown;
+    return message.type === 'snapshot' ? this.#receiveSnapshot(message) : this.#receiveBatch(message);
   }
 
   #receiveBatch(message: Extract<ViewMessage, { type: 'batch' }>): ViewMessage {
     for (const change of message.changes) {
       if (change.type === 'events') this.#note(change.events);
-      else if (change.type === 'run') this.#begin(change.header);
+      else if (change.type === 'run') this.#follow(change.header);
       else this.#stand(change.standing as Partial<Standing> & { run?: null });
     }
     // A run's many events change nothing here, but its verdict does.
-    if (message.changes.some((change) => change.type !== 'events' || change.events.some(isVerdict))) this.#changed();
-    return message;
+    if (message.changes.every((change) => change.type === 'events' && !change.events.some(isVerdict))) return message;
+    this.#changed();
+    return { ...message, changes: [...message.changes, { type: 'standing', standing: this.chosen }] };
   }
 
   /** The lab process is gone, and the services with it; the lab stays chosen, so that Run starts it again. */
@@ -112,16 +108,10 @@ export class Session {
     this.#changed();
   }
 
-  /** Chooses a lab, a scene or a client while no lab is open: the panel shows it, and Run starts it. */
+  /** Chooses a scene or a client; or a lab, while none is open: the panel shows it, and Run starts it. */
   choose({ lab, ...choice }: Choice & { lab?: LabInfo }): void {
     const before = lab
-      ? {
-          ...nothing,
-          lab,
-          scene: lab.scenes[0]?.id ?? '',
-          client: lab.clients[0]?.id ?? '',
-          results: [...this.resultsOf(lab.id)],
-        }
+      ? { ...nothing, ...this.chosenIn(lab), lab, results: [...this.resultsOf(lab.id)] }
       : this.#standing;
     const { scene = before.scene, client = before.client, mine = before.mine } = choice;
     this.#standing = { ...before, scene, client, mine };
@@ -137,26 +127,23 @@ export class Session {
     const { run, ...standing } = message.view;
     // A process that has just come up knows of no lab; what the person has in sight stays.
     if (!standing.lab && this.#standing.lab) return { ...message, view: { ...this.#standing, run: null } };
-    this.#standing = standing;
-    this.#live = standing.lab !== null;
+    this.#stand(standing);
     this.#begin(run?.header);
     this.#note(run?.events ?? []);
     this.#changed();
-    return message;
-  }
-
-  #takenOver({ lab, scene, client, mine }: Standing): void {
-    const { standing } = this;
-    if (lab?.id !== standing.lab?.id || (scene === standing.scene && client === standing.client)) return;
-    // One that a search had found is gone with the lab process that found it.
-    if (!standing.lab?.scenes.some(({ id }) => id === scene)) return;
-    this.#keep({ scene, client, ...(mine === null ? {} : { mine }) });
+    return { ...message, view: { ...this.#standing, run } };
   }
 
   #stand({ run, ...standing }: Partial<Standing> & { run?: null }): void {
-    this.#standing = { ...this.#standing, ...standing };
+    this.#standing = { ...this.#standing, ...standing, ...(standing.lab ? this.chosenIn(standing.lab) : this.chosen) };
     this.#live ||= Boolean(standing.lab);
     if (run === null) this.#begin(undefined);
+  }
+
+  /** A run that comes into sight is chosen, also one that nobody has asked for by name: what a search has found. */
+  #follow(header: RunHeader): void {
+    this.#standing = { ...this.#standing, scene: header.scene, client: header.client };
+    this.#begin(header);
   }
 
   #begin(header: RunHeader | undefined): void {
@@ -176,6 +163,10 @@ export class Session {
     }
     for (const listener of this.#listeners) listener();
   }
+}
+
+function among(all: readonly { readonly id: string }[], wanted: string): string {
+  return (all.find(({ id }) => id === wanted) ?? all[0])?.id ?? '';
 }
 
 function isVerdict(event: HistoryEvent): event is Verdict {

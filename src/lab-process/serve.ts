@@ -59,14 +59,11 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       await laboratory.open(lab, signal, tell, results);
     },
     workspace: ({ folders }) => workspace.look(folders),
-    choose: (choice) => laboratory.choose(choice),
-    run: async ({ id, debug, aside, scene, client, ...choice }, signal) => {
+    run: async ({ id, debug, aside, ...choice }, signal) => {
       await workspace.refresh(laboratory.current);
-      if (aside && scene !== undefined && client !== undefined) {
-        return laboratory.runAside({ scene, client, ...choice }, signal);
-      }
+      if (aside) return laboratory.runAside(choice, signal);
       return laboratory.run(
-        { scene, client, ...choice },
+        choice,
         signal,
         debug === undefined
           ? undefined

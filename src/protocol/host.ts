@@ -12,9 +12,9 @@ const id = v.pipe(v.number(), v.integer());
 export const faultRequest = v.object({ fault: faultKind, target: v.string(), on: v.boolean() });
 
 const choice = {
-  scene: v.optional(v.string()),
-  client: v.optional(v.string()),
-  /** The learner's own file, an absolute path; it is what the client 'mine' runs from now on. */
+  scene: v.string(),
+  client: v.string(),
+  /** The learner's own file, an absolute path: what the client 'mine' runs. */
   mine: v.optional(v.string()),
 };
 
@@ -26,7 +26,6 @@ export const request = v.variant('method', [
   v.object({ id, method: v.literal('open'), lab: v.string(), results: v.optional(v.array(result)) }),
   /** The workspace's folders, absolute paths: their labs can be opened from now on. The answer is {@link workspaceLabs}; nothing of them is run. */
   v.object({ id, method: v.literal('workspace'), folders: v.array(v.string()) }),
-  v.object({ id, method: v.literal('choose'), ...choice }),
   /**
    * Runs a scene to its verdict; the answer is the verdict event. `debug`: the client that waits for a debugger. `aside`: out of
    * sight, beside others that are asked for at the same time.
@@ -47,7 +46,7 @@ export const request = v.variant('method', [
     seconds: v.pipe(v.number(), v.minValue(1), v.maxValue(searchSeconds.most)),
     seed: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),
   }),
-  /** Makes one of the trials of the last search a scene of the lab, and chooses it. `place`: its number in the result, from 0. */
+  /** Makes one of the trials of the last search a scene of the lab. `place`: its number in the result, from 0. */
   v.object({ id, method: v.literal('take'), place: v.pipe(v.number(), v.integer()), trial: v.picklist(trialNames) }),
   /** Ends the running scene, or the search; a scene's verdict says so. */
   v.object({ id, method: v.literal('stop') }),

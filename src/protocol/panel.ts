@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { sourceLine } from './history.ts';
 import { faultRequest } from './host.ts';
-import { run, viewMessage } from './view.ts';
+import { chosen, run, viewMessage } from './view.ts';
 
 const name = v.pipe(v.string(), v.maxLength(200));
 
@@ -39,6 +39,7 @@ export type ExerciseProgress = v.InferOutput<typeof exerciseProgress>;
 export const toPanel = v.variant('type', [
   v.object({ type: v.literal('hello'), language: v.picklist(['en', 'zh-cn']) }),
   v.object({ type: v.literal('view'), message: viewMessage }),
+  v.object({ type: v.literal('chosen'), chosen }),
   v.object({ type: v.literal('exercise'), ...exerciseProgress.entries }),
   /** The latest run of a scene with each client, then the one before it of each; but for the one that the view has. */
   v.object({ type: v.literal('past'), runs: v.array(run) }),

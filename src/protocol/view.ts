@@ -1,5 +1,5 @@
 /**
- * What the panel shows, as data. The lab process owns it; it leaves as a snapshot with a sequence number
+ * What the panel shows, as data. The lab process owns all but the choice; it leaves as a snapshot with a sequence number
  * and then as numbered batches of changes. Both sides apply changes with the same function.
  */
 import * as v from 'valibot';
@@ -37,14 +37,19 @@ export const result = v.object({
   before: v.optional(v.string()),
 });
 
-const standing = v.object({
-  lab: v.nullable(labInfo),
-  services: v.array(serviceStatus),
-  /** The scene and the client that are chosen: what Run runs. */
+/** What Run runs. The editor owns it, and puts it into the view on its way to the panel. */
+export const chosen = v.object({
   scene: v.string(),
   client: v.string(),
   /** The learner's own file, which the client 'mine' runs: an absolute path. */
   mine: v.nullable(v.string()),
+});
+export type Chosen = v.InferOutput<typeof chosen>;
+
+const standing = v.object({
+  lab: v.nullable(labInfo),
+  services: v.array(serviceStatus),
+  ...chosen.entries,
   phase,
   /** Latest result of each scene with each client. */
   results: v.array(result),

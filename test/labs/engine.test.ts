@@ -101,7 +101,10 @@ describe('a run', function () {
     assert.equal(verdict.reason, 'service-down');
     assert.equal(verdict.expected, false);
     assert.equal(view.services[0]?.state, 'failed');
-    await assert.rejects(laboratory.run({}, never), (error: HumanError) => error.code === 'not-ready');
+    await assert.rejects(
+      laboratory.run({ scene: 'crash', client: 'naive' }, never),
+      (error: HumanError) => error.code === 'not-ready',
+    );
 
     await laboratory.open(lab.id, never, () => {});
     const again = await laboratory.run({ scene: 'one-at-a-time', client: 'reference' }, never);

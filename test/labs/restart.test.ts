@@ -114,7 +114,7 @@ describe('a process that was killed', function () {
   });
 
   it('is started again by the learner', async () => {
-    const running = laboratory.run({ scene: byLearner.id }, never);
+    const running = laboratory.run({ scene: byLearner.id, client: 'naive' }, never);
     await asked.promise;
     await laboratory.fault('kill', 'south', true);
     await laboratory.fault('kill', 'south', false);
@@ -123,7 +123,7 @@ describe('a process that was killed', function () {
   });
 
   it('stays dead when the run ends first', async () => {
-    const running = laboratory.run({ scene: byLearner.id }, never);
+    const running = laboratory.run({ scene: byLearner.id, client: 'naive' }, never);
     await asked.promise;
     await laboratory.fault('kill', 'south', true);
     const back = laboratory.fault('kill', 'south', false);

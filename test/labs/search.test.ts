@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
+import type { Laboratory, Whose } from '../../src/engine/laboratory.ts';
 import { readHistory } from '../../src/history/read.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { clientEntry, labsFolder } from '../../src/paths.ts';
@@ -55,14 +55,14 @@ describe('a search for what breaks a lock', function () {
   });
 
   /** Searches, and counts the tries. */
-  async function search(choice: object, seed: number, seconds: number): Promise<SearchResult & { told: string[] }> {
+  async function search(choice: Whose, seed: number, seconds: number): Promise<SearchResult & { told: string[] }> {
     const told: string[] = [];
     const result = await laboratory.search(choice, { seed, seconds }, never, ({ en }) => told.push(en));
     return { ...result, told };
   }
 
   /** Plays so many schedules, of which none breaks the code, not even by chance. */
-  async function survives(choice: object, seed: number, tries: number): Promise<void> {
+  async function survives(choice: Whose, seed: number, tries: number): Promise<void> {
     const result = await laboratory.search(choice, { seed, seconds: 600, most: tries }, never, () => {});
     assert.equal(result.found, false, JSON.stringify(result));
     assert.equal(result.tries, tries);
@@ -86,7 +86,7 @@ describe('a search for what breaks a lock', function () {
       // In sight were the playbacks, and none of the tries; of all of them one history is there.
       assert.equal(runs, result.playbacks.of);
       assert.equal(view.phase, 'ready');
-      assert.equal(view.scene, 'break');
+      assert.equal(view.run?.header.scene, 'break');
       assert.deepEqual(view.run?.events.at(-1), verdict);
       const scene = view.lab?.scenes.at(-1);
       assert.equal(scene?.id, 'break');
@@ -111,9 +111,8 @@ describe('a search for what breaks a lock', function () {
   it('leaves what it has found as a scene of the lab, which can be run on other code', async () => {
     const naive = await laboratory.run({ scene: 'break', client: 'reference' }, never);
     assert.equal(naive.verdict.outcome, 'holds', naive.verdict.sentence.en);
-    assert.equal(view.scene, 'break');
-    laboratory.choose({ scene: 'crash' });
-    const other = await laboratory.run({ client: 'naive' }, never);
+    assert.equal(view.run?.header.scene, 'break');
+    const other = await laboratory.run({ scene: 'crash', client: 'naive' }, never);
     assert.equal(other.verdict.outcome, 'holds');
   });
 
@@ -142,7 +141,7 @@ describe('a search for what breaks a lock', function () {
     const names: (string | undefined)[] = [];
     // Somebody else has to come for the lock while its new holder works, which a busy machine may prevent.
     while (names.length < 5 && names.at(-1) !== 'held-by-two') {
-      const { verdict } = await laboratory.run({ client: 'naive' }, never);
+      const { verdict } = await laboratory.run({ scene: 'break', client: 'naive' }, never);
       names.push(verdict.name ?? verdict.reason);
     }
     assert.equal(names.at(-1), 'held-by-two', names.join());
@@ -153,13 +152,12 @@ describe('a search for what breaks a lock', function () {
   if (proving) it('does not break the solution in 10 tries', () => survives({ client: mine, mine: solution }, 22, 10));
 
   it('says that nothing was found, and leaves the view as it was', async () => {
-    laboratory.choose({ scene: 'crash' });
     runs = 0;
     const result = await search({ client: 'reference' }, 5, 3);
     assert.deepEqual([result.found, result.seed], [false, 5]);
     assert.ok(result.ms >= 3000 && result.tries > 0);
     laboratory.snapshot();
-    assert.deepEqual([runs, view.scene, view.phase], [0, 'crash', 'ready']);
+    assert.deepEqual([runs, view.phase], [0, 'ready']);
   });
 
   /** A search that has begun: it has told what it tries. */

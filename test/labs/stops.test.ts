@@ -150,7 +150,7 @@ describe('a stop', function () {
 
   it('is left out with the faults of its scene', async () => {
     const never = new AbortController().signal;
-    const { verdict } = await laboratory.run({ scene: neverThere.id, faultless: true }, never);
+    const { verdict } = await laboratory.run({ scene: neverThere.id, client: 'naive', faultless: true }, never);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 });

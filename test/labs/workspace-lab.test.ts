@@ -48,7 +48,7 @@ describe('the lab of a workspace', function () {
       assert.deepEqual([...files], [join(lab.folder ?? '', 'naive.ts')]);
     });
 
-    it('is replaced while it is open: what is still there stays chosen', async () => {
+    it('is replaced while it is open', async () => {
       const data = await fixtureFile();
       const workspace = await mkdtemp(join(tmpdir(), 'dlab-workspace-'));
       const offer = async (scenes: typeof data.scenes): Promise<void> => {
@@ -61,12 +61,13 @@ describe('the lab of a workspace', function () {
       };
       await offer(data.scenes);
       await laboratory.open('changing', never, () => {});
-      laboratory.choose({ scene: 'crash', client: 'reference' });
+      const crash = { scene: 'crash', client: 'reference' };
       await offer(data.scenes.slice(1));
-      const { verdict } = await laboratory.run({}, never);
+      const { verdict } = await laboratory.run(crash, never);
       assert.equal(verdict.name, 'recovered');
       await offer(data.scenes.slice(3));
-      const other = await laboratory.run({}, never);
+      await assert.rejects(laboratory.run(crash, never), { code: 'unknown-scene' });
+      const other = await laboratory.run({ ...crash, scene: 'lost-reply' }, never);
       assert.equal(other.verdict.name, 'lost-reply-survived');
       await rm(workspace, { recursive: true });
     });

@@ -64,11 +64,12 @@ describe('the lab process, told of a workspace', function () {
 
   it('says why it does not run a lab that broke while it was open, and runs it when it is mended', async () => {
     const file = join(await writeLab(workspace, 'one', '{'), 'lab.json');
-    const refusal = await process.ask({ method: 'run' }).catch((error: HumanError) => error);
+    const run = { method: 'run', scene: 'lost-reply', client: 'reference' } as const;
+    const refusal = await process.ask(run).catch((error: HumanError) => error);
     assert.equal((refusal as HumanError).code, 'broken-lab');
     assert.ok((refusal as HumanError).text.en.startsWith(`${file}:1:2: this is not JSON`));
     await writeLab(workspace, 'one', await fixtureWith('lost-reply'));
-    const judged = (await process.ask({ method: 'run', client: 'reference' })) as Judged;
+    const judged = (await process.ask(run)) as Judged;
     assert.equal(judged.verdict.outcome, 'holds');
   });
 

@@ -35,7 +35,7 @@ const lab = new LabProcess(
 try {
   await lab.ask({ method: 'configure', settings: JSON.parse(settings) });
   await lab.ask({ method: 'open', lab: 'hazards' });
-  const verdict = await lab.ask({ method: 'run', scene: 'ten-clients' });
+  const verdict = await lab.ask({ method: 'run', scene: 'ten-clients', client: 'naive' });
   process.send?.({ failed: JSON.stringify(verdict) });
 } catch (error) {
   process.send?.({ failed: String(error) });

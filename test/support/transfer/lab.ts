@@ -67,7 +67,7 @@ export async function played(
   laboratory: Laboratory,
   { id }: Scene,
 ): Promise<{ readonly verdict: Verdict; readonly events: readonly HistoryEvent[]; readonly header: RunHeader }> {
-  const { verdict, file: path } = await laboratory.run({ scene: id }, never);
+  const { verdict, file: path } = await laboratory.run({ scene: id, client: 'naive' }, never);
   const { header, events } = (await readHistory(path)).history;
   return { verdict, header, events: events.toSorted((a, b) => a.time - b.time || a.index - b.index) };
 }

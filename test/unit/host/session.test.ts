@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { Session } from '../../../src/host/session.ts';
 import { outcomeIcon, sceneLine, statusLine } from '../../../src/host/tree-model.ts';
 import type { LabInfo } from '../../../src/protocol/catalogue.ts';
-import type { Verdict } from '../../../src/protocol/history.ts';
+import type { RunHeader, Verdict } from '../../../src/protocol/history.ts';
 import { text } from '../../../src/protocol/text.ts';
 import type { Change, ViewMessage } from '../../../src/protocol/view.ts';
-import { emptyView } from '../../../src/protocol/view.ts';
+import { applyChange, emptyView } from '../../../src/protocol/view.ts';
 
 const scene = (id: string, en: string, zh: string): LabInfo['scenes'][number] => ({
   id,
@@ -39,7 +39,7 @@ let seq = 0;
 const batch = (...changes: Change[]): ViewMessage => ({ type: 'batch', seq: ++seq, now: -1, changes });
 const opened: Change = {
   type: 'standing',
-  standing: { lab, phase: 'ready', scene: 'two', client: 'naive', results: [] },
+  standing: { lab, phase: 'ready', results: [] },
 };
 
 describe('the session', () => {
@@ -80,33 +80,36 @@ describe('the session', () => {
     assert.deepEqual([shown.view.lab?.id, shown.view.scene, shown.view.client], ['redis-lock', 'one', 'reference']);
   });
 
-  it('has the lab process told what was chosen before it took the lab over', () => {
-    const told: unknown[] = [];
-    session = new Session((choice) => told.push(choice));
-    const taken = { lab, scene: 'one', client: 'naive', mine: null };
-    session.choose({ lab });
-    session.receive(batch({ type: 'standing', standing: taken }));
-    assert.deepEqual(told, [], 'nothing but the first was chosen');
-    session.closed();
-    session.choose({ scene: 'two' });
-    session.choose({ client: 'mine', mine: '/w/mine.ts' });
-    session.receive(batch({ type: 'standing', standing: { phase: 'closed' } }));
-    assert.deepEqual(told, [], 'not taken over yet');
-    session.receive(batch({ type: 'standing', standing: taken }));
-    session.receive(batch({ type: 'standing', standing: { ...taken, scene: 'two' } }));
-    assert.deepEqual(told, [{ scene: 'two', client: 'mine', mine: '/w/mine.ts' }]);
-    session.closed();
-    session.receive(batch({ type: 'standing', standing: { ...taken, lab: { ...lab, id: 'other' } } }));
-    assert.equal(told.length, 1, 'what was chosen in another lab is not meant');
-    session.closed();
-    session.choose({ lab });
-    session.choose({ scene: 'found' });
-    session.receive(batch({ type: 'standing', standing: taken }));
-    assert.equal(told.length, 1, 'a scene that the lab does not have any more cannot be chosen');
+  it('keeps what was chosen when the lab process takes the lab over, and tells the panel', () => {
+    const chosen = { scene: 'two', client: 'mine', mine: '/w/mine.ts' };
+    session.choose({ lab, ...chosen });
+    const taken = session.receive(batch(opened));
+    assert.ok(taken.type === 'batch');
+    assert.partialDeepStrictEqual(taken.changes.reduce(applyChange, emptyView), chosen);
+    const anew = session.receive({ type: 'snapshot', seq, now: -1, view: { ...emptyView, lab } });
+    assert.partialDeepStrictEqual(anew, { view: chosen });
+  });
+
+  it('chooses the first of what a lab does not have any more, and in another lab', () => {
+    session.choose({ lab, scene: 'two', client: 'mine', mine: '/w/mine.ts' });
+    session.receive(batch({ type: 'standing', standing: { lab: { ...lab, scenes: lab.scenes.slice(0, 1) } } }));
+    assert.deepEqual(session.chosen, { scene: 'one', client: 'mine', mine: '/w/mine.ts' });
+    session.receive(batch({ type: 'standing', standing: { lab: { ...lab, id: 'other' } } }));
+    assert.deepEqual(session.chosen, { scene: 'one', client: 'naive', mine: null });
+  });
+
+  it('chooses a run that comes into sight, and does not go back to it with a snapshot', () => {
+    const header = { run: 'r1', scene: 'two', client: 'reference' } as RunHeader;
+    session.receive(batch(opened, { type: 'run', header }));
+    assert.deepEqual(session.chosen, { scene: 'two', client: 'reference', mine: null });
+    session.choose({ scene: 'one' });
+    session.receive({ type: 'snapshot', seq, now: -1, view: { ...emptyView, lab, run: { header, events: [] } } });
+    assert.equal(session.chosen.scene, 'one');
   });
 
   it('keeps the lab but no services when the lab process is gone', () => {
     session.receive(batch(opened));
+    session.choose({ scene: 'two' });
     session.closed();
     assert.deepEqual([session.open, session.live, session.standing.lab?.id], [false, false, 'redis-lock']);
     const snapshot = session.snapshot();
@@ -123,7 +126,7 @@ describe('the session', () => {
   it('begins with the results of earlier windows, and has each new one saved', () => {
     const result = { scene: 'two', client: 'naive', outcome: 'violated', expected: true } as const;
     const saved: unknown[] = [];
-    session = new Session(undefined, { 'redis-lock': [result] }, (results) => saved.push(results));
+    session = new Session({ 'redis-lock': [result] }, (results) => saved.push(results));
     session.choose({ lab });
     assert.deepEqual(session.standing.results, [result]);
     const another = { ...result, client: 'reference', outcome: 'holds' } as const;

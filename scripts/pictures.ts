@@ -1,6 +1,6 @@
 /**
  * `npm run pictures`: takes the pictures of READMEs, walkthrough and gallery anew, and writes the pages of the gallery.
- * The gallery shows runs that are kept in `test/recorded`; the READMEs show VS Code, which needs `npm run package` before.
+ * The gallery shows runs that are kept in the labs' folders; the READMEs show VS Code, which needs `npm run package` before.
  */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

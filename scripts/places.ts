@@ -3,11 +3,12 @@
  * `npm run test:places -- <lab> [--seconds 60] [file…]`, on processes. Exit code 1 when a right one broke, or a wrong one held.
  * Of other files those are wrong that lie in a folder of that name.
  */
-import { globSync } from 'node:fs';
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { answersOf, asFile } from '../src/authoring/answers.ts';
 import { labs } from '../src/labs/index.ts';
 import { labsFolder } from '../src/paths.ts';
 import { mine } from '../src/protocol/catalogue.ts';
@@ -26,10 +27,7 @@ if (!lab || !(seconds > 0)) {
   process.stderr.write(`usage: npm run test:places -- <${ids}> [--seconds 60] [file…]\n`);
   process.exit(2);
 }
-const answers = [
-  ...globSync(join(labsFolder, lab.id, 'answers/{right,wrong}/*.ts')).sort(),
-  join(labsFolder, lab.exercise.solution),
-];
+const answers = [...answersOf(lab).map(({ file }) => file), join(labsFolder, lab.exercise.solution)];
 const files = named.length > 0 ? named.map((file) => resolve(file)) : answers;
 
 function linesOf(file: string, result: SearchResult, isWrong: boolean): string {
@@ -58,7 +56,9 @@ let amiss = 0;
 try {
   await laboratory.open(lab.id, never, () => {});
   for (const file of files) {
-    const result = await laboratory.search({ client: mine, mine: file }, { seconds, seed: 1 }, never, () => {});
+    const result = await asFile(lab, file, (own) =>
+      laboratory.search({ client: mine, mine: own }, { seconds, seed: 1 }, never, () => {}),
+    );
     const isWrong = /[/\\]wrong[/\\]/.test(file);
     if (isWrong !== result.found) amiss += 1;
     process.stdout.write(linesOf(file, result, isWrong));

@@ -3,9 +3,11 @@
  * on real servers, but only what is made of something else than when it was recorded; then it writes the golden files.
  * Exit code 1 when code did not come to what is said of it, however often it was played.
  */
+
 import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { asFile } from '../src/authoring/answers.ts';
 import { inLaboratory } from '../src/cli/laboratory.ts';
 import { catalogueOf } from '../src/engine/catalogue.ts';
 import type { Lab } from '../src/engine/lab.ts';
@@ -61,9 +63,11 @@ function staleOf(lab: Lab, code: Code): Run | undefined {
 /** Plays a run until it comes to what is said of its code. Resolves with whether it did. */
 async function record(lab: Lab, run: Run, play: Play): Promise<boolean> {
   const { code, scene } = run;
-  const client = code.kind === 'client' ? { client: code.id } : { client: mine, mine: code.file };
+  const client = code.kind === 'client' ? code.id : mine;
   for (let i = 0; i < tries; i++) {
-    const { verdict, file, duration } = await play({ scene: scene.id, ...client });
+    const { verdict, file, duration } = await asFile(lab, code.file, (own) =>
+      play({ scene: scene.id, client, mine: own }),
+    );
     const { outcome, reason = '', name = reason, sentence } = verdict;
     // Where nothing was asked of the code yet, it has shown nothing.
     const begun = readFileSync(file, 'utf8').includes('"type":"invoke"');

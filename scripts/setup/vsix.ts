@@ -13,7 +13,7 @@ const sources = [
   '.vscodeignore',
   '{README,CHANGELOG}*.md',
   'LICENSE',
-  'scripts/{build,package,catalogue}.ts',
+  'scripts/{build,package,catalogue,listings}.ts',
 ];
 
 /** Names the sources that the package was made of. */

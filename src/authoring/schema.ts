@@ -92,7 +92,7 @@ export const step: v.GenericSchema<unknown, Step> = v.lazy((input): v.GenericSch
 });
 const steps: v.GenericSchema<unknown, Step[]> = v.array(step);
 
-const judge = v.variant('check', [
+export const judge = v.variant('check', [
   v.pipe(
     v.strictObject({ check: v.literal('mutual-exclusion'), key: v.optional(key) }),
     about('Nobody else has the lock while one holds it.', '任何时刻只有一个客户端持有锁。'),
@@ -117,7 +117,7 @@ const claim = v.picklist(['holds', 'violated']);
 const file = v.pipe(v.string(), v.nonEmpty(), about('A file in the folder of the lab.', '实验文件夹里的文件。'));
 const slug = v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]*$/));
 
-const scene = v.strictObject({
+export const scene = v.strictObject({
   id: v.pipe(slug, about('As in the guides’ heading {#id}.', '与指南标题里的 {#id} 相同。')),
   clients: v.pipe(
     v.array(v.pipe(v.string(), v.regex(/^[A-Z][A-Za-z0-9]*$/))),
@@ -132,13 +132,16 @@ export type SceneData = v.InferOutput<typeof scene>;
 
 export const labFile = v.strictObject({
   $schema: v.optional(v.string()),
-  track,
+  track: v.pipe(track, about('Where the tree lists it.', '实验在列表里归入哪一类。')),
   services: v.pipe(
     v.array(v.picklist(commonKinds)),
     v.minLength(1),
     about('The servers that the lab starts.', '实验要启动的服务器。'),
   ),
-  role: v.pipe(v.picklist(['lock']), about('What the clients’ code is.', '客户端代码扮演的角色。')),
+  role: v.pipe(
+    v.picklist(['lock']),
+    about('What the clients’ code is; a lock needs "redis".', '客户端代码扮演的角色；锁需要 "redis"。'),
+  ),
   key,
   ttl: v.pipe(
     milliseconds,

@@ -1,23 +1,37 @@
 /** Proves a lab: that each of the things it says of itself is so, on real servers. */
+
 import { resolve } from 'node:path';
-import { isToBeSolved, type Lab, type Scene } from '../engine/lab.ts';
+import { hardestFirst, isToBeSolved, type Lab, type Scene } from '../engine/lab.ts';
 import type { Laboratory } from '../engine/laboratory.ts';
 import type { Judged } from '../engine/player.ts';
 import { labsFolder } from '../paths.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
+import { HumanError } from '../protocol/errors.ts';
 import type { Verdict } from '../protocol/history.ts';
 import { tallyOf } from '../protocol/places.ts';
 import type { SearchResult } from '../protocol/search.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
+import { type Answer, answersOf, asFile } from './answers.ts';
 
-export const claims = ['readable', 'guides', 'exercise', 'solution', 'outcome', 'cause', 'places', 'reset'] as const;
+export const claims = [
+  'readable',
+  'guides',
+  'exercise',
+  'solution',
+  'outcome',
+  'cause',
+  'answer',
+  'places',
+  'reset',
+] as const;
 
 /** One thing that a lab says of itself, and whether it is so. */
 export interface Claim {
   /**
    * readable: its files are in order. guides: both say the same. exercise: as given, it breaks a scene.
    * solution: it holds. outcome: a client does what is said of it. cause: without its faults a scene is not violated.
+   * answer: a right one holds in every scene, a wrong one breaks in some.
    * places: nothing breaks the solution between two of its commands. reset: the servers are as they were.
    */
   readonly claim: (typeof claims)[number];
@@ -104,7 +118,8 @@ function claimsOf(
       return [told, play(scene, { client, faultless: true }).then((judged) => cause(scene, client, judged))];
     }),
   );
-  return [given, ...solved, ...outcomes];
+  const answers = answersOf(lab).map((one) => answer(lab, one, (scene, file) => play(scene, own(file))));
+  return [given, ...solved, ...outcomes, ...answers];
 }
 
 /** That a lab has an info at all proves it: `describeLab` compares its guides. */
@@ -122,10 +137,7 @@ function guides({ scenes, exercise: { hints } }: LabInfo): Claim {
 
 /** Played until it breaks: first where the lab says that its clients do. */
 async function exercise(lab: Lab, play: (scene: Scene) => Promise<Judged>): Promise<Claim> {
-  const breaks = (scene: Scene): boolean => Object.values(scene.expect).includes('violated');
-  const own = lab.scenes.filter(isToBeSolved);
-  const scenes = [...own.filter(breaks), ...own.filter((scene) => !breaks(scene))];
-  for (const scene of scenes) {
+  for (const scene of hardestFirst(lab)) {
     const { verdict, file } = await play(scene);
     const { outcome: came, reason = '', sentence } = verdict;
     const about = { claim: 'exercise', scene: scene.id, history: file } as const;
@@ -149,6 +161,30 @@ async function exercise(lab: Lab, play: (scene: Scene) => Promise<Judged>): Prom
     '练习的初始代码在所有场景里都守住了：没有什么可改的。',
   );
   return { claim: 'exercise', proven: false, sentence: nothing };
+}
+
+/** Played until it does not hold. */
+async function answer(
+  lab: Lab,
+  { id, kind, file }: Answer,
+  play: (scene: Scene, file: string) => Promise<Judged>,
+): Promise<Claim> {
+  const about = { claim: 'answer', client: id } as const;
+  try {
+    return await asFile(lab, file, async (whole) => {
+      for (const scene of hardestFirst(lab)) {
+        const { verdict, file: history } = await play(scene, whole);
+        if (verdict.outcome === 'holds' || (kind === 'wrong' && verdict.outcome === 'unknown')) continue;
+        const broke = verdict.outcome === 'violated' || unfinished.includes(verdict.reason ?? '');
+        return { ...about, scene: scene.id, proven: kind === 'wrong' && broke, sentence: told(verdict), history };
+      }
+      return { ...about, proven: kind === 'right', sentence: text('No scene breaks it.', '每个场景它都守住了。') };
+    });
+  } catch (error) {
+    if (!(error instanceof HumanError) || error.code !== 'unfit-answer') throw error;
+    const { text: cause, next = text('', '') } = error;
+    return { ...about, proven: false, sentence: text(`${cause.en} ${next.en}`, cause['zh-cn'] + next['zh-cn']) };
+  }
 }
 
 function solution(scene: Scene, { verdict, file }: Judged): Claim {
@@ -198,8 +234,11 @@ function places(result: SearchResult): Claim {
 function cause(scene: Scene, client: string, { verdict, file }: Judged): Claim {
   const { outcome: came, reason = '' } = verdict;
   const about = { claim: 'cause', scene: scene.id, client, history: file } as const;
-  if (scene.byUse && came === 'violated') {
-    const words = text('No fault is placed: its use alone breaks it.', '这里没有施加故障：光是正常使用就会出问题。');
+  if (scene.brokenAnyway && came === 'violated') {
+    const words = text(
+      'It breaks without the faults, too, as the scene says.',
+      '不施加故障也守不住，与场景的说明一致。',
+    );
     return { ...about, proven: true, sentence: words };
   }
   if (came === 'violated') {

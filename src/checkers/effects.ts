@@ -8,8 +8,6 @@ import { operationsOf } from './operations.ts';
 export interface Effect {
   /** The message's or the request's. */
   readonly id: string;
-  /** Among messages of one key the order counts: what they are about, and which it is. */
-  readonly order?: { readonly key: string; readonly number: number };
 }
 
 /**

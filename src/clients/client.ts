@@ -169,12 +169,12 @@ function receive(message: ToClient): void {
       );
       break;
     }
-    case 'stop':
-      members.get(message.name)?.tracer.stops.arm(message.id, message.boundary);
+    case 'arm':
+      members.get(message.name)?.tracer.points.arm(message.id, message.boundary);
       send({ type: 'armed', client: message.name, id: message.id });
       break;
     case 'go':
-      members.get(message.name)?.tracer.stops.release(message.id);
+      members.get(message.name)?.tracer.points.release(message.id);
       break;
     case 'clock':
       setClock(message.ahead);

@@ -52,7 +52,7 @@ class TracedRedis extends Redis {
     const send = (): Promise<unknown> => super.sendCommand(command, stream) as Promise<unknown>;
     if (stream) {
       // It is one of a pipeline, whose replies ioredis hands over by itself: nobody waits for this one.
-      const sent = tracer.command({ ...asked, stopsAfter: false }, send);
+      const sent = tracer.command({ ...asked, standsAfter: false }, send);
       sent.catch(ignore);
       return sent;
     }

@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { FromClient } from '../protocol/client.ts';
 import type { Completion, SourceLine } from '../protocol/history.ts';
 import { ownLine } from '../source-line.ts';
-import { Stops, wordsOf } from './stops.ts';
+import { CrashPoints, wordsOf } from './crash-points.ts';
 
 type Sent = Extract<FromClient, { type: 'event' }>['event'];
 
@@ -27,7 +27,7 @@ export interface Command<T> {
   /** Where it was asked for, where that is not on the stack any more. */
   readonly line?: SourceLine | undefined;
   /** false: its reply does not go by us to the code, as that of a command in a pipeline, and cannot be kept from it. */
-  readonly stopsAfter?: boolean;
+  readonly standsAfter?: boolean;
   /** What the history tells of the reply; by default all of it, as far as JSON can carry it. */
   told?(reply: T): unknown;
   /** Whether an error means that the command was certainly not carried out; any other leaves that open. */
@@ -50,8 +50,8 @@ export class Tracer {
   readonly #offset: number;
   readonly #send: (message: FromClient) => void;
   readonly #current = new AsyncLocalStorage<Current>();
-  /** Where this client is to stop. */
-  readonly stops: Stops;
+  /** Where this client is to stand. */
+  readonly points: CrashPoints;
   #commands: number;
   #lastSent = 0;
 
@@ -69,7 +69,7 @@ export class Tracer {
     this.#offset = firstCommand * (options.ordinal + 1);
     this.#commands = options.firstCommand ?? 0;
     this.#send = send;
-    this.stops = new Stops((id, at) => send({ type: 'stopped', client: this.name, id, at }));
+    this.points = new CrashPoints((id, at) => send({ type: 'stands', client: this.name, id, at }));
   }
 
   /** The run begins: its clock has this zero. */
@@ -142,20 +142,20 @@ export class Tracer {
   }
 
   /**
-   * Records a command to a service, from the moment it is sent to its reply, and stops before or after where the lab says so.
+   * Records a command to a service, from the moment it is sent to its reply, and stands before or after where the lab says so.
    * A command outside any operation (a library's own greeting) is not recorded.
    */
   command<T>(command: Command<T>, send: (notice: Notice, op?: number) => Promise<T>): Promise<T> {
     const current = this.#current.getStore();
     if (current === undefined) return send(() => {});
     const { op: parent, operation: during } = current;
-    const { operation, service, args, line = this.lineOf(new Error()), stopsAfter = true } = command;
+    const { operation, service, args, line = this.lineOf(new Error()), standsAfter = true } = command;
     const asked = { ...command, line, parent };
-    if (!this.stops.isArmed) return this.#sent(asked, send);
+    if (!this.points.isArmed) return this.#sent(asked, send);
     const at = { operation, service, args, words: wordsOf(args).slice(0, 200), parent, during, line };
-    const before = this.stops.at({ ...at, side: 'before' });
+    const before = this.points.at({ ...at, side: 'before' });
     const sent = before ? before.then(() => this.#sent(asked, send)) : this.#sent(asked, send);
-    return stopsAfter ? sent.finally(() => this.stops.at({ ...at, side: 'after' })) : sent;
+    return standsAfter ? sent.finally(() => this.points.at({ ...at, side: 'after' })) : sent;
   }
 
   #sent<T>(

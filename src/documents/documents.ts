@@ -1,9 +1,11 @@
 /** The labs' code and guides as read-only documents (`distributed-lab:/labs/redis-lock/naive.ts`): which there are, and their text. */
+
 import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { HumanError } from '../protocol/errors.ts';
 import type { Language } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
+import { chineseIn, inChinese } from './comments.ts';
 
 /** What a document may be: code and guides of labs and patterns, nothing else of the package. */
 const readable = /^\/(labs|patterns)\/[^?#\\]+\.(ts|md)$/;
@@ -32,7 +34,7 @@ export async function readDocument(dist: string, path: string, language: Languag
   try {
     const content = await readFile(join(dist, normal), 'utf8');
     if (normal.endsWith('.md')) return forReader(content);
-    return language === 'en' ? content : (await import('./comments.ts')).inChinese(content);
+    return language === 'en' ? content : inChinese(content, await chineseIn(join(dist, posix.dirname(normal))));
   } catch (error) {
     throw unknownFile(path, { cause: error });
   }

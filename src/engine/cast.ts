@@ -11,7 +11,7 @@ import type { Logins } from './logins.ts';
 import { keptWaiting } from './outside.ts';
 import { Owners } from './owners.ts';
 import { namesOf, type Participant } from './participants.ts';
-import { PlacedStops } from './placed-stops.ts';
+import { PlacedPoints } from './placed-points.ts';
 import type { Recorder } from './recorder.ts';
 import type { RunOptions } from './run-options.ts';
 import { endStrays } from './strays.ts';
@@ -63,7 +63,7 @@ export class Cast {
   readonly #connecting = new Map<string, PromiseWithResolvers<void>>();
   readonly #loaded = new Set<string>();
   readonly #mark = randomBytes(12).toString('hex');
-  readonly #stops = new PlacedStops();
+  readonly #points = new PlacedPoints();
   /** Number of the next command of each client, among its own. */
   readonly #nextCommand = new Map<string, number>();
   readonly #token = randomBytes(24).toString('base64url');
@@ -139,11 +139,11 @@ export class Cast {
     return op;
   }
 
-  /** Has a client stop at a boundary: as {@link PlacedStops.place}. */
-  stop(name: string, ...where: RestOf<Parameters<PlacedStops['place']>>): Promise<() => void> {
+  /** Has a client stand at a boundary: as {@link PlacedPoints.place}. */
+  crashPoint(name: string, ...where: RestOf<Parameters<PlacedPoints['place']>>): Promise<() => void> {
     const client = this.clients.get(name);
     if (!client) throw new Error(`The scene has no client ${name}.`);
-    return this.#stops.place(client, name, ...where);
+    return this.#points.place(client, name, ...where);
   }
 
   /** Where a process can be called at present; while it cannot be, where nobody listens. */
@@ -243,8 +243,8 @@ export class Cast {
         this.#options.onLate(message.late);
         break;
       case 'armed':
-      case 'stopped':
-        this.#stops.heard(name, message);
+      case 'stands':
+        this.#points.heard(name, message);
         break;
       case 'done':
         this.#done(name, message.op, message.outcome);

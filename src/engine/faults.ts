@@ -52,7 +52,7 @@ export class Faults {
   }
 
   /**
-   * Takes note of a fault that has struck by itself: a client stands where it was told to stop.
+   * Takes note of a fault that has struck by itself: a client stands where it was told to stand.
    * @returns what undoes it; that is so, too, once the scene is over
    */
   struck({ fault, target, by, at }: Pick<Fault, 'fault' | 'target' | 'by' | 'at'>, heal: () => void): () => void {

@@ -22,8 +22,8 @@ export interface Scene {
   readonly faults?: false;
   /** It shows what no client's code can mend, and is no part of the exercise. */
   readonly beyond?: boolean;
-  /** Who breaks here breaks by use alone: no fault is placed, and none is to blame. */
-  readonly byUse?: boolean;
+  /** It places faults, but some of the clients that break here would break without them, too. */
+  readonly brokenAnyway?: boolean;
   /**
    * So many clients share a process, each with sessions and links of its own; what strikes the process strikes them all.
    * Absent: each has a process to itself.
@@ -64,6 +64,8 @@ export interface Lab {
   /** Absolute path of its folder, where that is not in the folder of labs: the lab of a workspace. All its files are absolute, too. */
   readonly folder?: string;
   readonly track: Track;
+  /** Where it stands in the course: the lower, the earlier. Ours count in tens, so that there is room between them. */
+  readonly position?: number;
   readonly services: readonly LabService[];
   /** The code that clients can run; `file` is relative to the folder of labs; `shown` is the one to read, where that is another. */
   readonly clients: readonly {
@@ -90,8 +92,15 @@ export function isExpected(
   { client, faultless }: Pick<RunHeader, 'client' | 'faultless'>,
   outcome: Verdict['outcome'],
 ): boolean {
-  if (faultless && !(scene.byUse && outcome === 'violated')) return outcome !== 'violated';
+  if (faultless && !((scene.brokenAnyway || scene.faults === false) && outcome === 'violated'))
+    return outcome !== 'violated';
   return outcome === (scene.expect[client] ?? (scene.beyond ? 'violated' : 'holds'));
+}
+
+/** The scenes of the exercise; first those that break a client of the lab, since they break most wrong code. */
+export function hardestFirst({ scenes }: Lab): Scene[] {
+  const breaks = ({ expect }: Scene): number => Number(Object.values(expect).includes('violated'));
+  return scenes.filter(isToBeSolved).sort((a, b) => breaks(b) - breaks(a));
 }
 
 /** Whether it is a part of the exercise. */

@@ -143,7 +143,7 @@ export class Laboratory {
     const lab = this.#labs.find((known) => known.id === id);
     const info = this.#catalogue.find((known) => known.id === id);
     if (!lab || !info) throw unknown('lab', id, this.#labs.map(idOf));
-    await this.stop();
+    await this.abort();
     const changes = this.#lab !== lab;
     this.#lab = lab;
     if (changes) this.#forget();
@@ -176,7 +176,7 @@ export class Laboratory {
    * @throws HumanError 'no-lab', 'unknown-scene', 'unknown-client', 'not-ready' when the services do not run
    */
   async run(choice: Choice, signal: AbortSignal, debug?: RunOptions['debug']): Promise<Judged> {
-    await this.stop();
+    await this.abort();
     const play = this.#playOf(choice);
     const names = namesOf(play.scene.processes);
     if (debug && !names.includes(debug.process)) throw unknown('client', debug.process, names);
@@ -198,7 +198,7 @@ export class Laboratory {
    * @throws HumanError as {@link run}, and 'cancelled' when it is ended; the signal's reason
    */
   async runAside(choice: Choice, signal: AbortSignal): Promise<Judged> {
-    if (this.#player.busy) await this.stop();
+    if (this.#player.busy) await this.abort();
     const play = this.#playOf(choice);
     return this.#outOfSight(signal, (ends) =>
       this.#aside.run(play, ends, (evidence) => {
@@ -221,7 +221,7 @@ export class Laboratory {
     signal: AbortSignal,
     progress: (words: Text, fraction: number) => void,
   ): Promise<SearchResult> {
-    await this.stop();
+    await this.abort();
     const lab = this.#current();
     const workload = lab.search;
     if (!workload) throw noSearch(lab.id);
@@ -247,7 +247,7 @@ export class Laboratory {
   }
 
   /** Ends the runs or the search under way, if there are any; resolves when all is over. */
-  async stop(): Promise<void> {
+  async abort(): Promise<void> {
     const reason = new HumanError('cancelled', text('The run was stopped before its end.', '运行在结束前被停止。'));
     this.#ending.abort(reason);
     this.#ending = new AbortController();
@@ -259,7 +259,7 @@ export class Laboratory {
     this.#map = undefined;
   }
 
-  /** Has `stop` wait for it. */
+  /** Has `abort` wait for it. */
   #noted<T>(work: Promise<T>): Promise<T> {
     this.#underWay.add(work);
     const over = (): void => void this.#underWay.delete(work);
@@ -285,7 +285,7 @@ export class Laboratory {
 
   /** Ends the run, empties the services, forgets the results. */
   async reset(): Promise<void> {
-    await this.stop();
+    await this.abort();
     const lab = this.#current();
     const services = this.#services.pick(lab.services.map((service) => service.id));
     await Promise.all([...services.values()].map((service) => emptied(service, this.#options.log)));
@@ -303,7 +303,7 @@ export class Laboratory {
 
   /** Ends the run and stops all services. */
   async close(): Promise<void> {
-    await this.stop();
+    await this.abort();
     this.#publisher.standing({ phase: 'closed' });
     await Promise.all([this.#aside.close(), this.#services.close()]);
     this.#publisher.flush();

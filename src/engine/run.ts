@@ -69,7 +69,7 @@ export class Run {
   }
 
   /** Ends the run, with a reason for the verdict. */
-  stop(reason: HumanError): void {
+  abort(reason: HumanError): void {
     this.#stopped.abort(reason);
   }
 
@@ -87,10 +87,10 @@ export class Run {
       links,
       logins: this.#logins,
       signal,
-      onTrouble: (error) => this.stop(error),
+      onTrouble: (error) => this.abort(error),
       onLate: alone || patient ? () => {} : late,
     });
-    const overdue = patient ? undefined : setTimeout(() => this.stop(timeout()), limit);
+    const overdue = patient ? undefined : setTimeout(() => this.abort(timeout()), limit);
     let failure: unknown;
     try {
       await this.#open(cast);
@@ -251,7 +251,7 @@ export class Run {
       text('Run the scene again; the log has the server’s last words.', '请重新运行场景；服务器最后的输出见日志。'),
     );
     this.#gone.resolve(gone);
-    this.stop(gone);
+    this.abort(gone);
   }
 
   /**

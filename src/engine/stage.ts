@@ -6,9 +6,9 @@ import type { Completion, Invoke, ServerState, Unrecorded } from '../protocol/hi
 import { text } from '../protocol/text.ts';
 import { within } from '../servers/limit.ts';
 import type { Cast } from './cast.ts';
+import { CrashPoint, type Where } from './crash-point.ts';
 import type { Faults } from './faults.ts';
 import type { Recorder } from './recorder.ts';
-import { Stop, type Where } from './stop.ts';
 import { isStuck, stuck } from './stuck.ts';
 import { troubleError } from './trouble.ts';
 
@@ -70,11 +70,11 @@ export class Stage {
   }
 
   /**
-   * Has a process stop at a boundary between two of its commands, counted from now on: before one is sent, or after its
-   * reply has come. Only what comes there stops; the process serves others meanwhile. Resolves once the process knows.
+   * Has a process stand at a boundary between two of its commands, counted from now on: before one is sent, or after its
+   * reply has come. Only what comes there stands; the process serves others meanwhile. Resolves once the process knows.
    */
-  async stop(process: string, where: Where): Promise<Stop> {
-    return Stop.place(process, where, this.#cast, this.#faults);
+  async crashPoint(process: string, where: Where): Promise<CrashPoint> {
+    return CrashPoint.place(process, where, this.#cast, this.#faults);
   }
 
   /** Undoes a fault. */
@@ -192,7 +192,7 @@ export class Actor {
 
   /**
    * Boundaries between commands that it has passed so far: one before each that was sent, one after each that is over.
-   * Whoever arms a stop at the n-th, for each n that an operation had, has visited them all.
+   * Whoever arms a crash point at the n-th, for each n that an operation had, has visited them all.
    */
   get boundaries(): number {
     return this.#recorder.count(

@@ -134,9 +134,9 @@ export class Actions {
     return lab && scene && { lab, scene };
   }
 
-  async stop(): Promise<void> {
+  async abort(): Promise<void> {
     if (!this.#parts.session.live) return;
-    await this.#parts.process.ask({ method: 'stop' });
+    await this.#parts.process.ask({ method: 'abort' });
   }
 
   /** Chooses what Run runs; the code that is chosen comes into sight. */

@@ -27,7 +27,7 @@ export function registerCommands(
     [commands.startThisLab]: (node) => actions.start(target(node).lab),
     [commands.runScene]: () => actions.run({}, { ask: true }),
     [commands.runThisScene]: (node) => actions.run(target(node)),
-    [commands.stopScene]: () => actions.stop(),
+    [commands.stopScene]: () => actions.abort(),
     [commands.breakMyCode]: (node) => exercise.breakIt(target(node)),
     [commands.watchTrial]: async (trial) => (await import('./break.ts')).watchTrial(actions, parts, trial),
     [commands.chooseClient]: () => actions.chooseClient(),

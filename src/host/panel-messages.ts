@@ -36,8 +36,8 @@ async function obey(message: FromPanel, deeds: Deeds, { process, code, session }
       return actions.choose({ scene: message.scene, client: message.client });
     case 'run':
       return actions.run(await actions.leaveReplay());
-    case 'stop':
-      return actions.stop();
+    case 'abort':
+      return actions.abort();
     case 'reset':
       await actions.leaveReplay();
       return actions.reset();

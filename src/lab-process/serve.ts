@@ -77,7 +77,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       );
     },
     take: ({ place, trial }) => laboratory.take(place, trial),
-    stop: () => laboratory.stop(),
+    abort: () => laboratory.abort(),
     fault: ({ fault, target, on }) => laboratory.fault(fault, target, on),
     reset: () => laboratory.reset(),
     close: () => laboratory.close(),

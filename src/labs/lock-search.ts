@@ -191,10 +191,10 @@ class Turns {
 /** Resolves when somebody has the answer to a command, or is struck. */
 function firstStep(stage: Stage): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const stop = stage.listen((event) => {
+  const unlisten = stage.listen((event) => {
     const isAnswer = event.type === 'ok' && event.service !== undefined;
     if (!isAnswer && event.type !== 'fault') return;
-    stop();
+    unlisten();
     resolve();
   });
   return promise;
@@ -204,7 +204,7 @@ function firstStep(stage: Stage): Promise<void> {
 function watchForStandstill(stage: Stage, quiet: number): { readonly reached: Promise<void>; end(): void } {
   const { promise, resolve } = Promise.withResolvers<void>();
   const timer = setTimeout(resolve, quiet);
-  const stop = stage.listen((event) => {
+  const unlisten = stage.listen((event) => {
     const isProgress = event.type === 'fault' || event.type === 'life' || ('op' in event && event.parent === undefined);
     if (isProgress) timer.refresh();
   });
@@ -212,7 +212,7 @@ function watchForStandstill(stage: Stage, quiet: number): { readonly reached: Pr
   return {
     reached: promise,
     end: () => {
-      stop();
+      unlisten();
       clearTimeout(timer);
     },
   };

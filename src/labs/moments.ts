@@ -5,11 +5,11 @@ import { isCompletion, type Stage } from '../engine/stage.ts';
 export function asked(stage: Stage, process: string, operations: readonly string[], times = 1): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   let sent = 0;
-  const stop = stage.listen((event) => {
+  const unlisten = stage.listen((event) => {
     if (event.type !== 'invoke' || event.process !== process || !operations.includes(event.operation)) return;
     sent += 1;
     if (sent < times) return;
-    stop();
+    unlisten();
     resolve();
   });
   return promise;
@@ -19,10 +19,10 @@ export function asked(stage: Stage, process: string, operations: readonly string
 export function firstServed(stage: Stage, process: string, operation: string): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   let first: number | undefined;
-  const stop = stage.listen((event) => {
+  const unlisten = stage.listen((event) => {
     if (event.type === 'invoke' && event.process === process && event.operation === operation) first ??= event.op;
     if (!isCompletion(event) || event.op !== first) return;
-    stop();
+    unlisten();
     resolve();
   });
   return promise;
@@ -31,9 +31,9 @@ export function firstServed(stage: Stage, process: string, operation: string): P
 /** Resolves when a server says, from now on, that `process` waits for a lock. */
 export function waits(stage: Stage, process: string): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const stop = stage.listen((event) => {
+  const unlisten = stage.listen((event) => {
     if (event.type !== 'state' || event.key !== `waiting/${process}` || event.value === null) return;
-    stop();
+    unlisten();
     resolve();
   });
   return promise;

@@ -191,10 +191,10 @@ export class Attendance {
       if (![...this.#underWay.values()].some((process) => processes.includes(process))) resolve();
     };
     const limit = setTimeout(resolve, this.#stage.bounds.limit);
-    const stop = this.#stage.listen(look);
+    const unlisten = this.#stage.listen(look);
     look();
     await promise;
     clearTimeout(limit);
-    stop();
+    unlisten();
   }
 }

@@ -37,7 +37,7 @@ export type Runs =
   /** The export of this name, which makes an object with a method for each of the operations. */
   | { readonly part: string; readonly operations: readonly string[] };
 
-/** Where a client is to stop: at the n-th boundary that fits. What is left out fits whatever is there. */
+/** Where a client is to stand: at the n-th boundary that fits. What is left out fits whatever is there. */
 export interface Boundary {
   /** Before a command is sent; after its reply has come, before the code has it. */
   readonly side?: 'before' | 'after';
@@ -84,9 +84,9 @@ export type ToClient =
       readonly key?: string;
       readonly value?: unknown;
     }
-  /** Arms a stop, which is confirmed; it is for one time. */
-  | { readonly type: 'stop'; readonly name: string; readonly id: number; readonly boundary: Boundary }
-  /** Takes a stop away, and lets go on what stands there. */
+  /** Arms a crash point, which is confirmed; it is for one time. */
+  | { readonly type: 'arm'; readonly name: string; readonly id: number; readonly boundary: Boundary }
+  /** Takes a crash point away, and lets go on what stands there. */
   | { readonly type: 'go'; readonly name: string; readonly id: number }
   /** How far its clock is ahead from now on, ms; less than 0: behind. */
   | { readonly type: 'clock'; readonly ahead: number }
@@ -119,10 +119,10 @@ export const fromClient = v.variant('type', [
   }),
   /** A debugger can attach here, on 127.0.0.1. */
   v.object({ type: v.literal('debugger'), ...speaker, port }),
-  /** It will stop where it was told to. */
+  /** It will stand where it was told to. */
   v.object({ type: v.literal('armed'), ...speaker, id: v.number() }),
   /** It stands there. */
-  v.object({ type: v.literal('stopped'), ...speaker, id: v.number(), at: passed }),
+  v.object({ type: v.literal('stands'), ...speaker, id: v.number(), at: passed }),
   v.object({ type: v.literal('thawed') }),
   /** Its main thread got a turn so much too late, ms, and not for what it was doing itself. */
   v.object({ type: v.literal('late'), late: v.number() }),

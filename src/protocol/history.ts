@@ -1,6 +1,6 @@
 /**
  * The history of a run: what is written to the file, what the checkers read and what the panel draws.
- * One JSON object a line, the header first. `docs/history.md` describes it for people.
+ * One JSON object a line, the header first. The tables of `docs/history.md` are made of the fields and their comments.
  * Operations follow Jepsen: an `invoke`, then one of `ok` (it happened), `fail` (it did not) or `info` (nobody knows).
  */
 
@@ -21,57 +21,74 @@ export type SourceLine = v.InferOutput<typeof sourceLine>;
 
 const json = v.custom<unknown>(() => true);
 
+export const runService = v.object({
+  id: v.string(),
+  kind: v.string(),
+  version: v.string(),
+  /** Of servers that talk to one another, over a network that can be cut: the name that they share. */
+  group: v.optional(v.string()),
+  /** After how much silence it ends a client's session, ns; where the lab says so. */
+  sessionTimeout: v.optional(time),
+  /** What the clients speak to it by; where there are several: 'zookeeper' (native), 'node-zookeeper-client'. */
+  library: v.optional(v.string()),
+});
+
 export const runHeader = v.object({
   type: v.literal('run'),
   /** Version of this format. */
   format: v.literal(1),
+  /** The run's own name. */
   run: v.string(),
   lab: v.string(),
   scene: v.string(),
-  /** Which code the clients run: 'naive', 'reference', or a file's path. */
+  /** Which code the clients ran: `"naive"`, `"reference"`, or a file's path. */
   client: v.string(),
-  /** The scene was played without its faults. */
+  /** `true`: the scene was played without its faults, to see whether they are what breaks it. */
   faultless: v.optional(v.boolean()),
-  /** The client that had a debugger: it may have stood at breakpoints, and no wait of the scene had a limit. */
+  /** The client that had a debugger: it may have stood at breakpoints (`life` `"paused"`), and no wait of the scene had a limit. */
   debugged: v.optional(v.string()),
+  /** Where the servers ran: `"containers"`, `"processes"`, `"external"`. */
   runtime: v.string(),
-  /** Wall-clock time of time 0, ISO 8601; for people only, nothing is computed from it. */
+  /** Wall-clock time of time 0, ISO 8601; for people, nothing is computed from it. */
   startedAt: v.string(),
+  /** The processes that took part: clients that all play one role, or parts that each have code of their own. */
   processes: v.array(v.string()),
-  /** Who can reach whom: 'A>redis'. */
+  /** Who can reach whom: `"A>redis"`; `"orders>accounts"` between two processes. */
   links: v.optional(v.array(v.string())),
-  /** Of processes that each run a part of the code: its name, by theirs. */
+  /** Of processes that each run a part of the code: which. One that was killed can be started again under its name. */
   parts: v.optional(v.record(v.string(), v.string())),
-  services: v.array(
-    v.object({
-      id: v.string(),
-      kind: v.string(),
-      version: v.string(),
-      /** Of servers that talk to one another, over a network that can be cut: the name that they share. */
-      group: v.optional(v.string()),
-      /** After how much silence it ends a client's session, ns; where the lab says so. */
-      sessionTimeout: v.optional(time),
-      /** What the clients speak to it by; where there are several. */
-      library: v.optional(v.string()),
-    }),
-  ),
+  /** The servers. */
+  services: v.array(runService),
 });
 export type RunHeader = v.InferOutput<typeof runHeader>;
 
 const operationFields = {
   index,
   time,
+  /** The client that did it. */
   process: v.string(),
-  /** 'acquire', 'release', 'work'; a command to a service is 'redis.set'. */
+  /**
+   * What a client is asked for: `"acquire"`, `"work"`, `"release"`; what it sends to a server: `"redis.set"`; what it asks
+   * another process for: `"call reserve"`.
+   */
   operation: v.string(),
-  /** Joins an invoke with its completion; unique in the run. */
+  /** The same in an invoke and its completion, unique in the run. */
   op: index,
-  /** The operation that issued this command. */
+  /**
+   * The `op` of the operation that issued this command; of an operation that another process has asked for, the `op` of its
+   * call.
+   */
   parent: v.optional(index),
-  /** Id of the service that a command goes to. */
+  /** Of a command: `id` of the server it goes to, or name of the process that is called. */
   service: v.optional(v.string()),
+  /** What it is about; `acquire` and `release` always have one. */
   key: v.optional(v.string()),
+  /**
+   * At the invoke the arguments, at the completion the reply; `null` is the server's nil. Of a release: whether the lock was
+   * still held; of a write: whether it was made; of a work that was stopped because the lock was lost: `false`.
+   */
   value: v.optional(json),
+  /** Where in the client's code; `file` is relative to the folder of the labs, lines count from 1. */
   line: v.optional(sourceLine),
 };
 
@@ -79,12 +96,13 @@ export const invoke = v.object({ type: v.literal('invoke'), ...operationFields }
 export const completion = v.object({
   type: v.picklist(['ok', 'fail', 'info']),
   ...operationFields,
-  /** The lock's own value: who holds it. */
+  /** The lock's own value, where it names one acquisition. */
   token: v.optional(v.string()),
   /** Fencing token, decimal. */
   fence: v.optional(v.string()),
-  /** For a lock with a lease: it is held from `from` (when the winning request was sent) for `length` at the most. */
+  /** A lock with a lease is held from `from` (when the winning request was sent) for `length` ns at the most. */
   lease: v.optional(v.object({ from: time, length: time })),
+  /** What the client was told. */
   error: v.optional(v.string()),
 });
 
@@ -93,15 +111,17 @@ export const watch = v.object({
   type: v.literal('watch'),
   index,
   time,
+  /** The client that is told. */
   process: v.string(),
-  /** Id of the service that told. */
+  /** `id` of the server. */
   service: v.string(),
+  /** What has changed. */
   key: v.string(),
-  /** The service's word for the change: 'NodeDeleted', 'NodeChildrenChanged'. */
+  /** The server's word for the change: `"NodeCreated"`, `"NodeDeleted"`, `"NodeDataChanged"`, `"NodeChildrenChanged"`. */
   event: v.string(),
-  /** `op` of the command that set the watch. */
+  /** The `op` of the command that set the watch. */
   setBy: index,
-  /** The operation that issued that command; it may be over by now. */
+  /** The `op` of the operation that issued that command; it may be over by now. */
   parent: index,
   /** Where the watch was set. */
   line: v.optional(sourceLine),
@@ -128,13 +148,13 @@ export const fault = v.object({
   time,
   fault: faultKind,
   phase: v.picklist(['begin', 'end']),
-  /** A process ('A'), a service node ('redis'), or a link ('A>redis'). */
+  /** A client (`"A"`), a server (`"redis"`), or a link (`"A>redis"`). */
   target: v.string(),
   /** Joins begin and end. */
   id: index,
-  /** 'scene' when the scene placed it, 'learner' when the person did. */
+  /** Who placed it. */
   by: v.picklist(['scene', 'learner']),
-  /** Of 'stop': where. */
+  /** Of 'stop': the crash point. */
   at: v.optional(passed),
 });
 
@@ -143,25 +163,32 @@ export const serverState = v.object({
   type: v.literal('state'),
   index,
   time,
+  /** `id` of the server. */
   service: v.string(),
   key: v.string(),
-  /** null: the key does not exist. */
+  /** Null: the key does not exist; empty: it was written and gone before it could be read. */
   value: v.nullable(v.string()),
-  /** The process the value belongs to, where that is known. */
+  /** The process that the value belongs to, where that is known. */
   owner: v.nullable(v.string()),
-  /** Lease left at `time`, ns; null: none. */
+  /** What is left of the lease at `time`, ns; null: no lease. */
   left: v.nullable(time),
-  /** The server's word for the change: 'set', 'del', 'expired', 'pexpire'; 'seen' for a look without a change. */
+  /** The server's word for the change: `"set"`, `"del"`, `"expired"`…; `"seen"` for a look without a change. */
   cause: v.string(),
-  /** Of an ephemeral znode: the session that it goes with, hexadecimal; null: of a znode that goes with none. */
+  /**
+   * Of an ephemeral znode: the session that it goes with, hexadecimal; null for a znode that goes with none. Its `owner` is
+   * the client whose session that is, whatever is written in it.
+   */
   session: v.optional(v.nullable(v.string())),
   /** Of a znode that stands in a queue: the znode whose queue it is. */
   queue: v.optional(v.string()),
-  /** Of a change that a Postgres's journal tells of: the process that made it. */
+  /** Of a change in a Postgres: the process that made it, by the name of its connection. */
   by: v.optional(v.string()),
-  /** Of such a change: the transaction that made it, the server's number for it. */
+  /** Of a change in a Postgres: the transaction that made it, by the server's number; changes of one transaction have one number. */
   transaction: v.optional(v.string()),
-  /** Since when it is so by the server's own clock: of a change that a journal tells of, when it was made, which is before it was committed. */
+  /**
+   * Since when it is so by the server's own clock, ns of the run; of a change that is told by a journal, when it was made,
+   * which may be long before it was committed. If the wall clock of the server is set meanwhile, this is off by as much.
+   */
   since: v.optional(time),
 });
 
@@ -176,7 +203,15 @@ export const life = v.object({
   reason: v.optional(v.string()),
 });
 
-export const logLine = v.object({ type: v.literal('log'), index, time, of: v.string(), text: v.string() });
+export const logLine = v.object({
+  type: v.literal('log'),
+  index,
+  time,
+  /** A client or a server. */
+  of: v.string(),
+  /** A line that it has printed. */
+  text: v.string(),
+});
 
 export const verdict = v.object({
   type: v.literal('verdict'),
@@ -184,26 +219,39 @@ export const verdict = v.object({
   time,
   /** holds: every check passed. violated: one is proven broken. unknown: nothing proven. aborted: the run could not be judged (see `reason`). */
   outcome: v.picklist(['holds', 'violated', 'unknown', 'aborted']),
-  /** For aborted: 'service-down', 'cancelled', 'timeout', or what is wrong with the code: 'does-not-compile', 'does-not-fit', 'threw', 'hung', 'ended-early', 'flooded', 'out-of-memory'. */
+  /**
+   * Of an aborted run: `"service-down"`, `"cancelled"`, `"timeout"`, or what is wrong with the code: `"does-not-compile"`,
+   * `"does-not-fit"`, `"threw"`, `"hung"`, `"ended-early"`, `"flooded"`, `"out-of-memory"`.
+   */
   reason: v.optional(v.string()),
-  /** What was found, in a word or a few: 'held-by-two'. Sentences change, names stay. Absent: the run could not be judged, or is older than names. */
+  /**
+   * What was found, in a few words of the field: `"held-by-two"`, `"stale-read"`, `"exactly-once"`. One finding has one name
+   * in all labs, and keeps it when its sentence is put in other words: programs and tests go by it. Where several checks
+   * passed, the name is the first one's. Absent: the run could not be judged (`reason` says why), or is older than names.
+   */
   name: v.optional(v.string()),
   /** Whether this is what the lab says of this client. */
   expected: v.boolean(),
-  /** What a colleague would say: 'B and C both held lock:order-42 for 640 ms.' */
+  /** What a colleague would say. */
   sentence: bilingual,
-  /** How it came about: 'A's DEL at 2.30 s removed B's lock…' */
+  /** How it came about, as far as the history proves it. */
   cause: v.optional(bilingual),
-  /** `op` numbers of the smallest set of operations that proves a violation. */
+  /** The `op`s of the smallest set of operations that proves a violation. */
   operations: v.array(index),
-  /** Where in the code these operations were done: the line of the last command of each. */
+  /** Where in the code these operations were done: the last command of each. */
   places: v.optional(v.array(v.object({ op: index, process: v.string(), line: sourceLine }))),
-  /** The `op` that is to blame, and its line. */
+  /** The `op` to blame. */
   guilty: v.optional(index),
+  /** Where that is in the code. */
   line: v.optional(sourceLine),
   /** Where on the time axis the violation is. */
   interval: v.optional(v.object({ from: time, to: time })),
-  /** What was measured, by name: `docs/history.md` has the names and units. */
+  /**
+   * What was measured. `commands`: commands for each time that the lock was got. `handoverP50`, `handoverP99`: from a release
+   * to the next who has it, ns. `fairness`: Jain's index, 1 when all have got it equally often. `recovery`: from a holder's
+   * death to the next who has it, ns. `calls`, `statements`: of one report. `touchedBefore`, `touchedAfter`, `touchedAgain`:
+   * operations of which a statement broke by a change, in one schema, after the first and after the second split.
+   */
   figures: v.optional(v.record(v.string(), v.number())),
 });
 

@@ -49,9 +49,9 @@ export const request = v.variant('method', [
   /** Makes one of the trials of the last search a scene of the lab. `place`: its number in the result, from 0. */
   v.object({ id, method: v.literal('take'), place: v.pipe(v.number(), v.integer()), trial: v.picklist(trialNames) }),
   /** Ends the running scene, or the search; a scene's verdict says so. */
-  v.object({ id, method: v.literal('stop') }),
+  v.object({ id, method: v.literal('abort') }),
   v.object({ id, method: v.literal('fault'), ...faultRequest.entries }),
-  /** Stops the run, empties the services, forgets the results of the current lab. */
+  /** Aborts the run, empties the services, forgets the results of the current lab. */
   v.object({ id, method: v.literal('reset') }),
   /** Stops all services. */
   v.object({ id, method: v.literal('close') }),

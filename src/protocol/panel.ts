@@ -11,7 +11,7 @@ export const fromPanel = v.variant('type', [
   v.object({ type: v.literal('ready') }),
   v.object({ type: v.literal('choose'), scene: v.optional(name), client: v.optional(name) }),
   v.object({ type: v.literal('run') }),
-  v.object({ type: v.literal('stop') }),
+  v.object({ type: v.literal('abort') }),
   v.object({ type: v.literal('reset') }),
   v.object({ type: v.literal('guide') }),
   v.object({ type: v.literal('share') }),

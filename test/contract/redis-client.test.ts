@@ -76,7 +76,7 @@ describe('a client’s connection to Redis', function () {
   });
 
   it('breaks in a transaction that stands still between two commands, and who asked for it hears of that once', async () => {
-    tracer.stops.arm(1, { side: 'before', operation: 'redis.set', nth: 1 });
+    tracer.points.arm(1, { side: 'before', operation: 'redis.set', nth: 1 });
     // One that nobody could have caught is told of the code as its own.
     const uncaught: unknown[] = [];
     const hear = (error: unknown): void => void uncaught.push(error);
@@ -84,12 +84,12 @@ describe('a client’s connection to Redis', function () {
     const heard: unknown[] = [];
     await tracer.operation({ op: 7, operation: 'act' }, async () => {
       const done = redis.multi().set('lock', 'A').get('lock').exec();
-      const stood = (): boolean => sent.some(({ type }) => type === 'stopped');
+      const stood = (): boolean => sent.some(({ type }) => type === 'stands');
       while (!stood()) await setImmediate();
       const closed = new Promise<void>((resolve) => redis.once('close', resolve));
       link.sever();
       await closed;
-      tracer.stops.release(1);
+      tracer.points.release(1);
       await done.catch((error) => heard.push(error));
       await setImmediate();
       return { type: 'ok' };

@@ -1,11 +1,18 @@
 import assert from 'node:assert/strict';
+import { catalogueOf } from '../../src/engine/catalogue.ts';
+import { labs } from '../../src/labs/index.ts';
 import { open, theServer } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
 /** Names, and what is written as in code, of the lab and of the window. */
-const names =
-  /^(?:Distributed|Lab|Redis|RedLock|ZooKeeper|TCC|Saga|CAP|Consul|SET|DEL|redis|postgres|zookeeper|processes|primary|replica|orders|inventory|accounts|carts|broker|lock|order|key|chinese|naive|ts|TS|us|ms)$/;
+const names = new Set([
+  ...'Distributed Lab SET DEL processes lock order key chinese naive ts TS us ms'.split(' '),
+  ...(await catalogueOf(labs)).flatMap(({ title, services }) => [
+    ...(title['zh-cn'].match(/[A-Z][A-Za-z]+/g) ?? []),
+    ...services.flatMap(({ id, kind }) => [kind, ...id.split('-')]),
+  ]),
+]);
 
 /** Runs in a page: the texts that can be seen in it, but for editors. */
 const texts = `[...document.querySelectorAll('.part.titlebar, .part.sidebar, .part.statusbar, .tab, main')].flatMap((part) => {
@@ -23,7 +30,7 @@ const texts = `[...document.querySelectorAll('.part.titlebar, .part.sidebar, .pa
 async function englishIn(window: Window): Promise<string[]> {
   const frames = [window.page.mainFrame(), await window.panel()];
   const seen = (await Promise.all(frames.map((frame) => frame.evaluate<string[]>(texts)))).flat().join(' ');
-  return [...new Set(seen.match(/[A-Za-z]{2,}/g))].filter((word) => !names.test(word));
+  return [...new Set(seen.match(/[A-Za-z]{2,}/g))].filter((word) => !names.has(word));
 }
 
 describe('in Simplified Chinese', function () {

@@ -114,7 +114,7 @@ describe('a run', function () {
   it('can be stopped, and says so', async () => {
     const running = laboratory.run({ scene: 'crash', client: 'naive' }, never);
     await next(acquired('A'));
-    await laboratory.stop();
+    await laboratory.abort();
     const { verdict } = await running;
     assert.deepEqual([verdict.outcome, verdict.reason], ['aborted', 'cancelled']);
   });

@@ -36,8 +36,8 @@ const killed = {
   ...sceneOf(
     'killed',
     async (stage) => {
-      const stop = await stage.stop('mover', { side: 'after', operation: 'call change', service: 'north' });
-      assert.ok(await stop.reached(stage.client('mover').ask('transfer', transfer)));
+      const point = await stage.crashPoint('mover', { side: 'after', operation: 'call change', service: 'north' });
+      assert.ok(await point.reached(stage.client('mover').ask('transfer', transfer)));
       await stage.told('north has changed', ({ key, cause }) => key === 'change/t-1' && cause === 'insert');
       await stage.fault('kill', 'mover');
     },

@@ -19,13 +19,13 @@ const lateTurn: Scene = {
   ...first,
   async play(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
-    const stop = await stage.stop('A', { side: 'after', service: 'primary' });
+    const point = await stage.crashPoint('A', { side: 'after', service: 'primary' });
     const late = a.invoke('acquire', key, ttl);
-    assert.ok(await stop.reached(late));
+    assert.ok(await point.reached(late));
     await stage.owned(key, 'A', 'primary');
     await b.invoke('acquire', key, ttl).ok();
     await b.invoke('write', key, 'shipped by B').ok();
-    stop.letGo();
+    point.letGo();
     await b.invoke('release', key).ok();
     await late.ok();
     await a.invoke('write', key, 'packed by A').ok();

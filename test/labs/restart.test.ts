@@ -13,9 +13,9 @@ const all = [...banks, mover];
 const moverAgain = sceneOf(
   'mover-again',
   async (stage) => {
-    const stop = await stage.stop('mover', { side: 'before', service: 'south' });
+    const point = await stage.crashPoint('mover', { side: 'before', service: 'south' });
     const moving = stage.client('mover').ask('transfer', transfer('t-1'));
-    assert.ok(await stop.reached(moving));
+    assert.ok(await point.reached(moving));
     await stage.fault('kill', 'mover');
     assert.equal((await moving.done).type, 'info');
     await stage.heal('kill', 'mover');
@@ -27,9 +27,9 @@ const moverAgain = sceneOf(
 const bankAgain = sceneOf(
   'bank-again',
   async (stage) => {
-    const stop = await stage.stop('south', { side: 'before', words: 'commit' });
+    const point = await stage.crashPoint('south', { side: 'before', words: 'commit' });
     const moving = stage.client('mover').ask('transfer', transfer('t-1'));
-    assert.ok(await stop.reached(moving));
+    assert.ok(await point.reached(moving));
     await stage.fault('kill', 'south');
     const { error = '' } = await moving.done;
     assert.match(error, /south did not answer 'change'/);
@@ -128,7 +128,7 @@ describe('a process that was killed', function () {
     await laboratory.fault('kill', 'south', true);
     const back = laboratory.fault('kill', 'south', false);
     await Promise.all([
-      laboratory.stop(),
+      laboratory.abort(),
       assert.rejects(back, (error) => error instanceof HumanError && error.code === 'cancelled'),
     ]);
     assert.equal((await running).verdict.reason, 'cancelled');

@@ -197,7 +197,7 @@ describe('a search for what breaks a lock', function () {
   it('is ended by stop, and by a run', async () => {
     const cancelled = (error: HumanError): boolean => error.code === 'cancelled';
     const first = await begun(never);
-    await laboratory.stop();
+    await laboratory.abort();
     await assert.rejects(first.searching, cancelled);
     const second = await begun(never);
     const { verdict } = await laboratory.run({ scene: 'crash', client: 'naive' }, never);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readLab } from '../../src/authoring/read.ts';
@@ -47,6 +47,7 @@ describe('verifying labs', function () {
     const { lab } = await readLab('sleepy-lock', await writeDocumentLab(workspace));
     const claims = await verified(lab, { seconds: 15 });
     assert.deepEqual(refuted(claims), []);
+    assert.equal(claims.find(({ claim }) => claim === 'answer')?.client, 'wrong/never-compares');
     assert.match(
       claims.find(({ claim }) => claim === 'places')?.sentence.en ?? '',
       /at \d+ places between two commands/,
@@ -72,6 +73,20 @@ describe('verifying labs', function () {
     const [only, ...others] = refuted(await verified(lab));
     assert.match(only ?? '', /^solution lost-reply: The solution does not hold: A waited/);
     assert.deepEqual(others, []);
+  });
+
+  it('finds answers that are not what their folder says, that do not compile, or do not fit', async () => {
+    const folder = await writeLab(workspace, 'misfiled', await fixtureWith('lost-reply'));
+    for (const kind of ['right', 'wrong']) await mkdir(join(folder, 'answers', kind), { recursive: true });
+    await copyFile(join(folder, 'naive.ts'), join(folder, 'answers/right/naive.ts'));
+    await copyFile(join(folder, 'solution.ts'), join(folder, 'answers/wrong/good.ts'));
+    await writeFile(join(folder, 'answers/wrong/old.diff'), '@@ -1 +1 @@\n-gone\n+new\n');
+    await writeFile(join(folder, 'answers/wrong/torn.ts'), 'export default ({;\n');
+    const claims = await verified((await readLab('misfiled', folder)).lab);
+    assert.deepEqual(
+      claims.filter(({ proven }) => !proven).map(({ client }) => client),
+      ['right/naive', 'wrong/good', 'wrong/old', 'wrong/torn'],
+    );
   });
 
   it('finds an exercise that holds already', async () => {

@@ -63,7 +63,7 @@ describe('the controls of the panel', () => {
     }
     assert.ok(await panel.page.getByRole('radio', { name: 'reference' }).isDisabled());
     await press('Stop');
-    assert.deepEqual(await panel.posted(), [{ type: 'stop' }]);
+    assert.deepEqual(await panel.posted(), [{ type: 'abort' }]);
     await panel.batch([{ type: 'standing', standing: { phase: 'stopping' } }], 700 * ms);
     assert.ok(await panel.page.getByRole('button', { name: 'Stopping' }).isDisabled());
   });

@@ -8,9 +8,11 @@ const page = join(import.meta.dirname, '../../docs/authoring.md');
 export async function writeDocumentLab(workspace: string): Promise<string> {
   const markdown = await readFile(page, 'utf8');
   const folder = join(workspace, '.distributed-lab', 'sleepy-lock');
-  await mkdir(folder, { recursive: true });
   for (const [, names = '', content = ''] of markdown.matchAll(/^```\w+ file=(\S+)\n(.*?)^```$/gms)) {
-    for (const name of names.split(',')) await writeFile(join(folder, name), content);
+    for (const name of names.split(',')) {
+      await mkdir(join(folder, name, '..'), { recursive: true });
+      await writeFile(join(folder, name), content);
+    }
   }
   return folder;
 }

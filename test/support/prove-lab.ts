@@ -5,10 +5,8 @@ import { describeLab } from '../../src/engine/catalogue.ts';
 import type { Lab, Scene } from '../../src/engine/lab.ts';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
 import { readHistory } from '../../src/history/read.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
 import { testLaboratory } from './laboratory.ts';
 import { proving } from './proving.ts';
-import { type Code, codesOf } from './recordings.ts';
 import { refuted } from './refuted.ts';
 import { survive } from './schedules.ts';
 
@@ -43,21 +41,13 @@ export function proveLab(lab: Lab): void {
 
     if (!proving) return;
 
-    it('is what it says: guides, exercise, solution, outcomes, causes, reset', async () => {
+    it('is what it says: guides, exercise, solution, outcomes, causes, answers, reset', async () => {
       const claims: Claim[] = [];
       await inLaboratory(lab, 'processes', async (laboratory) => {
         for await (const claim of verifyLab(lab, await describeLab(lab), laboratory, never, 0)) claims.push(claim);
       });
       assert.deepEqual(refuted(claims), []);
       assert.equal(claims.filter(({ claim }) => claim === 'outcome').length, lab.scenes.length * lab.clients.length);
-    });
-
-    it('calls right answers right, and wrong ones wrong', async () => {
-      const answers = codesOf(lab).filter(({ kind }) => kind !== 'client');
-      const misjudged = await inLaboratory(lab, 'processes', (laboratory) =>
-        Promise.all(answers.map((answer) => misjudgedBy(laboratory, answer))),
-      );
-      assert.deepEqual(misjudged.flat(), []);
     });
 
     if (!lab.search) return;
@@ -88,15 +78,6 @@ async function playAll(
     );
     return (await Promise.all(runs)).flat();
   });
-}
-
-/** Why a right answer is called wrong, or a wrong one right. */
-async function misjudgedBy(laboratory: Laboratory, { id, kind, file, scenes }: Code): Promise<string[]> {
-  const run = ({ id: scene }: Scene) => laboratory.runAside({ scene, client: mine, mine: file }, never);
-  const verdicts = (await Promise.all(scenes.map(run))).map(({ verdict }) => verdict);
-  const wrong = verdicts.filter(({ outcome }) => outcome !== 'holds');
-  if (kind === 'wrong') return wrong.length > 0 ? [] : [`${id}: every scene held`];
-  return wrong.map(({ outcome, sentence }) => `${id}: ${outcome}: ${sentence.en}`);
 }
 
 async function inLaboratory<T>(lab: Lab, runtime: string, work: (laboratory: Laboratory) => Promise<T>): Promise<T> {

@@ -1,20 +1,20 @@
-/** The histories of recorded runs, as they are in `test/recorded`. */
+/** The histories of recorded runs, as they are in the labs' folders. */
+
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
+import { labsFolder } from '../../src/paths.ts';
 import type { History, HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
-
-const folder = join(import.meta.dirname, '..', 'recorded');
 
 /** Names of all runs of the labs' own clients: 'saga/naive/late-refusal'. */
 export function recordedNames(): string[] {
-  const files = globSync('*/*/*.jsonl.br', { cwd: folder }).map((file) => file.replaceAll('\\', '/'));
-  return files.map((file) => file.replace('.jsonl.br', '')).sort();
+  const files = globSync('*/recorded/*/*.jsonl.br', { cwd: labsFolder }).map((file) => file.replaceAll('\\', '/'));
+  return files.map((file) => file.replace('/recorded/', '/').replace('.jsonl.br', '')).sort();
 }
 
 export function recorded(name: string): History {
   // They were checked when they were kept.
-  const lines = brotliDecompressSync(readFileSync(join(folder, `${name}.jsonl.br`)))
+  const lines = brotliDecompressSync(readFileSync(join(labsFolder, `${name.replace('/', '/recorded/')}.jsonl.br`)))
     .toString()
     .trimEnd()
     .split('\n');

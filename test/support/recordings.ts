@@ -2,12 +2,14 @@
  * Runs that were recorded on real servers, to be judged again and again: each scene of a lab with each of its clients and
  * with the answers that are kept for it. `npm run record` plays them, and only those anew that are made of something else.
  */
+
 import { createHash } from 'node:crypto';
-import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import { answersOf, sourceOf } from '../../src/authoring/answers.ts';
 import type { Judgement } from '../../src/checkers/judgement.ts';
-import { isToBeSolved, type Lab, type Scene } from '../../src/engine/lab.ts';
+import { hardestFirst, isToBeSolved, type Lab, type Scene } from '../../src/engine/lab.ts';
 import { parseHistory } from '../../src/history/read.ts';
 import { labsFolder } from '../../src/paths.ts';
 import type { HistoryEvent, Verdict } from '../../src/protocol/history.ts';
@@ -39,24 +41,14 @@ export function codesOf(lab: Lab): Code[] {
   const clients = lab.clients.map(
     ({ id, file }): Code => ({ id, kind: 'client', file: resolve(labsFolder, file), scenes: lab.scenes }),
   );
-  const exercise = lab.scenes.filter(isToBeSolved);
-  const breaks = ({ expect }: Scene): boolean => Object.values(expect).includes('violated');
-  // What breaks a client of the lab breaks most wrong answers.
-  const likely = [...exercise.filter(breaks), ...exercise.filter((scene) => !breaks(scene))];
-  const answers = (['right', 'wrong'] as const).flatMap((kind) => {
-    const folder = join(labsFolder, lab.id, 'answers', kind);
-    const scenes = kind === 'right' ? exercise : likely;
-    const names = globSync('*.ts', { cwd: folder }).sort();
-    return names.map(
-      (name): Code => ({ id: `${kind}/${basename(name, '.ts')}`, kind, file: join(folder, name), scenes }),
-    );
-  });
+  const scenes = { right: lab.scenes.filter(isToBeSolved), wrong: hardestFirst(lab) };
+  const answers = answersOf(lab).map((answer) => ({ ...answer, scenes: scenes[answer.kind] }));
   return [...clients, ...answers];
 }
 
 /** Where the recordings of a lab are. */
 export function recordingsOf(lab: Lab): string {
-  return join(import.meta.dirname, '..', 'recorded', lab.id);
+  return join(labsFolder, lab.id, 'recorded');
 }
 
 /** The runs of a code: of a wrong answer those until a scene says so. */
@@ -102,18 +94,19 @@ function digestOf(lab: Lab, { file }: Code, { processes }: Scene): string {
   const own = processes.flatMap((process) => (process.file === undefined ? [] : [resolve(labsFolder, process.file)]));
   const hash = createHash('sha256');
   for (const entry of new Set([join(labsFolder, lab.id, 'lab.ts'), ...own, file])) {
-    for (const part of withImports(entry)) hash.update(codeIn(part));
+    for (const part of withImports(lab, entry)) hash.update(codeIn(lab, part));
   }
   return hash.digest('hex').slice(0, 16);
 }
 
 /** A file of the labs or the patterns, and those of them that it imports; but what only judges or searches may change. */
-function withImports(file: string, found = new Set<string>()): ReadonlySet<string> {
+function withImports(lab: Lab, file: string, found = new Set<string>()): ReadonlySet<string> {
   found.add(file);
-  for (const [, path = ''] of codeIn(file).matchAll(/\b(?:import|export) (?!type )[^;']*from '(\.[^']+)'/g)) {
+  for (const [, path = ''] of codeIn(lab, file).matchAll(/\b(?:import|export) (?!type )[^;']*from '(\.[^']+)'/g)) {
     const next = join(dirname(file), path);
     const isOurs = /[/\\]src[/\\](labs|patterns)[/\\]/.test(next);
-    if (isOurs && !found.has(next) && !/\/(judgement|workload)\.ts'/.test(codeIn(next))) withImports(next, found);
+    if (isOurs && !found.has(next) && !/\/(judgement|workload)\.ts'/.test(codeIn(lab, next)))
+      withImports(lab, next, found);
   }
   return found;
 }
@@ -122,13 +115,18 @@ const string = /'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/.sourc
 const comments = new RegExp(`(${string})|//.*|/\\*[\\s\\S]*?\\*/`, 'g');
 /** What people read, in two languages. */
 const texts = new RegExp(`\\btext\\(\\s*(?:${string}),\\s*(?:${string}),?\\s*\\)`, 'g');
+const position = /^ {2}position: \d+,$/m;
 const sources = new Map<string, string>();
 
-/** What is in a file, without comments, layout and words for people. */
-function codeIn(file: string): string {
+/** What is in a file, without comments, layout, words for people and a lab's place in the course. */
+function codeIn(lab: Lab, file: string): string {
   const known = sources.get(file);
   if (known !== undefined) return known;
-  const code = readFileSync(file, 'utf8').replace(comments, '$1').replace(texts, 'text()').replace(/\s+/g, ' ');
+  const code = sourceOf(lab, file)
+    .replace(comments, '$1')
+    .replace(texts, 'text()')
+    .replace(position, '')
+    .replace(/\s+/g, ' ');
   sources.set(file, code);
   return code;
 }

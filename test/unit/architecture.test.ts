@@ -40,7 +40,7 @@ const mayImport: Record<string, readonly string[]> = {
     ...['src/protocol', 'src/engine', 'src/checkers', 'src/history', 'src/paths.ts'],
     ...['src/labs/lock-search.ts', 'src/saved-text.ts'],
   ],
-  'src/labs': ['src/protocol', 'src/engine', 'src/patterns', 'src/checkers', 'src/clients'],
+  'src/labs': ['src/protocol', 'src/engine', 'src/patterns', 'src/checkers', 'src/clients', 'src/paths.ts'],
   'src/libraries': ['src/protocol', 'src/cache.ts', 'src/paths.ts', 'src/languages.ts'],
   'src/lab-process': [
     ...['src/protocol', 'src/engine', 'src/labs', 'src/authoring', 'src/servers', 'src/runtimes'],

@@ -1,45 +1,13 @@
-/**
- * The lists of labs in the READMEs and in `docs/labs.md` are made of the catalogue. `DISTRIBUTED_LAB_GOLDEN=write npx mocha
- * test/unit/lab-lists.test.ts` writes them anew.
- */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { guideOf, listings } from '../../scripts/listings.ts';
 import { catalogueOf } from '../../src/engine/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
-import { byTrack, type LabInfo, trackTitles } from '../../src/protocol/catalogue.ts';
-import type { Language } from '../../src/protocol/text.ts';
-import { writing } from '../support/golden.ts';
+import type { LabInfo } from '../../src/protocol/catalogue.ts';
+import { text } from '../../src/protocol/text.ts';
+import { redisLockInfo } from '../support/labs.ts';
 
-const [begin, end] = ['<!-- labs -->\n', '<!-- end of labs -->'];
-
-const guideOf = ({ id }: LabInfo, language: Language): string =>
-  `src/labs/${id}/${language === 'en' ? 'guide' : 'guide.zh-cn'}.md`;
-
-/** A line for each track. */
-function short(catalogue: readonly LabInfo[], language: Language): string {
-  const [colon, comma] = language === 'en' ? [': ', ' · '] : ['：', ' · '];
-  return byTrack(catalogue)
-    .map(({ track, labs: own }) => {
-      const links = own.map((lab) => `[${lab.title[language]}](${guideOf(lab, language)})`);
-      return `- **${trackTitles[track][language]}**${colon}${links.join(comma)}\n`;
-    })
-    .join('');
-}
-
-/** A table for each track: what the lab answers, and its scenes. */
-function long(catalogue: readonly LabInfo[], language: Language): string {
-  const head = language === 'en' ? '| lab | the question | scenes |' : '| 实验 | 回答什么问题 | 场景 |';
-  return byTrack(catalogue)
-    .map(({ track, labs: own }) => {
-      const rows = own.map((lab) => {
-        const scenes = lab.scenes.map(({ title }) => title[language]).join(' · ');
-        const question = lab.card?.question[language] ?? '';
-        return `| [${lab.title[language]}](../${guideOf(lab, language)}) | ${question} | ${scenes} |`;
-      });
-      return `\n## ${trackTitles[track][language]}\n\n${[head, '| --- | --- | --- |', ...rows].join('\n')}\n`;
-    })
-    .join('');
-}
+const another: LabInfo = { ...redisLockInfo, id: 'fair', title: text('Read-write lock in a queue', '排队的读写锁') };
 
 describe('the lists of labs', () => {
   let catalogue: readonly LabInfo[];
@@ -48,19 +16,21 @@ describe('the lists of labs', () => {
     catalogue = await catalogueOf(labs);
   });
 
-  for (const [file, list, language] of [
-    ['README.md', short, 'en'],
-    ['README.zh-cn.md', short, 'zh-cn'],
-    ['docs/labs.md', long, 'en'],
-    ['docs/labs.zh-cn.md', long, 'zh-cn'],
-  ] as const) {
-    it(`in ${file} have every lab by its title`, () => {
-      const page = readFileSync(file, 'utf8');
-      const [from, to] = [page.indexOf(begin) + begin.length, page.indexOf(end)];
-      assert.ok(from >= begin.length && to >= from, `${file} has no place for the list`);
-      const now = list(catalogue, language);
-      if (writing) writeFileSync(file, page.slice(0, from) + now + page.slice(to));
-      else assert.equal(page.slice(from, to), now, 'Write it anew as the top of this test says.');
+  for (const [file, said] of Object.entries({
+    'package.json': '"command": "distributedLab.start.fair",\n        "title": "%command.start.fair%"',
+    'package.nls.json': '"command.start.fair": "Start Read-Write Lock in a Queue"',
+    'package.nls.zh-cn.json': '"command.start.fair": "开始实验：排队的读写锁"',
+    'README.md': '[Read-write lock in a queue](src/labs/fair/guide.md)',
+    'README.zh-cn.md': '[排队的读写锁](src/labs/fair/guide.zh-cn.md)',
+    'docs/labs.md': '| [Read-write lock in a queue](../src/labs/fair/guide.md) |',
+    'docs/labs.zh-cn.md': '| [排队的读写锁](../src/labs/fair/guide.zh-cn.md) |',
+  })) {
+    it(`in ${file} take in a new lab, and keep nothing of one that is gone`, () => {
+      const list = listings[file] ?? assert.fail('It is not written.');
+      const before = list(readFileSync(file, 'utf8'), catalogue);
+      const more = list(before, [...catalogue, another]);
+      assert.ok(more.includes(said));
+      assert.equal(list(more, catalogue), before);
     });
   }
 
@@ -69,7 +39,7 @@ describe('the lists of labs', () => {
     ['docs/labs.zh-cn.md', 'zh-cn'],
   ] as const) {
     it(`are followed by what is often said, with scenes that there are, in ${file}`, () => {
-      const [, said = ''] = readFileSync(file, 'utf8').split(end);
+      const [, said = ''] = readFileSync(file, 'utf8').split('<!-- end of labs -->');
       const rows = [...said.matchAll(/\| \[([^\]]+)\]\(\.\.\/([^)]+)\) · ([^|]+) \|\n/g)];
       assert.equal(rows.length, said.match(/^\| /gm)?.length ? (said.match(/^\| /gm)?.length ?? 0) - 2 : 0);
       for (const [row, title, path, scene] of rows) {

@@ -1,8 +1,6 @@
 /** One thing has one name: in the palette, the tree, the panel, the guides, the README and what the terminal says. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
-import { catalogueOf } from '../../src/engine/catalogue.ts';
-import { startPrefix } from '../../src/host/ids.ts';
 import { labs } from '../../src/labs/index.ts';
 
 /** What we say, and what it is not called. */
@@ -23,7 +21,7 @@ const names: readonly (readonly [ours: string, others: RegExp])[] = [
 const json = (file: string): Record<string, string> => JSON.parse(readFileSync(file, 'utf8')) as Record<string, string>;
 const titles = { en: json('package.nls.json'), 'zh-cn': json('package.nls.zh-cn.json') };
 
-/** Whatever a person reads, but for the verdicts: their sentences are held by `test/recorded`. */
+/** Whatever a person reads, but for the verdicts: their sentences are held by each lab's `verdicts.txt`. */
 const read = globSync([
   'README*.md',
   'docs/labs*.md',
@@ -79,15 +77,5 @@ describe('our words', () => {
       guides.flatMap((file) => [...readFileSync(file, 'utf8').matchAll(folders)].map(([name]) => `${file}: ${name}`)),
       [],
     );
-  });
-
-  it('for a lab are the title of its guide, in the palette', async () => {
-    const plain = (title: string): string => title.replace(/[^\p{Letter}\p{Number}]/gu, '').toLowerCase();
-    for (const { id, title } of await catalogueOf(labs)) {
-      const key = `command.start.${id}`;
-      assert.equal(`distributedLab.${key.slice('command.'.length)}`, `${startPrefix}${id}`);
-      assert.equal(plain(titles.en[key] ?? ''), plain(`Start ${title.en}`));
-      assert.equal(titles['zh-cn'][key], `开始实验：${title['zh-cn']}`);
-    }
   });
 });

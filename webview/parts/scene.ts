@@ -55,7 +55,7 @@ export function prose(frame: Frame, scene: SceneInfo, hasRun: boolean): Template
 function runButton({ t, act, view }: Frame): TemplateResult {
   if (view.phase === 'running' || view.phase === 'stopping') {
     const stopping = view.phase === 'stopping';
-    return html`<vscode-button class="run stop" ?disabled=${stopping} @click=${() => act.post({ type: 'stop' })}>
+    return html`<vscode-button class="run stop" ?disabled=${stopping} @click=${() => act.post({ type: 'abort' })}>
       <span slot="start">${icons.stop}</span>${stopping ? t.stopping : t.stop}</vscode-button>`;
   }
   return html`<vscode-button class="run" ?disabled=${view.phase === 'starting'} @click=${() => act.post({ type: 'run' })}>

@@ -59,7 +59,7 @@ function placeOf(command: Invoke, during: string): Place {
   return { process, during, side: 'after', operation, service, command: phrase, ...(line ? { line } : {}) };
 }
 
-/** What a process has to look out for, to stop at a place. */
+/** What a process has to look out for, to stand at a place. */
 export function boundaryOf({ side, during, operation, service, command, line }: Place): Omit<Boundary, 'nth'> {
   // Of several statements that one line sends, the statement itself tells which it is.
   const isStatement = command !== commandName(operation) && !operation.startsWith(calling);

@@ -40,7 +40,7 @@ class Placing {
   readonly #owners = new Map<string, string | null>();
   readonly #dead = new Set<string>();
   readonly #restarts: Promise<void>[] = [];
-  readonly #stop: () => void;
+  readonly #unlisten: () => void;
 
   #over = false;
 
@@ -54,7 +54,7 @@ class Placing {
   private constructor(stage: Stage, faults: readonly PlannedFault[]) {
     this.#stage = stage;
     this.#watching = new Set(faults.map((fault) => this.#awaiting(fault)));
-    this.#stop = stage.listen((event) => {
+    this.#unlisten = stage.listen((event) => {
       if (event.type === 'life' && event.phase === 'exit') this.#dead.add(event.of);
       if (event.type === 'life' && event.phase === 'ready') this.#dead.delete(event.of);
       for (const watch of [...this.#watching]) watch(event);
@@ -65,7 +65,7 @@ class Placing {
   /** Places nothing more; resolves when no service is on its way down or up. What else is placed is undone with the scene. */
   async end(): Promise<void> {
     this.#over = true;
-    this.#stop();
+    this.#unlisten();
     for (const timer of this.#timers) clearTimeout(timer);
     await Promise.all(this.#restarts);
   }
@@ -75,10 +75,10 @@ class Placing {
     const { when, process, nth, at } = fault.from;
     if (when === 'start') await this.#place(fault);
     if (when !== 'stands') return;
-    const stop = await this.#stage.stop(process, { ...(at ? boundaryOf(at) : {}), nth });
-    void stop.there.then(async () => {
+    const point = await this.#stage.crashPoint(process, { ...(at ? boundaryOf(at) : {}), nth });
+    void point.there.then(async () => {
       if (!this.#over && !this.#dead.has(fault.target)) await this.#place(fault);
-      stop.letGo();
+      point.letGo();
     });
   }
 

@@ -1,6 +1,6 @@
+import type { CrashPoint, Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
-import type { Stop, Where } from '../../engine/stop.ts';
 import { text } from '../../protocol/text.ts';
 import { Desk, link, receiver, sender } from './desk.ts';
 import { judge, judgeWithTries } from './judge.ts';
@@ -32,9 +32,9 @@ const tellingScene = { processes, watch, judge } as const;
 /** Ann pays for these. */
 const [first, second] = [payment(1), payment(2)];
 
-/** Whether a process comes to stand at one of these stops before `over`. */
-async function stands(stops: readonly Stop[], over: Promise<void>): Promise<boolean> {
-  return Promise.race([...stops.map(({ there }) => there), over.then(() => false)]);
+/** Whether a process comes to stand at one of these crash points before `over`. */
+async function stands(points: readonly CrashPoint[], over: Promise<void>): Promise<boolean> {
+  return Promise.race([...points.map(({ there }) => there), over.then(() => false)]);
 }
 
 const receiverDown: Scene = {
@@ -43,17 +43,17 @@ const receiverDown: Scene = {
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
   async play(stage) {
     const desk = new Desk(stage);
-    desk.run();
+    desk.run(sender);
     const halves = ['into received', 'update orders'].map(
       (words) => ({ side: 'after', service: 'orders', words }) as const,
     );
-    const stops = await Promise.all(halves.map((where) => stage.stop(receiver, where)));
+    const points = await Promise.all(halves.map((where) => stage.crashPoint(receiver, where)));
     const over = desk.pay(first).then(() => desk.settled());
-    if (await stands(stops, over)) {
+    if (await stands(points, over)) {
       // The first try fails halfway and is answered with an error, the second is not answered at all.
       const refused = desk.tried();
       await stage.fault('sever', `${receiver}>orders`);
-      for (const stop of stops) stop.letGo();
+      for (const point of points) point.letGo();
       await Promise.race([refused, over]);
       const unanswered = desk.tried();
       await stage.fault('cut', link);
@@ -82,16 +82,16 @@ const senderDies: Scene = {
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
   async play(stage) {
     const desk = new Desk(stage);
-    desk.run();
+    desk.run(sender);
     for (const [i, paying] of [first, second].entries()) {
-      const stops = await Promise.all((deaths[i] ?? []).map((where) => stage.stop(sender, where)));
+      const points = await Promise.all((deaths[i] ?? []).map((where) => stage.crashPoint(sender, where)));
       const over = desk.pay(paying).then(() => desk.settled());
-      if (await stands(stops, over)) {
+      if (await stands(points, over)) {
         await desk.restartSender();
         // Ann sees that it was not paid, and pays again.
         if (!desk.isPaid(paying)) await desk.pay(paying);
-        desk.run();
-      } else for (const stop of stops) stop.letGo();
+        desk.run(sender);
+      } else for (const point of points) point.letGo();
       await desk.settled();
     }
     await desk.quiet();
@@ -104,7 +104,7 @@ const lostReply: Scene = {
   expect: { naive: 'holds', endless: 'violated', reference: 'holds' },
   async play(stage) {
     const desk = new Desk(stage);
-    desk.run();
+    desk.run(sender);
     await stage.fault('hold', link);
     const over = desk.pay(first).then(() => desk.settled());
     await Promise.race([desk.hears(first), over]);
@@ -121,18 +121,18 @@ const lateNotice: Scene = {
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
   async play(stage) {
     const desk = new Desk(stage);
-    desk.run();
-    const stop = await stage.stop(receiver, { side: 'before', service: 'orders' });
+    desk.run(sender);
+    const point = await stage.crashPoint(receiver, { side: 'before', service: 'orders' });
     const paid = desk.pay(first);
     await stands(
-      [stop],
+      [point],
       paid.then(() => desk.settled()),
     );
     await paid;
     await desk.refund(first);
     await desk.settled();
     // The first notice has stood in the receiver all the while.
-    stop.letGo();
+    point.letGo();
     await desk.quiet();
   },
 };
@@ -143,7 +143,7 @@ const downForLong: Scene = {
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
   async play(stage) {
     const desk = new Desk(stage);
-    desk.run();
+    desk.run(sender);
     await desk.pay(first);
     await desk.settled();
     await desk.quiet();
@@ -163,6 +163,7 @@ const downForLong: Scene = {
 export const bestEffortNotification: Lab = {
   id: 'best-effort-notification',
   track: 'transactions',
+  position: 150,
   services,
   clients: [
     {

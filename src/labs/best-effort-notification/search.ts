@@ -51,7 +51,7 @@ class Course {
       if (event.type !== 'life') return;
       if (event.phase === 'exit' && !this.#gone.has(event.of)) this.#gone.set(event.of, Promise.withResolvers());
       if (event.phase !== 'ready') return;
-      if (event.of === sender) this.#desk.run();
+      if (event.of === sender) this.#desk.run(sender);
       this.#gone.get(event.of)?.resolve();
       this.#gone.delete(event.of);
     });
@@ -59,7 +59,7 @@ class Course {
 
   async play(): Promise<void> {
     const [first, second] = [payment(1), payment(2)];
-    this.#desk.run();
+    this.#desk.run(sender);
     await this.#pay(first);
     await this.#pay(second);
     if (this.#desk.isPaid(first)) {

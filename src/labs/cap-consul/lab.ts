@@ -20,6 +20,7 @@ const { cutFollower, cutLeader } = registryScenes(registry, payments);
 export const capConsul: Lab = {
   id: 'cap-consul',
   track: 'services',
+  position: 190,
   services: registry.servers.map((id) => ({ id, kind: 'consul', group: 'consul' })),
   clients: [
     { id: 'naive', title: text('naive', '朴素写法'), file: 'cap-consul/naive.ts' },

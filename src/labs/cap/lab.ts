@@ -26,6 +26,7 @@ const { cutFollower, cutLeader, deposedLeader } = registryScenes(registry, payme
 export const cap: Lab = {
   id: 'cap',
   track: 'services',
+  position: 180,
   services: registry.servers.map((id) => ({ id, kind: 'zookeeper', group: 'ensemble', sessionTimeout })),
   clients: [
     { id: 'naive', title: text('naive', '朴素写法'), file: 'cap/naive.ts' },

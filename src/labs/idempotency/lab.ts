@@ -1,7 +1,7 @@
+import type { Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
-import type { Where } from '../../engine/stop.ts';
 import { idempotencyKeys } from '../../patterns/idempotency-key.ts';
 import { text } from '../../protocol/text.ts';
 import { asked, firstServed, waits } from '../moments.ts';
@@ -59,18 +59,18 @@ const manyLooks = 20;
 const doubleClick: Scene = {
   ...paymentScene,
   id: 'double-click',
-  byUse: true,
+  brokenAnyway: true,
   expect: { naive: 'violated', 'looks-first': 'violated', redis: 'holds', reference: 'holds' },
   async play(stage) {
-    const stop = await stage.stop(one, beforeCharge);
+    const point = await stage.crashPoint(one, beforeCharge);
     const first = pay(stage, payment(1));
-    const stands = await stop.reached(first);
+    const stands = await point.reached(first);
     const [over, waiting] = [firstServed(stage, two, 'pay'), waits(stage, two)];
     const looking = asked(stage, two, ['postgres.query', 'redis.get'], manyLooks);
     const second = pay(stage, payment(1));
     if (stands) {
       await Promise.race([over, waiting, looking, second.done]);
-      stop.letGo();
+      point.letGo();
     }
     await Promise.all([first.ok(), second.ok()]);
   },
@@ -114,17 +114,17 @@ async function standsCharged(
   paying: () => Operation,
 ): Promise<boolean> {
   let charged = false;
-  const stop = stage.listen((event) => {
+  const unlisten = stage.listen((event) => {
     charged ||= chargeIn(event)?.order === asked.order;
   });
-  const written = await stage.stop(instance, { side: 'after', service: 'accounts', words: 'into charge' });
+  const written = await stage.crashPoint(instance, { side: 'after', service: 'accounts', words: 'into charge' });
   const operation = paying();
   if (!(await written.reached(operation))) return false;
   await stage.look();
-  stop();
+  unlisten();
   if (charged) return true;
   // It is in a transaction, and the next COMMIT is that one's.
-  const committed = await stage.stop(instance, { side: 'after', service: 'accounts', words: 'commit' });
+  const committed = await stage.crashPoint(instance, { side: 'after', service: 'accounts', words: 'commit' });
   written.letGo();
   return committed.reached(operation);
 }
@@ -135,7 +135,7 @@ const instanceDies: Scene = {
   expect: { naive: 'violated', 'looks-first': 'violated', redis: 'violated', reference: 'holds' },
   async play(stage) {
     // When it has claimed what it is to do, and not done it.
-    const claimed = await stage.stop(one, beforeCharge);
+    const claimed = await stage.crashPoint(one, beforeCharge);
     const first = pay(stage, payment(1));
     if (await claimed.reached(first)) await stage.fault('kill', one);
     await first.ok();
@@ -168,6 +168,7 @@ const redisForgets: Scene = {
 export const idempotency: Lab = {
   id: 'idempotency',
   track: 'services',
+  position: 160,
   services: [
     ...shopDatabases(['accounts'], { accounts: `${charges}${idempotencyKeys}` }),
     { id: 'redis', kind: 'redis' },

@@ -27,9 +27,9 @@ function judge(events: readonly HistoryEvent[], slow?: string): Judgement {
 /** Resolves when Redis says after `time` (ns) that the lock is still `owner`'s. */
 function keptAt(stage: Stage, owner: string, time: number): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const stop = stage.listen((event) => {
+  const unlisten = stage.listen((event) => {
     if (event.type !== 'state' || event.key !== key || event.owner !== owner || event.time < time) return;
-    stop();
+    unlisten();
     resolve();
   });
   return promise;
@@ -101,6 +101,7 @@ const cutOff: Scene = {
 export const leasePause: Lab = {
   id: 'lease-pause',
   track: 'locks',
+  position: 20,
   services: [
     { id: 'redis', kind: 'redis' },
     { id: 'postgres', kind: 'postgres', content: orderContent },

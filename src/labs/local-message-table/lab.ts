@@ -1,10 +1,11 @@
 import { judgePoison } from '../../checkers/judge-poison.ts';
+import type { CrashPoint, Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Stage } from '../../engine/stage.ts';
-import type { Stop, Where } from '../../engine/stop.ts';
 import type { ServerState } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
+import { passingMessages } from '../passing-messages.ts';
 import { effects, order, rowOf, withdrawn } from '../withdrawals.ts';
 import { judge } from './judge.ts';
 import { services, watch } from './orders.ts';
@@ -35,10 +36,10 @@ async function dieAt(stage: Stage, places: readonly Where[]): Promise<void> {
   const floor = new ShopFloor(stage);
   floor.run('relay');
   floor.run('stock-service');
-  const stops: Stop[] = [];
-  for (const where of places) stops.push(await stage.stop('order-service', where));
+  const points: CrashPoint[] = [];
+  for (const where of places) points.push(await stage.crashPoint('order-service', where));
   const first = floor.ask(order(1));
-  const there = stops.map((stop) => stop.reached(first));
+  const there = points.map((point) => point.reached(first));
   const one = await Promise.race(there);
   if (one || (await Promise.all(there)).includes(true)) await floor.restart('order-service');
   await first.done;
@@ -76,7 +77,7 @@ const sentTwice: Scene = {
   async play(stage) {
     const floor = new ShopFloor(stage);
     const first = order(1);
-    const beforeMark = await stage.stop('relay', { side: 'before', service: 'orders', words: 'update outbox' });
+    const beforeMark = await stage.crashPoint('relay', { side: 'before', service: 'orders', words: 'update outbox' });
     const relaying = floor.run('relay');
     floor.run('stock-service');
     await floor.ask(first).ok();
@@ -102,12 +103,12 @@ const diesBeforeAcknowledging: Scene = {
     const ordering = floor.ask(first);
     // It dies on either side of its COMMIT, and finds the same message when it is back.
     for (const side of ['before', 'after'] as const) {
-      const stop = await stage.stop('stock-service', { side, service: 'inventory', words: 'commit' });
+      const point = await stage.crashPoint('stock-service', { side, service: 'inventory', words: 'commit' });
       // What is acknowledged too early is not handled yet; once the process has died, it never is.
       const handled = (): boolean => floor.isAcknowledged(first) && (side === 'after' || floor.isWithdrawn(first));
       const running = floor.run('stock-service');
       await ordering.ok();
-      if (!(await floor.stands(stop, running, handled, `${first.id} is handled`))) return orderAndSettle(floor);
+      if (!(await floor.stands(point, running, handled, `${first.id} is handled`))) return orderAndSettle(floor);
       await floor.restart('stock-service');
     }
     floor.run('stock-service');
@@ -128,7 +129,6 @@ const poison: Scene = {
   ...shopScene,
   id: 'poison',
   expect: { naive: 'violated', 'send-first': 'violated', outbox: 'violated', reference: 'holds' },
-  byUse: true,
   faults: false,
   async play(stage) {
     const floor = new ShopFloor(stage);
@@ -154,9 +154,10 @@ const poison: Scene = {
     }),
 };
 
-export const localMessageTable: Lab = {
+export const localMessageTable: Lab = passingMessages({
   id: 'local-message-table',
   track: 'transactions',
+  position: 130,
   services,
   clients: [
     {
@@ -185,4 +186,4 @@ export const localMessageTable: Lab = {
   scenes: [diesBeforeSending, diesBeforeCommitting, sentTwice, diesBeforeAcknowledging, poison],
   search: messageTableSearch(shopScene),
   meanings: { money: ['amount', 'balance'], branches: effects },
-};
+});

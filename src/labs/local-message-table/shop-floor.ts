@@ -1,6 +1,7 @@
 /** What the scenes of this lab are played with: orders, and the servers' word on what has come of them. */
+
+import type { CrashPoint } from '../../engine/crash-point.ts';
 import type { Operation } from '../../engine/stage.ts';
-import type { Stop } from '../../engine/stop.ts';
 import { Floor } from '../floor.ts';
 import { type Order, rowOf, withdrawn } from '../withdrawals.ts';
 import { stream } from './orders.ts';
@@ -18,12 +19,12 @@ export class ShopFloor extends Floor {
   }
 
   /**
-   * Whether a process comes to stand at a stop, or what it would stop in is over without that: then it is let go.
+   * Whether a process comes to stand at a crash point, or what it would stand in is over without that: then it is let go.
    * @param over by the servers' word
    */
-  async stands(stop: Stop, running: Operation, over: () => boolean, what: string): Promise<boolean> {
-    const stood = await Promise.race([stop.reached(running), this.until(over, what).then(() => false)]);
-    if (!stood) stop.letGo();
+  async stands(point: CrashPoint, running: Operation, over: () => boolean, what: string): Promise<boolean> {
+    const stood = await Promise.race([point.reached(running), this.until(over, what).then(() => false)]);
+    if (!stood) point.letGo();
     return stood;
   }
 
@@ -63,9 +64,9 @@ export class ShopFloor extends Floor {
   fails(times: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     let left = times;
-    const stop = this.stage.listen((event) => {
+    const unlisten = this.stage.listen((event) => {
       if (event.type !== 'fail' || event.service !== 'inventory' || left-- > 0) return;
-      stop();
+      unlisten();
       resolve();
     });
     return promise;

@@ -36,9 +36,9 @@ function both(stage: Stage): readonly [a: Actor, b: Actor] {
 /** Resolves when this server says that the lock is A's. */
 function heardFrom(stage: Stage, service: (typeof pair)[number]): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const stop = stage.listen((event) => {
+  const unlisten = stage.listen((event) => {
     if (event.type !== 'state' || event.service !== service || event.key !== key || event.owner !== 'A') return;
-    stop();
+    unlisten();
     resolve();
   });
   return promise;
@@ -138,6 +138,7 @@ const acknowledged: Scene = {
 export const redisFailover: Lab = {
   id: 'redis-failover',
   track: 'locks',
+  position: 30,
   services: [
     { id: 'primary', kind: 'redis', group: 'pair' },
     { id: 'replica', kind: 'redis', group: 'pair' },

@@ -174,6 +174,7 @@ const lostReply: Scene = {
 export const redisLock: Lab = {
   id: 'redis-lock',
   track: 'locks',
+  position: 10,
   services: [{ id: 'redis', kind: 'redis' }],
   clients: [
     { id: 'naive', title: text('naive', '朴素写法'), file: 'redis-lock/naive.ts' },

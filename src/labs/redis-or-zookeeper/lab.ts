@@ -143,6 +143,7 @@ function judgeCrash(events: readonly HistoryEvent[]): Judgement {
 export const redisOrZookeeper: Lab = {
   id: 'redis-or-zookeeper',
   track: 'locks',
+  position: 80,
   services: [
     { id: 'redis', kind: 'redis' },
     { id: 'zookeeper', kind: 'zookeeper', sessionTimeout: ttl },

@@ -195,6 +195,7 @@ const delayedRestart: Scene = {
 export const redlock: Lab = {
   id: 'redlock',
   track: 'locks',
+  position: 40,
   services: masters.map((id) => ({ id, kind: 'redis' })),
   clients: [
     { id: 'naive', title: text('naive', '朴素写法'), file: 'redlock/naive.ts' },

@@ -1,7 +1,8 @@
 /** What the scenes of this lab are played with: orders, the broker's checks, and when all of it has come to its end. */
+
+import type { Where } from '../../engine/crash-point.ts';
 import type { Operation } from '../../engine/stage.ts';
 import { isCompletion } from '../../engine/stage.ts';
-import type { Where } from '../../engine/stop.ts';
 import { Floor } from '../floor.ts';
 import { type Order, order } from '../withdrawals.ts';
 
@@ -22,9 +23,9 @@ export class MessageFloor extends Floor {
 
   /** The order service takes an order, is killed at whichever of these places it comes to first, and started again. */
   async dieAt(one: Order, places: readonly Where[]): Promise<void> {
-    const stops = await Promise.all(places.map((where) => this.stage.stop('order-service', where)));
+    const points = await Promise.all(places.map((where) => this.stage.crashPoint('order-service', where)));
     const ordering = this.ask(one);
-    const there = stops.map((stop) => stop.reached(ordering));
+    const there = points.map((point) => point.reached(ordering));
     // Whichever is first; an operation that is over comes to none.
     const died = (await Promise.race(there)) || (await Promise.all(there)).includes(true);
     if (died) await this.restart('order-service');
@@ -33,14 +34,14 @@ export class MessageFloor extends Floor {
 
   /** The order service takes an order, and is asked about it while it stands at this place, if its code comes there. */
   async checkAt(one: Order, where: Where): Promise<void> {
-    const stop = await this.stage.stop('order-service', where);
+    const point = await this.stage.crashPoint('order-service', where);
     const ordering = this.ask(one);
-    if (await stop.reached(ordering)) {
+    if (await point.reached(ordering)) {
       const answered = this.#checked();
       const checking = this.checkBack();
       // Where there is no half message, nobody asks.
       await Promise.race([answered, checking.done]);
-      stop.letGo();
+      point.letGo();
       await ordering.done;
       await checking.ok();
     }
@@ -66,9 +67,9 @@ export class MessageFloor extends Floor {
   /** Resolves when a check, from now on, is answered, or was given up. */
   #checked(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const stop = this.stage.listen((event) => {
+    const unlisten = this.stage.listen((event) => {
       if (!isCompletion(event) || event.process !== 'message-broker' || event.operation !== 'call check') return;
-      stop();
+      unlisten();
       resolve();
     });
     return promise;

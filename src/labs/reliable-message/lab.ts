@@ -3,6 +3,7 @@ import { part } from '../../engine/participants.ts';
 import { inboxTables } from '../../patterns/message-inbox.ts';
 import { transactionTable } from '../../patterns/reliable-message.ts';
 import { text } from '../../protocol/text.ts';
+import { passingMessages } from '../passing-messages.ts';
 import { shopDatabases } from '../shop.ts';
 import { order, withdrawals } from '../withdrawals.ts';
 import { MessageFloor } from './floor.ts';
@@ -106,9 +107,10 @@ const checksRunOut: Scene = {
   judge: judgeParked,
 };
 
-export const reliableMessage: Lab = {
+export const reliableMessage: Lab = passingMessages({
   id: 'reliable-message',
   track: 'transactions',
+  position: 140,
   services: [
     ...shopDatabases(['orders', 'inventory'], {
       orders: transactionTable,
@@ -135,4 +137,4 @@ export const reliableMessage: Lab = {
   scenes: [diesHalfway, diesAfterCommitting, checkedWhileRunning, checksRunOut],
   search: reliableMessageSearch({ processes, watch: messageScene.watch }),
   meanings,
-};
+});

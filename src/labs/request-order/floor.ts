@@ -1,6 +1,7 @@
 /** What the scenes of this lab are played with: a shop that sends changes, two instances, and the servers' word on what has come of them. */
+
+import type { CrashPoint } from '../../engine/crash-point.ts';
 import { isCompletion, type Operation, type Stage } from '../../engine/stage.ts';
-import type { Stop } from '../../engine/stop.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
 import { Floor } from '../floor.ts';
 import { type Instance, instances, queue, sender } from './cart.ts';
@@ -12,8 +13,8 @@ interface Stream {
   readonly groups: readonly { readonly delivered: string; readonly pending: readonly unknown[] }[];
 }
 
-/** Instances, each with a stop of its own. */
-export type Stops = readonly { readonly instance: Instance; readonly stop: Stop }[];
+/** Instances, each with a crash point of its own. */
+export type CrashPoints = readonly { readonly instance: Instance; readonly point: CrashPoint }[];
 
 /** What the end of a scene waits for. */
 export const done = 'all that was put into a queue is done';
@@ -52,21 +53,21 @@ export class CartFloor extends Floor {
   }
 
   /** Has each instance stand where it is about to write a line of the cart. */
-  async stopBeforeWrite(): Promise<Stops> {
+  async pointsBeforeWrite(): Promise<CrashPoints> {
     const places = instances.flatMap((instance) => writes.map((words) => ({ instance, words })));
     return Promise.all(
       places.map(async ({ instance, words }) => {
-        const stop = await this.stage.stop(instance, { side: 'before', service: 'carts', words });
-        return { instance, stop };
+        const point = await this.stage.crashPoint(instance, { side: 'before', service: 'carts', words });
+        return { instance, point };
       }),
     );
   }
 
-  /** Where an instance comes to stand in the course of a change; undefined, when that is done without. The other stops are gone then. */
-  async stands(stops: Stops, sending: Operation): Promise<Stops[number] | undefined> {
-    const there = stops.map((one) => one.stop.there.then(() => one));
+  /** Where an instance comes to stand in the course of a change; undefined, when that is done without. The other crash points are gone then. */
+  async stands(points: CrashPoints, sending: Operation): Promise<CrashPoints[number] | undefined> {
+    const there = points.map((one) => one.point.there.then(() => one));
     const standing = await Promise.race([...there, this.done(sending).then(() => undefined)]);
-    for (const one of stops) if (one !== standing) one.stop.letGo();
+    for (const one of points) if (one !== standing) one.point.letGo();
     return standing;
   }
 
@@ -132,9 +133,9 @@ export class CartFloor extends Floor {
 
   #hears(fits: (event: Unrecorded) => boolean): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const stop = this.stage.listen((event) => {
+    const unlisten = this.stage.listen((event) => {
       if (!fits(event)) return;
-      stop();
+      unlisten();
       resolve();
     });
     return promise;

@@ -4,6 +4,7 @@ import { part } from '../../engine/participants.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { waits } from '../moments.ts';
+import { passingMessages } from '../passing-messages.ts';
 import { instances, puts, sender, services, takesOut, watch } from './cart.ts';
 import { judgeWithCost } from './cost.ts';
 import { CartFloor } from './floor.ts';
@@ -51,15 +52,15 @@ const standstill: Scene = {
   async play(stage) {
     const floor = new CartFloor(stage);
     floor.open();
-    const stops = await floor.stopBeforeWrite();
+    const points = await floor.pointsBeforeWrite();
     const put = floor.send(puts);
-    const standing = await floor.stands(stops, put);
+    const standing = await floor.stands(points, put);
     const others = instances.filter((instance) => instance !== standing?.instance);
     const waiting = others.flatMap((other) => [waits(stage, other), floor.answered(other, 'broker')]);
     const taken = floor.send(takesOut);
     // The other has done it, has sent it back as too early, or waits.
     await Promise.race([taken.done, ...others.map((other) => floor.answers(taken, other)), ...waiting]);
-    standing?.stop.letGo();
+    standing?.point.letGo();
     await comeToAnEnd(floor, [put, taken]);
   },
 };
@@ -71,13 +72,13 @@ const frozen: Scene = {
   async play(stage) {
     const floor = new CartFloor(stage);
     floor.open();
-    const stops = await floor.stopBeforeWrite();
+    const points = await floor.pointsBeforeWrite();
     const put = floor.send(puts);
-    const standing = await floor.stands(stops, put);
+    const standing = await floor.stands(points, put);
     if (standing) {
-      const { instance, stop } = standing;
+      const { instance, point } = standing;
       await stage.fault('freeze', instance);
-      stop.letGo();
+      point.letGo();
       const waiting = instances.map((one) => waits(stage, one));
       const taken = floor.send(takesOut);
       // Somebody else has done it, or all wait for who is frozen.
@@ -94,7 +95,6 @@ const sentAgain: Scene = {
   ...cartScene,
   id: 'sent-again',
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
-  byUse: true,
   faults: false,
   async play(stage) {
     const floor = new CartFloor(stage);
@@ -140,9 +140,10 @@ async function comeToAnEnd(floor: CartFloor, sent: readonly { ok(): Promise<unkn
   await floor.settled();
 }
 
-export const requestOrder: Lab = {
+export const requestOrder: Lab = passingMessages({
   id: 'request-order',
   track: 'services',
+  position: 170,
   services,
   clients: [
     { id: 'naive', title: text('naive: as they come', '朴素写法：来了就写'), file: 'request-order/naive.ts' },
@@ -163,4 +164,4 @@ export const requestOrder: Lab = {
   exercise: { file: 'request-order/exercise.ts', solution: 'request-order/solution.ts' },
   scenes: [onTheWay, standstill, frozen, sentAgain, cost],
   search: cartSearch(cartScene),
-};
+});

@@ -1,7 +1,7 @@
+import type { CrashPoint, Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
-import type { Stop, Where } from '../../engine/stop.ts';
 import { sagaSchema } from '../../patterns/saga.ts';
 import { sagaStepSchema } from '../../patterns/saga-step.ts';
 import { text } from '../../protocol/text.ts';
@@ -72,12 +72,12 @@ const lateRefusal: Scene = {
   judge: (events) => judgeOrdersWith(events, book.id),
 };
 
-/** The coordinator is killed where it stops with an order, if its code comes there; started again, it begins with its recovery. */
+/** The coordinator is killed where it stands with an order, if its code comes there; started again, it begins with its recovery. */
 async function killedAt(stage: Stage, order: Order, where: Where): Promise<void> {
   const orders = stage.client('coordinator');
-  const stop = await stage.stop('coordinator', where);
+  const point = await stage.crashPoint('coordinator', where);
   const ordering = orders.ask('order', order);
-  if (await stop.reached(ordering)) await stage.fault('kill', 'coordinator');
+  if (await point.reached(ordering)) await stage.fault('kill', 'coordinator');
   await ordering.done;
   await stage.heal('kill', 'coordinator');
   await orders.ask('recover', {}).done;
@@ -86,7 +86,7 @@ async function killedAt(stage: Stage, order: Order, where: Where): Promise<void>
 const deadCoordinator: Scene = {
   ...orderScene,
   id: 'dead-coordinator',
-  byUse: true,
+  brokenAnyway: true,
   expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
   async play(stage) {
     await killedAt(stage, book, { side: 'after', operation: 'call charge' });
@@ -94,19 +94,19 @@ const deadCoordinator: Scene = {
   },
 };
 
-/** The coordinator is given an order; each service stops at the first compensation that it is asked for, and is struck there. */
+/** The coordinator is given an order; each service stands at the first compensation that it is asked for, and is struck there. */
 async function struckAtCompensation(
   stage: Stage,
   order: Order,
-  strike: (at: (typeof services)[number], stop: Stop, ordering: Operation) => Promise<void>,
+  strike: (at: (typeof services)[number], point: CrashPoint, ordering: Operation) => Promise<void>,
 ): Promise<void> {
   const where = { side: 'before', words: 'compensated' } as const;
-  const stops = await Promise.all(services.map(({ name }) => stage.stop(name, where)));
+  const points = await Promise.all(services.map(({ name }) => stage.crashPoint(name, where)));
   const ordering = stage.client('coordinator').ask('order', order);
   await Promise.all(
     services.map(async (at, i) => {
-      const stop = stops[i];
-      if (stop && (await stop.reached(ordering))) await strike(at, stop, ordering);
+      const point = points[i];
+      if (point && (await point.reached(ordering))) await strike(at, point, ordering);
     }),
   );
   await ordering.done;
@@ -115,16 +115,16 @@ async function struckAtCompensation(
 const failingCompensation: Scene = {
   ...orderScene,
   id: 'failing-compensation',
-  byUse: true,
+  brokenAnyway: true,
   expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
   async play(stage) {
-    await struckAtCompensation(stage, atlas, async ({ name, database }, stop) => {
+    await struckAtCompensation(stage, atlas, async ({ name, database }, point) => {
       await stage.fault('sever', `${name}>${database}`);
-      stop.letGo();
+      point.letGo();
     });
-    await struckAtCompensation(stage, fiveBooks, async ({ name }, stop, ordering) => {
-      const committed = await stage.stop(name, { side: 'after', words: 'commit' });
-      stop.letGo();
+    await struckAtCompensation(stage, fiveBooks, async ({ name }, point, ordering) => {
+      const committed = await stage.crashPoint(name, { side: 'after', words: 'commit' });
+      point.letGo();
       if (await committed.reached(ordering)) await stage.fault('sever', `coordinator>${name}`);
       committed.letGo();
     });
@@ -144,9 +144,9 @@ const lateStep: Scene = {
     const late = firstServed(stage, 'account-service', 'charge');
     const givenUp = asked(stage, 'coordinator', ['call refund', 'call prevent']);
     const insisting = asked(stage, 'coordinator', ['call charge'], manyTries);
-    const stop = await stage.stop('account-service', { side: 'before', words: 'begin' });
+    const point = await stage.crashPoint('account-service', { side: 'before', words: 'begin' });
     const ordering = stage.client('coordinator').ask('order', book);
-    if (await stop.reached(ordering)) {
+    if (await point.reached(ordering)) {
       await stage.fault('cut', link);
       await Promise.race([givenUp, insisting, ordering.done]);
       // What waited in the link is lost; only what is asked from now on arrives.
@@ -154,7 +154,7 @@ const lateStep: Scene = {
       await stage.heal('cut', link);
       // Whatever the coordinator makes of it is done before the charge goes on.
       await ordering.done;
-      stop.letGo();
+      point.letGo();
       await late;
     }
     await ordering.done;
@@ -165,16 +165,16 @@ const takenBack: Scene = {
   ...orderScene,
   id: 'taken-back',
   processes: [coordinator, ...servers, part('bookkeeper', { file, operations: ['look'], calls: ['account-service'] })],
-  byUse: true,
+  brokenAnyway: true,
   expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
   async play(stage) {
     const bookkeeper = stage.client('bookkeeper');
     for (const order of [book, atlas]) {
-      const stop = await stage.stop('coordinator', { side: 'after', operation: 'call charge' });
+      const point = await stage.crashPoint('coordinator', { side: 'after', operation: 'call charge' });
       const ordering = stage.client('coordinator').ask('order', order);
-      await stop.reached(ordering);
+      await point.reached(ordering);
       await bookkeeper.ask('look', {}).ok();
-      stop.letGo();
+      point.letGo();
       await ordering.done;
     }
   },
@@ -184,6 +184,7 @@ const takenBack: Scene = {
 export const saga: Lab = {
   id: 'saga',
   track: 'transactions',
+  position: 120,
   services: shopDatabases(undefined, {
     orders: `${sagaSchema}${sagaStepSchema}${sagaLog}`,
     inventory: `${sagaStepSchema}INSERT INTO stock VALUES ('atlas', 0);`,

@@ -137,15 +137,15 @@ const ownerDown: Scene = {
   ...together(dba, ...others, ...ofTheOrders, reporting('roundOne'), stock),
   expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
   // A join that is refused needs no fault for that.
-  byUse: true,
+  brokenAnyway: true,
   async play(stage) {
     await administer(stage, 'split');
     await report(stage);
     await have(stage, 'stock', 'arrives', { id: 2, quantity: 10 });
-    const stop = await stage.stop('stock', { side: 'before', service: 'postgres' });
+    const point = await stage.crashPoint('stock', { side: 'before', service: 'postgres' });
     const asked = stage.client('orders').ask('report', {});
     // It has taken the request in when it dies, and will never answer it.
-    await stop.reached(asked);
+    await point.reached(asked);
     await stage.fault('kill', 'stock');
     await asked.done;
     await have(stage, 'dba', 'truth');
@@ -162,6 +162,7 @@ const ownerDown: Scene = {
 export const splitSystem: Lab = {
   id: 'split-system',
   track: 'services',
+  position: 200,
   services,
   clients: [
     { id: 'naive', title: text('naive: joins', '朴素写法：照旧联表'), file: 'split-system/naive.ts' },

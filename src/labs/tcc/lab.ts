@@ -1,7 +1,7 @@
+import type { Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
-import type { Where } from '../../engine/stop.ts';
 import { text } from '../../protocol/text.ts';
 import { firstServed, waits } from '../moments.ts';
 import { shop, shopDatabases } from '../shop.ts';
@@ -55,10 +55,10 @@ const beforeConfirm: Where = { side: 'before', operation: 'call confirm', servic
 const refused: Scene = {
   ...orderScene,
   id: 'refused',
-  byUse: true,
+  brokenAnyway: true,
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
   async play(stage) {
-    const decided = await stage.stop('coordinator', beforeConfirm);
+    const decided = await stage.crashPoint('coordinator', beforeConfirm);
     // 75.00 of Ann's 100.00, and once more: the second is refused while the first is reserved.
     const first = order(stage, 'order-1', 3);
     await decided.reached(first);
@@ -76,13 +76,13 @@ async function cancelledAt(
   until: (ordering: Operation) => Promise<unknown>,
 ): Promise<void> {
   const tried = firstServed(stage, 'account-service', 'try');
-  const stop = await stage.stop('account-service', where);
+  const point = await stage.crashPoint('account-service', where);
   const ordering = order(stage, 'order-1');
-  if (await stop.reached(ordering)) {
+  if (await point.reached(ordering)) {
     const moment = until(ordering);
     await stage.fault('sever', link);
     await moment;
-    stop.letGo();
+    point.letGo();
     await tried;
   }
   await ordering.ok();
@@ -123,10 +123,10 @@ const deadService: Scene = {
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
   async play(stage) {
     // In the midst of a confirm.
-    const decided = await stage.stop('coordinator', beforeConfirm);
+    const decided = await stage.crashPoint('coordinator', beforeConfirm);
     const first = order(stage, 'order-1');
     if (await decided.reached(first)) {
-      const paying = await stage.stop('account-service', {
+      const paying = await stage.crashPoint('account-service', {
         side: 'after',
         service: 'accounts',
         words: 'update account',
@@ -137,7 +137,7 @@ const deadService: Scene = {
     await comesBack(stage, first);
 
     // After it, and before the coordinator hears of it.
-    const again = await stage.stop('coordinator', beforeConfirm);
+    const again = await stage.crashPoint('coordinator', beforeConfirm);
     const second = order(stage, 'order-2');
     if (await again.reached(second)) {
       const confirmed = firstServed(stage, 'account-service', 'confirm');
@@ -164,9 +164,9 @@ const deadCoordinator: Scene = {
       { side: 'after', operation: 'call try', nth: services.length },
     ];
     for (const [i, where] of places.entries()) {
-      const stop = await stage.stop('coordinator', where);
+      const point = await stage.crashPoint('coordinator', where);
       const ordering = order(stage, `order-${i + 1}`);
-      if (await stop.reached(ordering)) await stage.fault('kill', 'coordinator');
+      if (await point.reached(ordering)) await stage.fault('kill', 'coordinator');
       await ordering.done;
       await stage.heal('kill', 'coordinator');
       await recover(stage);
@@ -178,6 +178,7 @@ const deadCoordinator: Scene = {
 export const tcc: Lab = {
   id: 'tcc',
   track: 'transactions',
+  position: 110,
   services: shopDatabases(undefined, tables),
   clients: [
     { id: 'naive', title: text('naive', '朴素写法'), file: 'tcc/naive.ts' },

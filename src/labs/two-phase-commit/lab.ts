@@ -52,8 +52,8 @@ const allPrepared = { side: 'after', words: 'prepare transaction', nth: shopServ
  * asked: whether the code asks them side by side or one after the other. Resolves with false when it never came there.
  */
 async function killedHalfway(stage: Stage, words: string, id: string): Promise<boolean> {
-  const first = await stage.stop('coordinator', { side: 'after', words });
-  for (const nth of [2, 3]) await stage.stop('coordinator', { side: 'before', words, nth });
+  const first = await stage.crashPoint('coordinator', { side: 'after', words });
+  for (const nth of [2, 3]) await stage.crashPoint('coordinator', { side: 'before', words, nth });
   const reached = await first.reached(order(stage, id));
   if (reached) await stage.fault('kill', 'coordinator');
   return reached;
@@ -89,8 +89,8 @@ const inDoubt: Scene = {
   expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
   async play(stage) {
     const left = preparedIn(stage);
-    const stop = await stage.stop('coordinator', allPrepared);
-    if (await stop.reached(order(stage, 'order-1'))) await stage.fault('kill', 'coordinator');
+    const point = await stage.crashPoint('coordinator', allPrepared);
+    if (await point.reached(order(stage, 'order-1'))) await stage.fault('kill', 'coordinator');
     const waiting = waits(stage, 'stock-service');
     const sale = stage.client('stock-service').ask('sell', { item: 'book' });
     await Promise.race([waiting, sale.done]);
@@ -120,10 +120,10 @@ const slowCoordinator: Scene = {
   processes: [coordinator, standby],
   expect: { naive: 'holds', logged: 'violated', reference: 'holds' },
   async play(stage) {
-    const stop = await stage.stop('coordinator', allPrepared);
+    const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
-    if (await stop.reached(ordering)) await recover(stage, 'standby');
-    stop.letGo();
+    if (await point.reached(ordering)) await recover(stage, 'standby');
+    point.letGo();
     await ordering.done;
     await recover(stage, 'standby');
   },
@@ -132,6 +132,7 @@ const slowCoordinator: Scene = {
 export const twoPhaseCommit: Lab = {
   id: 'two-phase-commit',
   track: 'transactions',
+  position: 90,
   services: shopDatabases(shopServices, tables),
   clients: [
     { id: 'naive', title: text('naive', '朴素写法'), file: 'two-phase-commit/naive.ts' },

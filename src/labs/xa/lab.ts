@@ -64,8 +64,8 @@ const coordinatorDies: Scene = {
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
     const left = preparedIn(stage);
-    const stop = await stage.stop('coordinator', allPrepared);
-    if (await stop.reached(order(stage, 'order-1'))) await stage.fault('kill', 'coordinator');
+    const point = await stage.crashPoint('coordinator', allPrepared);
+    if (await point.reached(order(stage, 'order-1'))) await stage.fault('kill', 'coordinator');
     const charging = await charge(stage);
     await stage.heal('kill', 'coordinator');
     await recover(stage, 'coordinator');
@@ -81,14 +81,14 @@ const databaseRestarts: Scene = {
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
     const left = preparedIn(stage);
-    const stop = await stage.stop('coordinator', allPrepared);
+    const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
-    if (await stop.reached(ordering)) {
+    if (await point.reached(ordering)) {
       await stage.fault('kill', 'accounts');
       await stage.heal('kill', 'accounts');
     }
     const charging = await charge(stage);
-    stop.letGo();
+    point.letGo();
     await ordering.done;
     await recover(stage, 'standby');
     await stage.look();
@@ -103,16 +103,16 @@ const coordinatorHangs: Scene = {
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
     const left = preparedIn(stage);
-    const stop = await stage.stop('coordinator', allPrepared);
+    const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
-    await stop.reached(ordering);
+    await point.reached(ordering);
     const charging = await charge(stage);
     await recover(stage, 'standby');
     await stage.look();
     // While it stands there, nobody gets any further.
     if (left.size > 0) return;
     await charging.ok();
-    stop.letGo();
+    point.letGo();
     await ordering.done;
   },
 };
@@ -120,6 +120,7 @@ const coordinatorHangs: Scene = {
 export const xa: Lab = {
   id: 'xa',
   track: 'transactions',
+  position: 100,
   services: databases.map((id) => ({ id, kind: 'mariadb', content: tables[id] })),
   clients: [
     { id: 'naive', title: text('as on Postgres', '照搬 Postgres'), file: 'xa/naive.ts' },

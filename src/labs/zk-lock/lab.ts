@@ -31,7 +31,7 @@ function waiting(stage: Stage, begin: () => readonly Operation[]): Promise<reado
   const answers = new Map<number, number>();
   const ready = new Set<number>();
   let all: readonly Operation[] | undefined;
-  const stop = stage.listen((event) => {
+  const unlisten = stage.listen((event) => {
     if (event.type === 'invoke') {
       const watches = Array.isArray(event.value) && event.value.includes('watch');
       commands.set(event.op, { parent: event.parent, watches });
@@ -46,7 +46,7 @@ function waiting(stage: Stage, begin: () => readonly Operation[]): Promise<reado
   all = begin();
   // Whoever fails to wait is over, and says so in its outcome.
   return Promise.race([settled, Promise.all(all.map(({ done }) => done))]).then(() => {
-    stop();
+    unlisten();
     return all;
   });
 }
@@ -56,7 +56,7 @@ const herd: Scene = {
   watch: [key],
   processes: clients('lock', ...crowd),
   perProcess: 6,
-  byUse: true,
+  faults: false,
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
     const [a, ...others] = stage.clients;
@@ -106,6 +106,7 @@ const crash: Scene = {
 export const zkLock: Lab = {
   id: 'zk-lock',
   track: 'locks',
+  position: 50,
   services: [{ id: 'zookeeper', kind: 'zookeeper', sessionTimeout }],
   clients: [
     { id: 'naive', title: text('naive', '朴素写法'), file: 'zk-lock/naive.ts' },

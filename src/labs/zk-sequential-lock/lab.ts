@@ -116,6 +116,7 @@ const lostReply: Scene = {
 export const zkSequentialLock: Lab = {
   id: 'zk-sequential-lock',
   track: 'locks',
+  position: 60,
   services: [{ id: 'zookeeper', kind: 'zookeeper', sessionTimeout }],
   clients: [
     { id: 'naive', title: text('naive', '朴素写法'), file: 'zk-sequential-lock/naive.ts' },

@@ -134,6 +134,7 @@ const blink: Scene = {
 export const zkSessionPause: Lab = {
   id: 'zk-session-pause',
   track: 'locks',
+  position: 70,
   services: [
     { id: 'zookeeper', kind: 'zookeeper', sessionTimeout },
     { id: 'postgres', kind: 'postgres', content: orderContent },

@@ -2,17 +2,16 @@ import assert from 'node:assert/strict';
 import { allOf } from '../../../src/checkers/all-of.ts';
 import type { EffectIn } from '../../../src/checkers/effects.ts';
 import { answered, committed } from '../../../src/checkers/effects.ts';
-import { judgeDelivery } from '../../../src/checkers/judge-delivery.ts';
 import { judgeExactlyOnce } from '../../../src/checkers/judge-exactly-once.ts';
-import { judgeKeyOrder } from '../../../src/checkers/judge-key-order.ts';
+import { text } from '../../../src/protocol/text.ts';
 import { found } from './found.ts';
 import { ServicesScript } from './services-script.ts';
 
-/** Each effect is a row of its own: of which message, and which number it has among those of its order. */
+/** Each effect is a row of its own: of which message. */
 const effect: EffectIn = ({ key, value }) => {
   if (!key.startsWith('shipments/') || value === null) return undefined;
-  const { message, order, number } = JSON.parse(value);
-  return { id: message, order: { key: order, number } };
+  const { message } = JSON.parse(value);
+  return { id: message };
 };
 const wanted = committed(({ key }) => (key.startsWith('outbox/') ? key.slice('outbox/'.length) : undefined));
 
@@ -28,13 +27,13 @@ function promise(script: ServicesScript, at: number, id: string): number {
 }
 
 /** `inventory` takes a message. */
-function take(script: ServicesScript, at: number, message: string, order = 'order-7', number = at): void {
+function take(script: ServicesScript, at: number, message: string): void {
   const op = script.operation([at - 5, at + 5], 'inventory', 'consume', {});
   script.command([at - 2, at], op, { process: 'inventory', service: 'inventory', line: at }, [
     `INSERT INTO shipments VALUES ($1)`,
     message,
   ]);
-  script.state(at, 'inventory', `shipments/${at}`, { message, order, number }, { cause: 'insert', by: 'inventory' });
+  script.state(at, 'inventory', `shipments/${at}`, { message }, { cause: 'insert', by: 'inventory' });
 }
 
 describe('an effect', () => {
@@ -123,71 +122,12 @@ describe('an effect', () => {
   });
 });
 
-describe('effects of one key', () => {
-  it('come in the order of their numbers', () => {
-    const script = new ServicesScript();
-    take(script, 100, 'm-1', 'order-7', 1);
-    take(script, 200, 'm-2', 'order-8', 3);
-    take(script, 300, 'm-3', 'order-7', 2);
-    take(script, 400, 'm-4', 'order-8', 4);
-    const held = judgeKeyOrder(script.events, effect);
-    assert.deepEqual([held.outcome, found(held)], ['holds', 'in-order']);
-    take(script, 600, 'm-5', 'order-8', 3);
-    const judgement = judgeKeyOrder(script.events, effect);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(found(judgement), 'out-of-order');
-    assert.deepEqual([judgement.operations, judgement.line?.line], [[6, 8], 600]);
-  });
-
-  it('are not judged where there are none', () => {
-    assert.equal(judgeKeyOrder(new ServicesScript().events, effect).outcome, 'unknown');
-  });
-});
-
-describe('delivery', () => {
-  const judge = (script: ServicesScript) => judgeDelivery(script.events, { effect, wanted, bound: 1000 });
-
-  it('is in time, or the run ends before it had to be', () => {
-    const script = new ServicesScript();
-    promise(script, 100, 'm-1');
-    script.log(1000);
-    assert.equal(judge(script).outcome, 'unknown');
-    take(script, 900, 'm-1');
-    assert.deepEqual([judge(script).outcome, found(judge(script))], ['holds', 'delivered-in-time']);
-  });
-
-  it('is late, or never is', () => {
-    const script = new ServicesScript();
-    const op = promise(script, 100, 'm-1');
-    script.log(2000);
-    assert.equal(found(judge(script)), 'not-delivered');
-    assert.equal(judge(script).line?.line, 100);
-    take(script, 1500, 'm-1');
-    const judgement = judge(script);
-    assert.equal(found(judgement), 'delivered-late');
-    assert.deepEqual([judgement.operations, judgement.line?.line], [[op], 1500]);
-    assert.deepEqual(judgement.interval, { from: 100e6, to: 1500e6 });
-  });
-
-  it('has its time anew when a fault is over', () => {
-    const script = new ServicesScript();
-    promise(script, 100, 'm-1');
-    script.fault(200, 'kill', 'relay');
-    script.fault(2000, 'kill', 'relay', 'end');
-    take(script, 2900, 'm-1');
-    assert.equal(judge(script).outcome, 'holds');
-    // What happens after the effect excuses nothing.
-    script.fault(5000, 'kill', 'relay');
-    assert.equal(found(judge(script)), 'delivered-in-time');
-  });
-});
-
 describe('several judgements', () => {
   const script = new ServicesScript();
   promise(script, 100, 'm-1');
-  take(script, 200, 'm-1', 'order-7', 1);
+  take(script, 200, 'm-1');
   const once = judgeExactlyOnce(script.events, { effect, wanted });
-  const order = judgeKeyOrder(script.events, effect);
+  const order = { ...once, name: 'in-order', sentence: text('All came in order.', '顺序都对。') };
 
   it('hold together, in a sentence each and under the first one’s name', () => {
     const judgement = allOf(once, order);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { inChinese, translated } from '../../../src/documents/comments.ts';
+import { dirname, join } from 'node:path';
+import { chineseIn, inChinese } from '../../../src/documents/comments.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { labsFolder } from '../../../src/paths.ts';
 
@@ -13,11 +13,11 @@ const comment = /^[ \t]*(?:\/\*\*|\/\/| \*) (.+?)(?: \*\/)?$/gm;
 const comments = (code: string): string[] => [...code.matchAll(comment)].map(([, words = '']) => words);
 
 describe('the comments of the clients', () => {
-  it('are all there in Chinese, over the same code on the same lines', () => {
+  it('are all there in Chinese, over the same code on the same lines', async () => {
     assert.ok(files.length > 30);
     for (const file of files) {
       const code = readFileSync(join(labsFolder, file), 'utf8');
-      const shown = inChinese(code);
+      const shown = inChinese(code, await chineseIn(join(labsFolder, dirname(file))));
       assert.deepEqual(
         comments(shown).filter((comment) => !/\p{Script=Han}/u.test(comment)),
         [],
@@ -28,11 +28,16 @@ describe('the comments of the clients', () => {
     }
   });
 
-  it('have no Chinese left over', () => {
-    const known = new Set(files.flatMap((file) => comments(readFileSync(join(labsFolder, file), 'utf8'))));
-    assert.deepEqual(
-      translated.filter((comment) => !known.has(comment)),
-      [],
-    );
+  it('have no Chinese left over', async () => {
+    for (const { id } of labs) {
+      const own = files.filter((file) => dirname(file) === id);
+      const known = own.flatMap((file) => comments(readFileSync(join(labsFolder, file), 'utf8')));
+      const translated = [...(await chineseIn(join(labsFolder, id))).keys()];
+      assert.deepEqual(
+        translated.filter((comment) => !known.includes(comment)),
+        [],
+        id,
+      );
+    }
   });
 });

@@ -133,7 +133,7 @@ describe('the host end of the lab process', () => {
 
   it('lets go of a process that answers neither a request nor a cancellation', async () => {
     begin({ answer: 50, dispose: 3_000, exit: 1_000 });
-    await assert.rejects(lab.ask({ method: 'stop' }), { code: 'lab-process-silent' });
+    await assert.rejects(lab.ask({ method: 'abort' }), { code: 'lab-process-silent' });
     assert.equal(lab.running, false);
     assert.equal(children.length, 1);
   });

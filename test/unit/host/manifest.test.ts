@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { listings } from '../../../scripts/listings.ts';
+import { catalogueOf } from '../../../src/engine/catalogue.ts';
 import { earlierName, folderName } from '../../../src/exercises/places.ts';
 import {
   commands,
@@ -16,7 +18,14 @@ import { labs } from '../../../src/labs/index.ts';
 import { parseSettings } from '../../../src/protocol/settings.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
-const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+const catalogue = await catalogueOf(labs);
+
+/** As the build leaves it. */
+function read(file: string): string {
+  const content = readFileSync(join(root, file), 'utf8');
+  return listings[file]?.(content, catalogue) ?? content;
+}
+
 const json = <T>(file: string): T => JSON.parse(read(file)) as T;
 
 interface Property {

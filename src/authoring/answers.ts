@@ -1,0 +1,77 @@
+/**
+ * What learners might hand in, kept in a lab's `answers/right` and `answers/wrong`: whole files (`.ts`), or changes of the
+ * solution (`.diff`, as `diff -u` writes them).
+ */
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, extname, join, resolve } from 'node:path';
+import { applyPatch } from 'diff';
+import type { Lab } from '../engine/lab.ts';
+import { labsFolder } from '../paths.ts';
+import { HumanError } from '../protocol/errors.ts';
+import { text } from '../protocol/text.ts';
+import { savedText } from '../saved-text.ts';
+
+export interface Answer {
+  /** 'wrong/fixed-value' */
+  readonly id: string;
+  readonly kind: 'right' | 'wrong';
+  /** Absolute path. */
+  readonly file: string;
+}
+
+export function answersOf(lab: Lab): Answer[] {
+  return (['right', 'wrong'] as const).flatMap((kind) => {
+    const folder = join(lab.folder ?? join(labsFolder, lab.id), 'answers', kind);
+    const names = existsSync(folder) ? readdirSync(folder).filter((name) => /^[^.].*\.(ts|diff)$/.test(name)) : [];
+    return names
+      .sort()
+      .map((name) => ({ id: `${kind}/${basename(name, extname(name))}`, kind, file: join(folder, name) }));
+  });
+}
+
+/** The code of a file, or that of the solution with this change. @throws HumanError 'unfit-answer' */
+export function sourceOf(lab: Lab, file: string): string {
+  if (!isChange(file)) return read(file);
+  const solution = solutionOf(lab);
+  const before = read(solution);
+  const after = changed(before, read(file));
+  if (after !== false && after !== before) return after;
+  const command = `diff -u ${basename(solution)} answer.ts`;
+  throw new HumanError(
+    'unfit-answer',
+    text(`${file} is no change of the solution as it is now.`, `${file} 无法应用到现在的参考答案上。`),
+    text(`Make it anew: ${command}`, `请重新生成：${command}`),
+  );
+}
+
+/**
+ * Hands out a file that can be run. That of a change lies beside the solution meanwhile, hidden, where its imports are found.
+ * @throws HumanError 'unfit-answer'
+ */
+export async function asFile<T>(lab: Lab, file: string, use: (file: string) => Promise<T>): Promise<T> {
+  if (!isChange(file)) return use(file);
+  const solution = solutionOf(lab);
+  const whole = join(dirname(solution), `.${basename(dirname(file))}.${basename(file, '.diff')}${extname(solution)}`);
+  const source = sourceOf(lab, file);
+  // What is there already may be a link that leads elsewhere.
+  rmSync(whole, { force: true });
+  writeFileSync(whole, source, { flag: 'wx' });
+  try {
+    return await use(whole);
+  } finally {
+    rmSync(whole, { force: true });
+  }
+}
+
+const isChange = (file: string): boolean => file.endsWith('.diff');
+const solutionOf = ({ exercise }: Lab): string => resolve(labsFolder, exercise.solution);
+const read = (file: string): string => savedText(readFileSync(file), file).replaceAll('\r\n', '\n');
+
+function changed(source: string, change: string): string | false {
+  try {
+    return applyPatch(source, change);
+  } catch {
+    // It is no diff, or one of several files.
+    return false;
+  }
+}

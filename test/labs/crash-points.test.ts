@@ -1,0 +1,156 @@
+/** A crash at every boundary between two commands: the process stands there, and the scene kills it, or lets it go. */
+import assert from 'node:assert/strict';
+import type { Laboratory } from '../../src/engine/laboratory.ts';
+import type { Stage } from '../../src/engine/stage.ts';
+import type { HistoryEvent } from '../../src/protocol/history.ts';
+import { banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
+
+const transfer = { id: 't-1', from: 'north', to: 'south', amount: 500 };
+const all = [...banks, mover];
+/** Commands of a transfer: two calls. */
+const boundaries = 4;
+
+const counted = sceneOf(
+  'counted',
+  async (stage) => {
+    const actor = stage.client('mover');
+    await actor.ask('transfer', transfer).ok();
+    assert.equal(actor.boundaries, boundaries);
+    assert.equal(stage.client('north').boundaries, 8);
+  },
+  all,
+);
+
+const killedAt = Array.from({ length: boundaries }, (_, i) =>
+  sceneOf(
+    `killed-at-${i + 1}`,
+    async (stage) => {
+      const point = await stage.crashPoint('mover', { nth: i + 1 });
+      const moving = stage.client('mover').ask('transfer', transfer);
+      assert.ok(await point.reached(moving));
+      await stage.fault('kill', 'mover');
+      assert.equal((await moving.done).type, 'info');
+    },
+    all,
+  ),
+);
+
+const inTheBank = sceneOf(
+  'in-the-bank',
+  async (stage) => {
+    const point = await stage.crashPoint('south', { side: 'before', service: 'south-db', words: 'commit' });
+    const moving = stage.client('mover').ask('transfer', transfer);
+    assert.ok(await point.reached(moving));
+    // What was moved is not committed, and the bank serves others.
+    assert.equal((await stage.client('south').ask('balance', {}).ok()).value, 10_000);
+    point.letGo();
+    await moving.ok();
+    assert.equal((await stage.client('south').ask('balance', {}).ok()).value, 10_500);
+  },
+  all,
+);
+
+const frozenThere = sceneOf(
+  'frozen-there',
+  async (stage) => {
+    const point = await stage.crashPoint('mover', { side: 'after', operation: 'call change', service: 'north' });
+    const moving = stage.client('mover').ask('transfer', transfer);
+    assert.ok(await point.reached(moving));
+    await stage.fault('freeze', 'mover');
+    point.letGo();
+    await stage.heal('freeze', 'mover');
+    await moving.ok();
+  },
+  all,
+);
+
+const neverThere = sceneOf(
+  'never-there',
+  async (stage: Stage) => {
+    const point = await stage.crashPoint('mover', { words: 'no such words' });
+    assert.equal(await point.reached(stage.client('mover').ask('transfer', transfer)), false);
+  },
+  all,
+);
+
+/** The banks in which the transfer was booked, by their databases' word. */
+function booked(events: readonly HistoryEvent[]): string[] {
+  const seen = events.filter((event) => event.type === 'state' && event.key === 'change/t-1' && event.value !== null);
+  return [...new Set(seen.map((event) => (event.type === 'state' ? event.service : '')))].sort();
+}
+
+function stopsIn(events: readonly HistoryEvent[]): string[] {
+  return events.flatMap((event) => {
+    if (event.type !== 'fault' || event.fault !== 'stop') return [];
+    const { side, operation, service } = event.at ?? {};
+    return [`${event.phase} ${event.target} ${side} ${operation} ${service}`];
+  });
+}
+
+for (const runtime of ['processes', 'containers']) {
+  describe(`a process that stops between two commands, with servers as ${runtime}`, function () {
+    this.timeout(120_000);
+    let laboratory: Laboratory;
+    const scenes = [counted, ...killedAt, inTheBank, frozenThere, neverThere];
+
+    before(async () => {
+      laboratory = await openTransfers(scenes, runtime);
+    });
+    after(() => laboratory.close());
+
+    it('dies at each boundary of a transfer: nothing was done, or half, or all', async () => {
+      const first = await played(laboratory, counted);
+      assert.equal(first.verdict.outcome, 'holds', first.verdict.sentence.en);
+      const seen: string[][] = [];
+      for (const scene of killedAt) {
+        const { verdict, events } = await played(laboratory, scene);
+        assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
+        seen.push(booked(events));
+        assert.equal(stopsIn(events).length, 2, 'it is over with the process');
+      }
+      const both = ['north-db', 'south-db'];
+      assert.deepEqual(seen, [[], ['north-db'], ['north-db'], both]);
+    });
+
+    it('serves others while one of its operations stands still, and goes on when it may', async () => {
+      const { verdict, events } = await played(laboratory, inTheBank);
+      assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
+      const where = 'south before postgres.query south-db';
+      assert.deepEqual(stopsIn(events), [`begin ${where}`, `end ${where}`]);
+      const begun = events.find((event) => event.type === 'fault');
+      assert.ok(begun?.type === 'fault' && begun.at?.words === 'COMMIT');
+      assert.deepEqual(booked(events), ['north-db', 'south-db']);
+    });
+  });
+}
+
+describe('a stop', function () {
+  this.timeout(60_000);
+  let laboratory: Laboratory;
+
+  before(async () => {
+    laboratory = await openTransfers([inTheBank, frozenThere, neverThere], 'processes');
+  });
+  after(() => laboratory.close());
+
+  it('keeps nobody waiting whose code never comes there', async () => {
+    const { verdict, events } = await played(laboratory, neverThere);
+    assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
+    assert.deepEqual(stopsIn(events), []);
+  });
+
+  it('can be where the process is frozen next', async () => {
+    const { verdict, events } = await played(laboratory, frozenThere);
+    assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
+    const reply = events.findIndex((event) => event.type === 'ok' && event.operation === 'call change');
+    const point = events.findIndex((event) => event.type === 'fault' && event.fault === 'stop');
+    assert.ok(reply !== -1 && reply < point, 'the reply had come');
+    assert.deepEqual(booked(events), ['north-db', 'south-db']);
+  });
+
+  it('is left out with the faults of its scene', async () => {
+    const never = new AbortController().signal;
+    const { verdict } = await laboratory.run({ scene: neverThere.id, client: 'naive', faultless: true }, never);
+    assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
+  });
+});

@@ -1,4 +1,5 @@
 /** Builds the parts of the extension and registers what it contributes. Everything slow is loaded when it is first needed. */
+
 import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
@@ -14,6 +15,7 @@ import { ExerciseActions } from './host/exercise-actions.ts';
 import { FaultMap } from './host/fault-map.ts';
 import { followWithContexts, followWithStatusBar } from './host/follow.ts';
 import { panelType, startPrefix, views } from './host/ids.ts';
+import { KeptResults } from './host/kept-results.ts';
 import { LabProcess } from './host/lab-process.ts';
 import { labProcessOptions } from './host/lab-process-options.ts';
 import { onLanguageChange } from './host/language.ts';
@@ -24,22 +26,23 @@ import { Opening } from './host/opening.ts';
 import { Panel } from './host/panel.ts';
 import { type Deeds, obeyPanel } from './host/panel-messages.ts';
 import { PastRuns } from './host/past-runs.ts';
-import { type Results, Session } from './host/session.ts';
+import { Session } from './host/session.ts';
 import { registerTests } from './host/test-controller.ts';
 import { LabsTree, ServicesTree } from './host/trees.ts';
 import { WorkspaceLabs } from './host/workspace-labs.ts';
 import type { LabInfo } from './protocol/catalogue.ts';
-
-/** In the memory of a workspace. */
-const lastResults = 'results';
 
 let labProcess: LabProcess | undefined;
 
 export function activate(context: vscode.ExtensionContext): void {
   const dist = join(context.extensionPath, 'dist');
   const log = vscode.window.createOutputChannel('Distributed Lab', { log: true });
-  const memory = context.workspaceState;
-  const session = new Session(memory.get<Results>(lastResults), (results) => void memory.update(lastResults, results));
+  const { workspaceFile, workspaceFolders } = vscode.workspace;
+  const kept = new KeptResults(
+    context.globalStorageUri.fsPath,
+    (workspaceFile ?? workspaceFolders?.[0]?.uri)?.path ?? '',
+  );
+  const session = new Session(kept.read(), (results) => void kept.write(results).catch((error) => log.error(error)));
   const panel = new Panel(context.extensionUri);
   const code = new Code(dist);
   labProcess = new LabProcess(forkFrom(dist), {
@@ -75,7 +78,7 @@ export function activate(context: vscode.ExtensionContext): void {
     faultMap,
     log,
     dist,
-    memory,
+    memory: context.workspaceState,
   };
   const actions = new Actions(parts);
   const learning = new Learning(exercises, session, panel, log);

@@ -1,16 +1,18 @@
-/** What lists the labs outside their folders: the commands of the manifest, their titles, the tables of the docs. Each build brings them up to date. */
-import { startPrefix } from '../src/host/ids.ts';
+/** What lists labs and servers outside their folders: commands, settings, their titles, the tables of the docs. Each build brings them up to date. */
+
+import { section, settingKeys, startPrefix } from '../src/host/ids.ts';
 import { byTrack, type LabInfo, trackTitles } from '../src/protocol/catalogue.ts';
-import type { Language } from '../src/protocol/text.ts';
+import { allKinds, factsOf } from '../src/protocol/servers.ts';
+import { type Language, text } from '../src/protocol/text.ts';
 import { withPart } from './generated.ts';
 
 /** A file's text with these labs listed, and no others. */
 type Listing = (content: string, catalogue: readonly LabInfo[]) => string;
 
 export const listings: Readonly<Record<string, Listing>> = {
-  'package.json': commands,
-  'package.nls.json': (content, labs) => titles(content, labs, ({ title }) => `Start ${titleCase(title.en)}`),
-  'package.nls.zh-cn.json': (content, labs) => titles(content, labs, ({ title }) => `开始实验：${title['zh-cn']}`),
+  'package.json': manifest,
+  'package.nls.json': (content, labs) => titles(content, labs, 'en'),
+  'package.nls.zh-cn.json': (content, labs) => titles(content, labs, 'zh-cn'),
   'README.md': (page, labs) => withPart(page, 'labs', short(labs, 'en')),
   'README.zh-cn.md': (page, labs) => withPart(page, 'labs', short(labs, 'zh-cn')),
   'docs/labs.md': (page, labs) => withPart(page, 'labs', long(labs, 'en')),
@@ -18,21 +20,52 @@ export const listings: Readonly<Record<string, Listing>> = {
 };
 
 const titlePrefix = 'command.start.';
+const imagePrefix = 'setting.images.';
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 
-function commands(content: string, labs: readonly LabInfo[]): string {
-  const manifest: { displayName: string; contributes: { commands: { command: string }[] } } = JSON.parse(content);
-  const { contributes, displayName: category } = manifest;
+interface Manifest {
+  displayName: string;
+  capabilities: { untrustedWorkspaces: { restrictedConfigurations: string[] } };
+  contributes: { commands: { command: string }[]; configuration: { properties: Record<string, object> } };
+}
+
+function manifest(content: string, labs: readonly LabInfo[]): string {
+  const whole: Manifest = JSON.parse(content);
+  const { contributes, capabilities, displayName: category } = whole;
   contributes.commands = [
     ...contributes.commands.filter(({ command }) => !command.startsWith(startPrefix)),
     ...labs.map(({ id }) => ({ command: startPrefix + id, title: `%${titlePrefix}${id}%`, category })),
   ];
-  return json(manifest);
+  const { properties } = contributes.configuration;
+  for (const kind of allKinds) {
+    const markdownDescription = `%${imagePrefix}${kind}%`;
+    properties[`${section}.images.${kind}`] = {
+      type: 'string',
+      default: factsOf[kind].image,
+      markdownDescription,
+      scope: 'window',
+    };
+  }
+  const keys = settingKeys.map((key) => `${section}.${key}`);
+  contributes.configuration.properties = Object.fromEntries(
+    keys.map((key, order) => [key, { ...properties[key], order }]),
+  );
+  capabilities.untrustedWorkspaces.restrictedConfigurations = keys;
+  return json(whole);
 }
 
-function titles(content: string, labs: readonly LabInfo[], titleOf: (lab: LabInfo) => string): string {
-  const others = Object.entries(JSON.parse(content)).filter(([name]) => !name.startsWith(titlePrefix));
-  return json(Object.fromEntries([...others, ...labs.map((lab) => [titlePrefix + lab.id, titleOf(lab)])]));
+function titles(content: string, labs: readonly LabInfo[], language: Language): string {
+  const isWritten = ([name]: [string, unknown]): boolean =>
+    !name.startsWith(titlePrefix) && !name.startsWith(imagePrefix);
+  const images = allKinds.map((kind) => {
+    const { name } = factsOf[kind];
+    return [imagePrefix + kind, text(`Container image for ${name}.`, `${name} 的容器镜像。`)[language]];
+  });
+  const starts = labs.map(({ id, title }) => [
+    titlePrefix + id,
+    text(`Start ${titleCase(title.en)}`, `开始实验：${title['zh-cn']}`)[language],
+  ]);
+  return json(Object.fromEntries([...Object.entries(JSON.parse(content)).filter(isWritten), ...images, ...starts]));
 }
 
 /** As VS Code writes its commands. */

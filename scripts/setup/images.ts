@@ -2,27 +2,17 @@
  * Stand-ins of the official images, for tests: the same contract, made on this machine from Debian's packages, so no
  * registry has to answer. Where there is no Debian to make them from, the official images get the stand-ins' names.
  */
+
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/cache.ts';
+import { allKinds, factsOf, type ServiceKind } from '../../src/protocol/servers.ts';
 import { consulProgram } from '../../src/servers/consul/program.ts';
 import { standInImages } from '../../test/support/images.ts';
 import { asRoot, mayInstall } from './apt.ts';
 import { fingerprint } from './fingerprint.ts';
 import { run, succeeds } from './run.ts';
 import type { Detail } from './step.ts';
-
-type Kind = keyof typeof standInImages;
-const kinds = Object.keys(standInImages) as Kind[];
-
-/** What stands in for what. */
-const official: Record<Kind, string> = {
-  redis: 'redis:8.0',
-  zookeeper: 'zookeeper:3.9',
-  postgres: 'postgres:17',
-  consul: 'hashicorp/consul:1.21',
-  mariadb: 'mariadb:11.8',
-};
 
 /** One root file system for all, so that it is made, kept and stored once. */
 const base = 'distributed-lab-standin-base';
@@ -50,7 +40,7 @@ const version = (): string => `${recipe}-${fingerprint(['**'], folder)}`;
 
 /** Whether the engine has all of them as they would be made now. */
 export async function imagesAreMade(): Promise<boolean> {
-  const labels = await Promise.all(kinds.map((kind) => labelOf(standInImages[kind])));
+  const labels = await Promise.all(allKinds.map((kind) => labelOf(standInImages[kind])));
   return labels.every((found) => found === version());
 }
 
@@ -59,17 +49,18 @@ export async function makeImages(detail: Detail): Promise<void> {
   const debian = (await mayInstall()) !== undefined;
   const baseImage = `${base}:${recipe}`;
   if (debian && !(await succeeds('docker', ['image', 'inspect', baseImage]))) await importBase(baseImage, detail);
-  const build = (kind: Kind): Promise<string> => {
-    const from = debian ? baseImage : official[kind];
+  const build = (kind: ServiceKind): Promise<string> => {
+    const from = debian ? baseImage : factsOf[kind].image;
+    const steps = debian && existsSync(join(folder, kind)) ? kind : 'official';
     const args = ['--build-arg', `BASE=${from}`, '--label', `${label}=${version()}`, '--tag', standInImages[kind]];
-    return run('docker', ['build', ...args, join(folder, debian ? kind : 'official')], {
+    return run('docker', ['build', ...args, join(folder, steps)], {
       line: detail,
       limit: 10 * 60_000,
       // The classic builder takes a local image as its base without asking a registry, and needs no plug-in.
       env: { DOCKER_BUILDKIT: '0' },
     });
   };
-  await Promise.all(kinds.map(build));
+  await Promise.all(allKinds.map(build));
   // What had these names before.
   await run('docker', ['image', 'prune', '--force', '--filter', `label=${label}`]);
 }

@@ -64,7 +64,9 @@ async function provideServers(lacking: readonly Finding[]): Promise<void> {
   if (lacking.length > 0) {
     throw new Error(lacking.map((finding) => `${say(finding.text)} ${finding.mend ?? ''}`).join('\n'));
   }
-  await provideConsul();
+  const { servers } = await import('../../src/servers/servers.ts');
+  const never = new AbortController().signal;
+  await Promise.all([provideConsul(), ...Object.values(servers).map((server) => server.fetch?.(never, () => {}))]);
 }
 
 async function provideEngine(): Promise<void> {

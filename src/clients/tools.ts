@@ -26,7 +26,7 @@ export async function connectTools({
     Object.entries(links).map(async ([service, link]) => {
       const handing = handings[link.kind];
       const connect = await connectorOf(link.kind);
-      if (!handing || !connect) throw new Error(`A client cannot connect to ${service}, a ${link.kind}.`);
+      if (!handing) throw new Error(`A client cannot connect to ${service}, a ${link.kind}.`);
       return { handing, connection: await connect(link, tracer, service) };
     }),
   );

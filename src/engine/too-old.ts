@@ -4,15 +4,15 @@ import { HumanError } from '../protocol/errors.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import type { RuntimeKind } from '../protocol/settings.ts';
 import { type Text, text } from '../protocol/text.ts';
-import { installedPrograms } from '../servers/servers.ts';
+import { servers } from '../servers/servers.ts';
 import { isOlder } from '../servers/versions.ts';
 import type { Services } from './services.ts';
 
 const newer: Record<RuntimeKind, (kind: ServiceKind) => Text> = {
   processes: (kind) =>
     text(
-      `Install a newer one from ${installedPrograms[kind].origin.home}, or choose the runtime "containers".`,
-      `请从 ${installedPrograms[kind].origin.home} 安装更新的版本，或把运行方式改为“containers”。`,
+      `Install a newer one from ${servers[kind].program.origin.home}, or choose the runtime "containers".`,
+      `请从 ${servers[kind].program.origin.home} 安装更新的版本，或把运行方式改为“containers”。`,
     ),
   containers: (kind) =>
     text(

@@ -1,8 +1,9 @@
 /** How a library and its client become a program: by what pins the library. All of it happens in a folder that has nothing else. */
-import { createHash } from 'node:crypto';
+
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { commandOf } from '../languages.ts';
+import { fetchJars, type Jars } from '../maven.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 
@@ -20,10 +21,6 @@ type Build = (site: Site) => Promise<string>;
 
 export type Manifest = 'requirements.txt' | 'go.mod' | 'jars.json' | 'package.json';
 
-/** Where Maven has what is published. */
-const central = 'https://repo1.maven.org/maven2/';
-/** A file of 20 MB may take so long, ms. */
-const patience = 10 * 60_000;
 const isWindows = process.platform === 'win32';
 
 export const builders: Readonly<Record<Manifest, Build>> = {
@@ -41,8 +38,8 @@ export const builders: Readonly<Record<Manifest, Build>> = {
   },
 
   'jars.json': async ({ folder, run, signal }) => {
-    const jars = JSON.parse(await readFile(join(folder, 'jars.json'), 'utf8')) as Record<string, string>;
-    for (const [path, digest] of Object.entries(jars)) await fetchJar(path, digest, folder, signal);
+    const jars = JSON.parse(await readFile(join(folder, 'jars.json'), 'utf8')) as Jars;
+    await fetchJars(jars, folder, signal);
     const names = Object.keys(jars).map((path) => basename(path));
     await writeFile(join(folder, 'manifest.txt'), `Main-Class: Lock\nClass-Path: ${names.join(' ')}\n`);
     await run('javac', '-cp', names.join(isWindows ? ';' : ':'), 'Lock.java');
@@ -59,35 +56,6 @@ export const builders: Readonly<Record<Manifest, Build>> = {
     return 'lock';
   },
 };
-
-async function fetchJar(path: string, digest: string, folder: string, signal: AbortSignal): Promise<void> {
-  const bytes = await download(central + path, AbortSignal.any([signal, AbortSignal.timeout(patience)]));
-  if (createHash('sha256').update(bytes).digest('hex') !== digest) {
-    throw new HumanError(
-      'not-fetched',
-      text(`${central}${path} is not the file that it was.`, `${central}${path} 已经不是原来的文件。`),
-      text('Something on the way has changed it: look at your proxy.', '途中有东西改动了它：请检查代理。'),
-    );
-  }
-  await writeFile(join(folder, basename(path)), bytes);
-}
-
-async function download(url: string, signal: AbortSignal): Promise<Buffer> {
-  try {
-    const response = await fetch(url, { signal });
-    if (!response.ok) throw new Error(`${response.status} ${response.statusText}`.trim());
-    return Buffer.from(await response.arrayBuffer());
-  } catch (error) {
-    const { message, cause } = error as Error;
-    const why = cause instanceof Error ? cause.message : message;
-    throw new HumanError(
-      'not-fetched',
-      text(`${url} cannot be fetched: ${why}.`, `无法下载 ${url}：${why}。`),
-      text('Look at the network and try again.', '请检查网络后重试。'),
-      { cause: error },
-    );
-  }
-}
 
 function notOnWindows(): HumanError {
   return new HumanError(

@@ -4,7 +4,7 @@ import { commonKinds, type ServiceKind } from '../protocol/servers.ts';
 import type { Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
 import { engine as engineOrigin, installHint } from '../servers/install.ts';
-import { installedPrograms } from '../servers/servers.ts';
+import { servers } from '../servers/servers.ts';
 import { ContainerRuntime } from './containers.ts';
 import type { Engine } from './engine.ts';
 import { findEngine } from './engine.ts';
@@ -57,7 +57,7 @@ async function imagesOutOfReach(engine: Engine, settings: Settings, installed: P
 }
 
 async function areInstalled(kinds: readonly ServiceKind[]): Promise<boolean> {
-  const found = await Promise.allSettled(kinds.map((kind) => installedPrograms[kind].find()));
+  const found = await Promise.allSettled(kinds.map((kind) => servers[kind].program.find()));
   return found.every(({ status }) => status === 'fulfilled');
 }
 

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { ServiceKind } from '../protocol/servers.ts';
 import type { Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
-import { containerOf, serviceOf } from '../servers/servers.ts';
+import { servers, serviceOf } from '../servers/servers.ts';
 import { ContainerBody } from './container-body.ts';
 import { sweepContainers, windowLabels } from './container-labels.ts';
 import { ContainerNetwork } from './container-network.ts';
@@ -41,12 +41,13 @@ export class ContainerRuntime implements Runtime {
       });
       const { engine, at } = await this.#engine;
       await this.#provideImage(engine, kind, { ...options, signal });
+      await servers[kind].fetch?.(signal, options.progress);
       options.progress({ text: text(`Starting ${id}`, `正在启动 ${id}`) });
       const { group, log } = options;
       const membership = group && { id, network: await this.#networkOf(engine, group) };
       const peers = membership && { id, addresses: membership.network.addresses, secret: membership.network.secret };
       const settings = this.#settings;
-      const told = containerOf[kind](randomBytes(18).toString('base64url'), peers);
+      const told = servers[kind].container(randomBytes(18).toString('base64url'), peers);
       const spec = { image: settings.images[kind], ...told };
       const body = new ContainerBody(engine, at, spec, { settings, owner: this.#owner, membership, log });
       return ManagedNode.start(id, serviceOf(kind), body, { ...options, signal });
@@ -77,7 +78,7 @@ export class ContainerRuntime implements Runtime {
     log(`Containers run on ${engine.address}; their ports are reached at ${at.host}.`);
     if (at.publishAt === undefined) {
       log(
-        `${at.host} is another machine: its containers' ports are open to its network, behind random passwords (ZooKeeper has none).`,
+        `${at.host} is another machine: its containers' ports are open to its network, behind random passwords where the server has one.`,
       );
     }
     recordEngine(engine.address);

@@ -8,7 +8,7 @@ import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import { engine as engineOrigin, installCommand, startCommand } from '../servers/install.ts';
 import { within } from '../servers/limit.ts';
-import { installedPrograms } from '../servers/servers.ts';
+import { servers } from '../servers/servers.ts';
 import { isOlder } from '../servers/versions.ts';
 import { addonPackage, addonVersion } from '../zookeeper-addon.ts';
 import { chooseAutomatically } from './choose.ts';
@@ -101,16 +101,23 @@ async function image(engine: Engine, name: string): Promise<Finding> {
 
 async function server(kind: ServiceKind, labs: readonly LabInfo[]): Promise<Finding> {
   try {
-    const { path, version: ask } = await installedPrograms[kind].find();
+    const { path, version: ask, toFetch } = await servers[kind].program.find();
     const version = await ask();
     const full = `${factsOf[kind].name} ${version}`.trim();
+    if (toFetch) {
+      const words = text(
+        `${full} is fetched when its lab first starts (${toFetch} MB).`,
+        `${full} 会在首次开始相应实验时下载（${toFetch} MB）。`,
+      );
+      return { id: kind, status: 'info', text: words };
+    }
     const [en, zh] = [`${full} at ${path}`, `${full}，位于 ${path}`];
     const old = tooOldFor(kind, version, labs);
     if (!old) return { id: kind, status: 'ok', text: text(en, zh) };
     return { id: kind, status: old.status, text: text(`${en}. ${old.text.en}`, `${zh}。${old.text['zh-cn']}`) };
   } catch (error) {
     if (!(error instanceof HumanError) || error.code !== 'no-server-binary') throw error;
-    const mend = installCommand(installedPrograms[kind].origin);
+    const mend = installCommand(servers[kind].program.origin);
     // Nothing is broken without one that a single lab is about.
     const status = isCommon(kind) ? 'missing' : 'info';
     return { id: kind, status, text: error.text, ...(mend && { mend }) };
@@ -130,7 +137,7 @@ export function tooOldFor(
   const without = users.filter(({ needed }) => isOlder(version, needed));
   const [needed] = without.map((lab) => lab.needed).sort((a, b) => (isOlder(a, b) ? 1 : -1));
   if (needed === undefined) return undefined;
-  const { home } = installedPrograms[kind].origin;
+  const { home } = servers[kind].program.origin;
   if (without.length === users.length) {
     const said = text(`Labs need ${needed} or later: ${home}`, `实验需要 ${needed} 或更新版本：${home}`);
     return { status: 'broken', text: said };

@@ -6,7 +6,7 @@ import { HumanError } from '../protocol/errors.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
 import type { Program } from '../servers/program.ts';
-import { installedPrograms, serviceOf } from '../servers/servers.ts';
+import { servers, serviceOf } from '../servers/servers.ts';
 import type { Endpoint } from '../servers/service.ts';
 import { GroupLinks } from './group-links.ts';
 import { removeFolder, temporaryFolder } from './leftovers.ts';
@@ -48,7 +48,6 @@ class ProcessBody implements Body {
   }
 
   async boot(signal: AbortSignal): Promise<Running> {
-    await this.#program.find();
     this.#folder ??= await temporaryFolder(this.#id);
     const port = await this.#choosePort();
     const peers = this.#group?.peersOf(this.#id);
@@ -119,22 +118,26 @@ function portTaken(id: string, port: number): HumanError {
   );
 }
 
-/** Runs `redis-server`, ZooKeeper on Java and `postgres` as they are installed. */
+/** Runs servers as they are installed. */
 export class ProcessRuntime implements Runtime {
   readonly kind = 'processes';
-  readonly #programs: Readonly<Record<ServiceKind, Program>>;
+  readonly #programs: Partial<Record<ServiceKind, Program>>;
   readonly #nodes = new NodeSet();
   /** By the ids of their members. */
   readonly #groups = new Map<string, GroupLinks>();
 
-  constructor(programs = installedPrograms) {
+  /** @param programs to be run in the place of those that are installed */
+  constructor(programs: Partial<Record<ServiceKind, Program>> = {}) {
     this.#programs = programs;
   }
 
   start(id: string, kind: ServiceKind, options: StartOptions): Promise<ServerNode> {
-    return this.#nodes.start(options.signal, (signal) => {
+    return this.#nodes.start(options.signal, async (signal) => {
+      const program = this.#programs[kind] ?? servers[kind].program;
+      await program.find();
+      await servers[kind].fetch?.(signal, options.progress);
       options.progress({ text: text(`Starting ${id}`, `正在启动 ${id}`) });
-      const body = new ProcessBody(id, this.#programs[kind], this.#groupOf(options), options);
+      const body = new ProcessBody(id, program, this.#groupOf(options), options);
       return ManagedNode.start(id, serviceOf(kind), body, { ...options, signal });
     });
   }

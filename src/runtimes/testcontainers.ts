@@ -101,6 +101,7 @@ export async function container(engine: Engine, host: string, options: Container
     .withEnvironment({ ...spec.environment })
     .withLabels({ ...options.labels })
     .withCopyContentToContainer((spec.files ?? []).map((file) => ({ ...file, mode: 0o444 })))
+    .withCopyDirectoriesToContainer([...(spec.folders ?? [])])
     .withWaitStrategy(new Started());
   return spec.command ? made.withCommand([...spec.command]) : made;
 }

@@ -8,6 +8,8 @@ export interface ContainerSpec {
   /** Arguments for the image's entry point; undefined: its own. */
   readonly command?: readonly string[];
   readonly files?: readonly { readonly target: string; readonly content: string }[];
+  /** Of this machine, copied into it. */
+  readonly folders?: readonly { readonly source: string; readonly target: string }[];
   /** How to get in, apart from the address. */
   readonly access: Omit<Endpoint, 'host' | 'port'>;
 }

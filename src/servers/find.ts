@@ -50,10 +50,10 @@ export function onPath(command: string): string[] {
     .map((folder) => join(folder, name));
 }
 
-/** What a command prints, within 5 s; '' when it fails. */
-export async function outputOf(command: string, args: readonly string[]): Promise<string> {
+/** What a command prints, within `timeout` ms; '' when it fails. */
+export async function outputOf(command: string, args: readonly string[], timeout = 5000): Promise<string> {
   try {
-    const { stdout, stderr } = await run(command, [...args], { timeout: 5000, windowsHide: true });
+    const { stdout, stderr } = await run(command, [...args], { timeout, windowsHide: true });
     return `${stdout}${stderr}`;
   } catch {
     return '';

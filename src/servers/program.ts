@@ -14,6 +14,8 @@ export interface Account {
 export interface Installation {
   /** The executable, or the jar, for people. */
   readonly path: string;
+  /** It is not there yet, and is fetched at its first start: so many MB. */
+  readonly toFetch?: number;
   /** Asks it; may take 200 ms. '' where it does not tell. */
   version(): Promise<string>;
 }

@@ -1,51 +1,28 @@
-/** What there is of each kind of server. Its facts are in `src/protocol/servers.ts`; clients of a lab connect by `src/clients`. */
-import type { CommonKind, ServiceKind } from '../protocol/servers.ts';
-import { consulContainer } from './consul/container.ts';
-import { consulProgram } from './consul/program.ts';
-import { consulService } from './consul/service.ts';
+/** The kinds of servers: each is a line in `src/protocol/servers.ts`, and a folder of its name here. */
+import { allKinds, type CommonKind, type ServiceKind } from '../protocol/servers.ts';
+import type { Text } from '../protocol/text.ts';
 import type { ContainerFactory } from './container.ts';
-import { mariaDbContainer } from './mariadb/container.ts';
-import { mariaDbProgram } from './mariadb/program.ts';
-import { mariaDbService } from './mariadb/service.ts';
-import { postgresContainer } from './postgres/container.ts';
-import { postgresProgram } from './postgres/program.ts';
-import { postgresService } from './postgres/service.ts';
 import type { Program } from './program.ts';
-import { redisContainer } from './redis/container.ts';
-import { redisProgram } from './redis/program.ts';
-import { redisService } from './redis/service.ts';
 import type { OwnService, Service } from './service.ts';
-import { zooKeeperContainer } from './zookeeper/container.ts';
-import { zooKeeperProgram } from './zookeeper/program.ts';
-import { zooKeeperService } from './zookeeper/service.ts';
 
-const services: Readonly<Record<CommonKind, OwnService> & Record<ServiceKind, Service>> = {
-  redis: redisService,
-  zookeeper: zooKeeperService,
-  postgres: postgresService,
-  consul: consulService,
-  mariadb: mariaDbService,
-};
-
-/** What a kind of service is. Clients are loaded only when a service is first asked for something. */
-export function serviceOf<Kind extends ServiceKind>(kind: Kind): (typeof services)[Kind] {
-  return services[kind];
+/** What a folder's `server.ts` exports as `server`. Its `connector.ts` is for the clients' processes. */
+export interface Server<Kind extends Service = Service> {
+  readonly service: Kind;
+  /** How it is run on this machine. */
+  readonly program: Program;
+  /** What its image is told. */
+  readonly container: ContainerFactory;
+  /** Fetches what neither a machine nor an image has of it, unless that is in the cache. @throws HumanError 'not-fetched' */
+  fetch?(signal: AbortSignal, progress: (progress: { text: Text; fraction: number }) => void): Promise<void>;
 }
 
-/** How each is run on this machine. */
-export const installedPrograms: Readonly<Record<ServiceKind, Program>> = {
-  redis: redisProgram,
-  zookeeper: zooKeeperProgram,
-  postgres: postgresProgram,
-  consul: consulProgram,
-  mariadb: mariaDbProgram,
-};
+// The bundler takes in every file that this can name.
+const loaded = allKinds.map(async (kind) => [kind, (await import(`./${kind}/server.ts`)).server]);
 
-/** What its image is told. */
-export const containerOf: Readonly<Record<ServiceKind, ContainerFactory>> = {
-  redis: redisContainer,
-  zookeeper: zooKeeperContainer,
-  postgres: postgresContainer,
-  consul: consulContainer,
-  mariadb: mariaDbContainer,
-};
+export const servers: Readonly<Record<CommonKind, Server<OwnService>> & Record<ServiceKind, Server>> =
+  Object.fromEntries(await Promise.all(loaded));
+
+/** What a kind of service is. Clients are loaded only when a service is first asked for something. */
+export function serviceOf<Kind extends ServiceKind>(kind: Kind): (typeof servers)[Kind]['service'] {
+  return servers[kind].service;
+}

@@ -15,7 +15,7 @@ import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import { ProcessRuntime } from '../../src/runtimes/processes.ts';
 import type { Progress } from '../../src/runtimes/runtime.ts';
 import { redisProgramIn } from '../../src/servers/redis/program.ts';
-import { installedPrograms, serviceOf } from '../../src/servers/servers.ts';
+import { serviceOf } from '../../src/servers/servers.ts';
 import type { FakeEngine, Pull } from './support/fake-engine.ts';
 import { fakeEngine, line, silentEngine } from './support/fake-engine.ts';
 import { hands, redis } from './support/hands.ts';
@@ -178,7 +178,7 @@ describe('bad input', () => {
     it('say which command installs a server that is not there', async () => {
       const folder = await mkdtemp(join(tmpdir(), 'distributed-lab-empty-'));
       process.env.PATH = folder;
-      const runtime = new ProcessRuntime({ ...installedPrograms, redis: redisProgramIn([folder]) });
+      const runtime = new ProcessRuntime({ redis: redisProgramIn([folder]) });
       const id = uniqueId('redis');
       const error = await errorOf(runtime.start(id, 'redis', startOptions()));
       await rm(folder, { recursive: true });

@@ -1,11 +1,11 @@
 /** A service's own database as its code is handed it: sessions, transactions, and what becomes of them when a connection breaks. */
 import assert from 'node:assert/strict';
 import type { Database, Session } from '../../src/clients/api.ts';
-import { connectPostgresDatabase } from '../../src/clients/postgres.ts';
 import { Tracer } from '../../src/clients/tracer.ts';
 import { Link } from '../../src/network/link.ts';
 import type { FromClient } from '../../src/protocol/client.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import { connectPostgresDatabase } from '../../src/servers/postgres/connector.ts';
 import { postgres } from './support/hands.ts';
 import { processesPlace, startOptions, uniqueId } from './support/places.ts';
 

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
-import { connectRedis } from '../../src/clients/redis.ts';
 import { Tracer } from '../../src/clients/tracer.ts';
 import { Link } from '../../src/network/link.ts';
 import type { FromClient } from '../../src/protocol/client.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import { connectRedis } from '../../src/servers/redis/connector.ts';
 import { processesPlace, startOptions, uniqueId } from './support/places.ts';
 
 /** Resolves when a connection has broken and is there again. */

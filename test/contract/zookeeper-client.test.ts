@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setImmediate as afterwards, setTimeout as pause } from 'node:timers/promises';
 import type { WatchEvent, ZooKeeper, ZooKeeperFailure } from '../../src/clients/api.ts';
-import type { Library } from '../../src/clients/zookeeper/driver.ts';
-import { openZooKeeper } from '../../src/clients/zookeeper/open.ts';
 import { Link } from '../../src/network/link.ts';
+import type { Library } from '../../src/servers/zookeeper/connector/driver.ts';
+import { openZooKeeper } from '../../src/servers/zookeeper/connector/open.ts';
 import { fourLetterWord } from '../../src/servers/zookeeper/four-letter-word.ts';
 import { Ensemble, libraries, soon, until } from './support/zookeeper.ts';
 

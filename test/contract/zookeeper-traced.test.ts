@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import type { ZooKeeper } from '../../src/clients/api.ts';
 import { Tracer } from '../../src/clients/tracer.ts';
-import { connectZooKeeper } from '../../src/clients/zookeeper.ts';
 import { type FromClient, fromClient } from '../../src/protocol/client.ts';
+import { connectZooKeeper } from '../../src/servers/zookeeper/connector.ts';
 import { Ensemble, until } from './support/zookeeper.ts';
 
 type Told = Extract<FromClient, { type: 'event' }>['event'];

@@ -2,10 +2,8 @@
  * Images that keep the contract of the official images of each kind of server (ports, environment
  * variables, entrypoint arguments). `npm test` makes them on this machine, because tests depend on no registry.
  */
-export const standInImages = {
-  redis: 'distributed-lab-standin-redis:2',
-  zookeeper: 'distributed-lab-standin-zookeeper:2',
-  postgres: 'distributed-lab-standin-postgres:2',
-  consul: 'distributed-lab-standin-consul:2',
-  mariadb: 'distributed-lab-standin-mariadb:2',
-} as const;
+import { allKinds, type ServiceKind } from '../../src/protocol/servers.ts';
+
+export const standInImages = Object.fromEntries(
+  allKinds.map((kind) => [kind, `distributed-lab-standin-${kind}:2`]),
+) as Readonly<Record<ServiceKind, string>>;

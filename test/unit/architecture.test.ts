@@ -9,6 +9,7 @@ const root = join(import.meta.dirname, '..', '..');
 const mayImport: Record<string, readonly string[]> = {
   'src/cache.ts': [],
   'src/languages.ts': [],
+  'src/maven.ts': ['src/protocol'],
   'src/older-node.ts': [],
   'src/older-node-globals.ts': ['src/older-node.ts'],
   'src/paths.ts': ['src/unpacked.ts'],
@@ -25,6 +26,7 @@ const mayImport: Record<string, readonly string[]> = {
   'src/history': ['src/protocol', 'src/saved-text.ts'],
   'src/servers': [
     ...['src/protocol', 'src/network', 'src/cache.ts', 'src/runtimes/leftovers.ts', 'src/runtimes/ports.ts'],
+    'src/maven.ts',
   ],
   'src/runtimes': ['src/protocol', 'src/servers', 'src/network', 'src/cache.ts', 'src/zookeeper-addon.ts'],
   'src/clients': [
@@ -41,7 +43,7 @@ const mayImport: Record<string, readonly string[]> = {
     ...['src/labs/lock-search.ts', 'src/saved-text.ts'],
   ],
   'src/labs': ['src/protocol', 'src/engine', 'src/patterns', 'src/checkers', 'src/clients', 'src/paths.ts'],
-  'src/libraries': ['src/protocol', 'src/cache.ts', 'src/paths.ts', 'src/languages.ts'],
+  'src/libraries': ['src/protocol', 'src/cache.ts', 'src/paths.ts', 'src/languages.ts', 'src/maven.ts'],
   'src/lab-process': [
     ...['src/protocol', 'src/engine', 'src/labs', 'src/authoring', 'src/servers', 'src/runtimes'],
     'src/paths.ts',
@@ -80,6 +82,8 @@ interface Import {
 }
 
 function partOf(file: string): string {
+  // It lies with its server, and runs in a client's process.
+  if (/^src\/servers\/\w+\/connector[./]/.test(file)) return 'src/clients';
   const [top = '', folder = ''] = file.split('/');
   return top === 'src' ? `src/${folder}` : top;
 }
@@ -124,6 +128,7 @@ describe('architecture', () => {
     const wrong = list(({ file, specifier }) => {
       if (!specifier.startsWith('.')) return false;
       const target = relative(root, join(root, dirname(file), specifier)).replaceAll(sep, '/');
+      if (file.endsWith('/connector.ts') && dirname(file) === dirname(target)) return false;
       const own = partOf(file);
       return partOf(target) !== own && ![target, partOf(target)].some((known) => mayImport[own]?.includes(known));
     });

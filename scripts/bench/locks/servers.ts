@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { ProcessRuntime } from '../../../src/runtimes/processes.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import type { Program } from '../../../src/servers/program.ts';
-import { installedPrograms } from '../../../src/servers/servers.ts';
+import { servers } from '../../../src/servers/servers.ts';
 import { connect } from './contenders.ts';
 
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
 
 /** As it comes: what it has answered is on the disk, and its code compiled for a long life. The labs do without both. */
 const durableZooKeeper: Program = {
-  ...installedPrograms.zookeeper,
+  ...servers.zookeeper.program,
   async prepare(folder, ...how) {
-    const launch = await installedPrograms.zookeeper.prepare(folder, ...how);
+    const launch = await servers.zookeeper.program.prepare(folder, ...how);
     // The last word counts.
     await appendFile(join(folder, 'zoo.cfg'), 'forceSync=yes\n');
     return { ...launch, args: launch.args.filter((flag) => !flag.startsWith('-XX:TieredStopAtLevel')) };
@@ -21,7 +21,7 @@ const durableZooKeeper: Program = {
 };
 
 export class Servers {
-  readonly #runtime = new ProcessRuntime({ ...installedPrograms, zookeeper: durableZooKeeper });
+  readonly #runtime = new ProcessRuntime({ zookeeper: durableZooKeeper });
 
   /** So many Redis that keep nothing on disk: round trips are measured, not the disk. */
   async redis(count: number): Promise<ServerNode[]> {

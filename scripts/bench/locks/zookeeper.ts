@@ -1,12 +1,12 @@
 /** ZooKeeper's queue: alone against the raw create and delete, and what a release costs with 32 who wait. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ZooKeeper } from '../../../src/clients/api.ts';
-import type { Library } from '../../../src/clients/zookeeper/driver.ts';
-import { javascriptLibrary } from '../../../src/clients/zookeeper/javascript.ts';
-import { nativeLibrary } from '../../../src/clients/zookeeper/native.ts';
-import { openZooKeeper } from '../../../src/clients/zookeeper/open.ts';
 import { acquireZooKeeperLock, type LockClient } from '../../../src/patterns/zookeeper-lock.ts';
 import type { Endpoint } from '../../../src/servers/service.ts';
+import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
+import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/javascript.ts';
+import { nativeLibrary } from '../../../src/servers/zookeeper/connector/native.ts';
+import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open.ts';
 import { digits, fairness, median, printTable } from './figures.ts';
 
 const path = '/bench';

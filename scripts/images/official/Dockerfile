@@ -1,3 +1,3 @@
-# The official image itself, under the name of its stand-in.
+# An image as it is, under the name of a stand-in: the official one, or the base for a server that needs nothing but Java.
 ARG BASE
 FROM ${BASE}

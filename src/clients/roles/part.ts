@@ -1,10 +1,12 @@
 /** The role of a process that runs a part: a named export with operations, which is handed what the process reaches. */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Runs } from '../../protocol/client.ts';
-import type { Consul, Database, ZooKeeper } from '../api.ts';
-import { type Connect, connectorOf } from '../connectors.ts';
+import { isDatabase } from '../../protocol/servers.ts';
+import { connectPostgresDatabase } from '../../servers/postgres/connector.ts';
+import type { ZooKeeper } from '../api.ts';
+import { connectorOf } from '../connectors.ts';
 import { bounded, mostBytes } from '../json.ts';
-import { connectPostgresDatabase } from '../postgres.ts';
 import type { Tracer } from '../tracer.ts';
 import { Misfit, type Role, type RoleContext } from './role.ts';
 
@@ -32,37 +34,23 @@ export async function partRole(
 }
 
 /**
- * Databases and servers of Consul by their ids, one alone by itself; a Redis by its own id, as `broker` or `redis`. One
- * ZooKeeper is a session that is there; of several, whoever needs a session begins it, so that one that is out of reach keeps
+ * The servers of a kind by their ids (`consuls`), and one alone by itself (`consul`); those of SQL as `databases`; a Redis by its
+ * own id, as `broker` or `redis`. Of several ZooKeepers whoever needs a session begins it, so that one that is out of reach keeps
  * nobody from the others.
  * @throws the error of the connection that fails first
  */
 async function connectServices({ links, tracer }: RoleContext): Promise<Handed> {
-  const connect = async <T>(kind: string, open?: Connect): Promise<Readonly<Record<string, T>>> => {
-    const found = Object.entries(links).filter(([, link]) => link.kind === kind);
-    const opener = open ?? (found.length > 0 ? await connectorOf(kind) : undefined);
-    const opened = found.map(async ([id, link]) => [id, await opener?.(link, tracer, id)] as const);
-    return Object.fromEntries(await Promise.all(opened)) as Readonly<Record<string, T>>;
-  };
-  const servers = Object.fromEntries(Object.entries(links).filter(([, { kind }]) => kind === 'zookeeper'));
-  const isEnsemble = Object.keys(servers).length > 1;
-  const [postgres, mariadb, redis, consuls, zookeepers] = await Promise.all([
-    connect<Database>('postgres', connectPostgresDatabase),
-    connect<Database>('mariadb'),
-    connect('redis'),
-    connect<Consul>('consul'),
-    isEnsemble ? {} : connect<ZooKeeper>('zookeeper'),
-  ]);
-  const databases = { ...postgres, ...mariadb };
-  return {
-    ...redis,
-    databases,
-    consuls,
-    ...alone('database', databases),
-    ...alone('consul', consuls),
-    ...alone('zookeeper', zookeepers),
-    ...(isEnsemble ? { session: beginSession(servers, tracer) } : {}),
-  };
+  const groups = Map.groupBy(Object.entries(links), ([, { kind }]) => (isDatabase(kind) ? 'database' : kind));
+  const handed = [...groups].map(async ([name, group]): Promise<Handed> => {
+    if (name === 'zookeeper' && group.length > 1) return { session: beginSession(Object.fromEntries(group), tracer) };
+    const opened = group.map(async ([id, link]) => {
+      const connect = link.kind === 'postgres' ? connectPostgresDatabase : await connectorOf(link.kind);
+      return [id, await connect(link, tracer, id)] as const;
+    });
+    const all = Object.fromEntries(await Promise.all(opened));
+    return name === 'redis' ? all : { [`${name}s`]: all, ...alone(name, all) };
+  });
+  return Object.assign({ databases: {} }, ...(await Promise.all(handed)));
 }
 
 /** The only one, under this name. */
@@ -75,7 +63,7 @@ function beginSession(servers: RoleContext['links'], tracer: Tracer): (server: s
   return async (server) => {
     const link = servers[server];
     if (!link) throw new Error(`There is no ${server} that it reaches.`);
-    const { connectZooKeeper } = await import('../zookeeper.ts');
+    const { connectZooKeeper } = await import('../../servers/zookeeper/connector.ts');
     return connectZooKeeper(link, tracer, server);
   };
 }

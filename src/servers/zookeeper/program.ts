@@ -2,7 +2,8 @@ import { access, mkdir, realpath, writeFile } from 'node:fs/promises';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { freePort } from '../../runtimes/ports.ts';
 import { expand, firstExecutable, notInstalled, onPath, outputOf } from '../find.ts';
-import { java as javaOrigin, type Origin } from '../install.ts';
+import type { Origin } from '../install.ts';
+import { java, quickStart } from '../java.ts';
 import type { Peers, Program } from '../program.ts';
 
 /**
@@ -22,16 +23,9 @@ export const zooKeeperConfiguration: Readonly<Record<string, string>> = {
   preAllocSize: '256',
 };
 
-/**
- * For a quick start rather than a long life: the first compiler alone, classes shared where they are, a small heap. And one
- * thread that reads and writes, instead of handing each request to another: a sixth less for each, with few clients.
- */
+/** One thread that reads and writes, instead of handing each request to another: a sixth less for each, with few clients. */
 export const javaFlags: readonly string[] = [
-  '-XX:TieredStopAtLevel=1',
-  '-Xshare:auto',
-  '-XX:+UseSerialGC',
-  '-Xms32m',
-  '-Xmx256m',
+  ...quickStart,
   '-Dzookeeper.nio.numSelectorThreads=1',
   '-Dzookeeper.nio.numWorkerThreads=0',
 ];
@@ -56,20 +50,6 @@ const quiet: readonly string[] = [
   '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
   '-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.ServerCnxn=off',
 ];
-
-async function java(): Promise<string> {
-  const name = process.platform === 'win32' ? 'java.exe' : 'java';
-  const found = await firstExecutable([
-    process.env.JAVA_HOME && join(process.env.JAVA_HOME, 'bin', name),
-    // Before the PATH, where macOS has a java that only says there is none.
-    '/opt/homebrew/opt/openjdk/bin/java',
-    '/usr/local/opt/openjdk/bin/java',
-    ...onPath('java'),
-    '/usr/lib/jvm/*/bin/java',
-  ]);
-  if (!found) throw notInstalled('Java', javaOrigin);
-  return found;
-}
 
 async function exists(path: string): Promise<boolean> {
   return access(path).then(

@@ -3,10 +3,10 @@ import type { EventEmitter } from 'node:events';
 import { type Cluster, Redis } from 'ioredis';
 import pg from 'pg';
 import type { ZooKeeper } from '../../../src/clients/api.ts';
-import type { Library } from '../../../src/clients/zookeeper/driver.ts';
-import { openZooKeeper } from '../../../src/clients/zookeeper/open.ts';
 import { Link } from '../../../src/network/link.ts';
 import type { Endpoint } from '../../../src/servers/service.ts';
+import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
+import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open.ts';
 import type { RedisCluster } from '../support/redis-cluster.ts';
 
 /** What befalls one of the commands: nothing; its reply is lost with the connection; nothing is answered from then on. */

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ZooKeeper } from '../../../src/clients/api.ts';
-import type { Library } from '../../../src/clients/zookeeper/driver.ts';
 import type { Link } from '../../../src/network/link.ts';
+import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
 import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
 import { Ensemble, libraries, soon, until } from '../support/zookeeper.ts';
 

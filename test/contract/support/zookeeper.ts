@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ZooKeeper } from '../../../src/clients/api.ts';
-import type { Library } from '../../../src/clients/zookeeper/driver.ts';
-import { javascriptLibrary } from '../../../src/clients/zookeeper/javascript.ts';
-import { nativeLibrary } from '../../../src/clients/zookeeper/native.ts';
-import { openZooKeeper } from '../../../src/clients/zookeeper/open.ts';
 import { Link } from '../../../src/network/link.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { serviceOf } from '../../../src/servers/servers.ts';
+import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
+import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/javascript.ts';
+import { nativeLibrary } from '../../../src/servers/zookeeper/connector/native.ts';
+import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open.ts';
 import { fourLetterWord } from '../../../src/servers/zookeeper/four-letter-word.ts';
 import { processesPlace, startOptions, uniqueId } from './places.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { LastHeard } from '../../../src/clients/zookeeper/last-heard.ts';
+import { LastHeard } from '../../../src/servers/zookeeper/connector/last-heard.ts';
 
 describe('when a server was last heard', () => {
   it('is connected, suspended from two thirds of the timeout, and lost from the whole of it', () => {

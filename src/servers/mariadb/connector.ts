@@ -1,9 +1,9 @@
 /** A MariaDB as a service's code is handed it, through `mysql2`: each statement is told to the tracer, and none is ever sent twice. */
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import type { ClientLink } from '../protocol/client.ts';
-import type { Database } from './api.ts';
-import { type Asking, connectDatabase, type Driver, type Statement, toldRows } from './database.ts';
-import type { Tracer } from './tracer.ts';
+import type { Database } from '../../clients/api.ts';
+import { type Asking, connectDatabase, type Driver, type Statement, toldRows } from '../../clients/database.ts';
+import type { Tracer } from '../../clients/tracer.ts';
+import type { ClientLink } from '../../protocol/client.ts';
 
 /** Of the state that a server tells with each answer that has no rows: a transaction is open. */
 const inTransaction = 1;
@@ -55,3 +55,5 @@ function runStatement<Row>(
 export function connectMariaDb(link: ClientLink, tracer: Tracer, service: string): Promise<Database> {
   return connectDatabase(driver, link, tracer, service);
 }
+
+export { connectMariaDb as connect };

@@ -7,8 +7,8 @@
  */
 import { createRequire } from 'node:module';
 import { setImmediate as afterwards } from 'node:timers/promises';
-import { addonPackage } from '../../zookeeper-addon.ts';
-import type { NodeMode, NodeStat, Watch } from '../api.ts';
+import type { NodeMode, NodeStat, Watch } from '../../../clients/api.ts';
+import { addonPackage } from '../../../zookeeper-addon.ts';
 import type { Driver, DriverEvents, Library } from './driver.ts';
 import { zooKeeperError } from './failure.ts';
 import { modeFlags, tell } from './protocol.ts';

@@ -1,5 +1,5 @@
 /** Whether a session can still be alive, by our own clock: what the server thinks we cannot know while we do not hear it. */
-import type { SessionState } from '../api.ts';
+import type { SessionState } from '../../../clients/api.ts';
 
 /**
  * The clock of one session. A server counts the session timeout from the last request it got. The last that we know it

@@ -1,5 +1,5 @@
 /** Numbers of ZooKeeper's protocol that both libraries hand through. Source: zookeeper.jute and ZooDefs of ZooKeeper 3.9. */
-import type { NodeMode, Watch, WatchEvent } from '../api.ts';
+import type { NodeMode, Watch, WatchEvent } from '../../../clients/api.ts';
 
 /** Flags of a create: 1 is ephemeral, 2 sequential. */
 export const modeFlags: Readonly<Record<NodeMode, number>> = {

@@ -1,5 +1,5 @@
 /** Errors of ZooKeeper under its own names. */
-import type { ZooKeeperFailure } from '../api.ts';
+import type { ZooKeeperFailure } from '../../../clients/api.ts';
 
 /** Source: KeeperException.Code, https://zookeeper.apache.org/doc/current/apidocs/zookeeper-server/ */
 const names: Readonly<Record<number, ZooKeeperFailure['code']>> = {

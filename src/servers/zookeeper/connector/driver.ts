@@ -1,5 +1,5 @@
 /** What is asked of a library that speaks ZooKeeper's protocol: one session, and nothing decided. */
-import type { NodeMode, NodeStat, Watch } from '../api.ts';
+import type { NodeMode, NodeStat, Watch } from '../../../clients/api.ts';
 
 /** What a library tells of its session. */
 export interface DriverEvents {

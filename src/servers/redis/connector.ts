@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Redis, type RedisOptions } from 'ioredis';
-import type { ClientLink } from '../protocol/client.ts';
-import { isRefusal, type Tracer } from './tracer.ts';
+import { isRefusal, type Tracer } from '../../clients/tracer.ts';
+import type { ClientLink } from '../../protocol/client.ts';
 
 /** So long after a connection has broken the next is made, ms. */
 const retry = 20;
@@ -95,3 +95,5 @@ export async function connectRedis(link: ClientLink, tracer: Tracer, service: st
 
 /** The commands under way carry a connection's error; without a listener the library prints it as well. */
 function ignore(): void {}
+
+export { connectRedis as connect };

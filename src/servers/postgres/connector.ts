@@ -1,9 +1,9 @@
 /** `pg` as a client's code is handed it: each statement is told to the tracer, and none is ever sent twice. */
 import type { Client, QueryResult } from 'pg';
-import type { ClientLink } from '../protocol/client.ts';
-import type { Database, Postgres } from './api.ts';
-import { type Asking, connectDatabase, type Driver, type Statement, toldRows } from './database.ts';
-import { isRefusal, type Tracer } from './tracer.ts';
+import type { Database, Postgres } from '../../clients/api.ts';
+import { type Asking, connectDatabase, type Driver, type Statement, toldRows } from '../../clients/database.ts';
+import { isRefusal, type Tracer } from '../../clients/tracer.ts';
+import type { ClientLink } from '../../protocol/client.ts';
 
 /**
  * Connects to Postgres through the lab's link. A connection that breaks is not made again: each statement after that is
@@ -68,3 +68,5 @@ const driver: Driver<Client> = {
 export function connectPostgresDatabase(link: ClientLink, tracer: Tracer, service: string): Promise<Database> {
   return connectDatabase(driver, link, tracer, service);
 }
+
+export { connectPostgres as connect };

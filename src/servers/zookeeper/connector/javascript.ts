@@ -4,7 +4,7 @@
  * for ever; and what is left of a reply when a connection breaks it reads into the next connection's.
  */
 import type { Socket } from 'node:net';
-import type { NodeMode, NodeStat, Watch } from '../api.ts';
+import type { NodeMode, NodeStat, Watch } from '../../../clients/api.ts';
 import type { Driver, DriverEvents, Library } from './driver.ts';
 import { ZooKeeperError, zooKeeperError } from './failure.ts';
 import { modeFlags, requestTypes, tell } from './protocol.ts';

@@ -1,5 +1,5 @@
 /** Which of the two libraries speaks to ZooKeeper, and the first session by it. */
-import type { ZooKeeper } from '../api.ts';
+import type { ZooKeeper } from '../../../clients/api.ts';
 import { ZooKeeperClient } from './client.ts';
 import type { Library } from './driver.ts';
 import { ZooKeeperError } from './failure.ts';

@@ -1,5 +1,5 @@
 /** The ZooKeeper that a client's code is handed: one session after the other, whose end is known by our own clock. */
-import type { NodeMode, NodeStat, SessionState, Watch, ZooKeeper } from '../api.ts';
+import type { NodeMode, NodeStat, SessionState, Watch, ZooKeeper } from '../../../clients/api.ts';
 import type { Driver, Library } from './driver.ts';
 import { ZooKeeperError } from './failure.ts';
 import { LastHeard } from './last-heard.ts';

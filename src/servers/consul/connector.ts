@@ -1,7 +1,8 @@
 /** Consul's HTTP API as a client's code is handed it: each request is told to the tracer, and is sent once. */
-import type { ClientLink } from '../protocol/client.ts';
-import type { Consul, ConsulFailure, ConsulReply } from './api.ts';
-import type { Tracer } from './tracer.ts';
+
+import type { Consul, ConsulFailure, ConsulReply } from '../../clients/api.ts';
+import type { Tracer } from '../../clients/tracer.ts';
+import type { ClientLink } from '../../protocol/client.ts';
 
 // An import of it would load all that it offers, WebSockets too, which takes longer than all the rest of a client.
 const { request: open } = process.getBuiltinModule('node:http');
@@ -70,3 +71,5 @@ function send<Body>(
   asking.end(body === undefined ? undefined : JSON.stringify(body));
   return promise.finally(() => clearTimeout(timer));
 }
+
+export { connectConsul as connect };

@@ -1,10 +1,10 @@
 /** ZooKeeper as a client's code is handed it: each request is told to the tracer, and so is what a watch tells. */
 import { AsyncResource } from 'node:async_hooks';
-import type { ClientLink } from '../protocol/client.ts';
-import type { NodeStat, Watch, ZooKeeper } from './api.ts';
-import type { Notice, Tracer } from './tracer.ts';
-import type { ZooKeeperError } from './zookeeper/failure.ts';
-import { openZooKeeper } from './zookeeper/open.ts';
+import type { NodeStat, Watch, ZooKeeper } from '../../clients/api.ts';
+import type { Notice, Tracer } from '../../clients/tracer.ts';
+import type { ClientLink } from '../../protocol/client.ts';
+import type { ZooKeeperError } from './connector/failure.ts';
+import { openZooKeeper } from './connector/open.ts';
 
 /** After so much silence the server ends a session, ms: long enough for a busy machine, short enough to wait for. */
 const sessionTimeout = 3000;
@@ -94,3 +94,5 @@ function told(watch: Watch | undefined, notice: Notice): Watch | undefined {
 function short(stat: NodeStat | undefined): unknown {
   return stat ? { czxid: String(stat.czxid), version: stat.version, ephemeralOwner: stat.ephemeralOwner } : null;
 }
+
+export { connectZooKeeper as connect };

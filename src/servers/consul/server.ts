@@ -1,0 +1,6 @@
+import type { Server } from '../servers.ts';
+import { consulContainer } from './container.ts';
+import { consulProgram } from './program.ts';
+import { consulService } from './service.ts';
+
+export const server: Server = { service: consulService, program: consulProgram, container: consulContainer };

@@ -1,0 +1,157 @@
+/** Servers that are jars: fetched once, and started by a few lines of Java, on this machine's Java or in an image that has one. */
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { cacheFolder } from '../cache.ts';
+import { fetchJars, type Jars } from '../maven.ts';
+import { HumanError } from '../protocol/errors.ts';
+import { factsOf } from '../protocol/servers.ts';
+import { text } from '../protocol/text.ts';
+import { firstExecutable, notInstalled, onPath, outputOf } from './find.ts';
+import { installHint, java as origin } from './install.ts';
+import { unlessAborted } from './limit.ts';
+import type { Program } from './program.ts';
+import type { Server } from './servers.ts';
+import type { Service } from './service.ts';
+
+/** For a quick start rather than a long life: the first compiler alone, classes shared where they are, a small heap. */
+export const quickStart: readonly string[] = [
+  '-XX:TieredStopAtLevel=1',
+  '-Xshare:auto',
+  '-XX:+UseSerialGC',
+  '-Xms32m',
+  '-Xmx256m',
+];
+
+/** @throws HumanError 'no-server-binary' */
+export async function java(): Promise<string> {
+  const name = process.platform === 'win32' ? 'java.exe' : 'java';
+  const found = await firstExecutable([
+    process.env.JAVA_HOME && join(process.env.JAVA_HOME, 'bin', name),
+    // Before the PATH, where macOS has a java that only says there is none.
+    '/opt/homebrew/opt/openjdk/bin/java',
+    '/usr/local/opt/openjdk/bin/java',
+    ...onPath('java'),
+    '/usr/lib/jvm/*/bin/java',
+  ]);
+  if (!found) throw notInstalled('Java', origin);
+  return found;
+}
+
+/** Where a server is, and where the others of its group are. */
+export interface Site {
+  readonly host: string;
+  readonly port: number;
+  /** For its data and logs. */
+  readonly folder: string;
+  /** 'host:port' */
+  readonly peers: readonly string[];
+}
+
+interface JarServer {
+  readonly service: Service;
+  readonly version: string;
+  readonly jars: Jars;
+  /** Of all of them. */
+  readonly megabytes: number;
+  /** Its own, in a container. */
+  readonly port: number;
+  /** Source of the class `Main`. */
+  readonly main: string;
+  readonly flags?: readonly string[];
+  /** System properties. */
+  properties(site: Site): Readonly<Record<string, string | number | boolean>>;
+}
+
+const oldestJava = 17;
+
+export function jarServer({
+  service,
+  version,
+  jars,
+  megabytes,
+  port: usual,
+  main,
+  flags = [],
+  properties,
+}: JarServer): Server {
+  const { kind } = service;
+  const name = `${factsOf[kind].name} ${version}`;
+  const digest = createHash('sha256').update(JSON.stringify(jars)).digest('hex').slice(0, 12);
+  const home = (): string => join(cacheFolder(), 'jars', `${kind}-${digest}`);
+  const missing = (): [string, string][] =>
+    Object.entries(jars).filter(([path]) => !existsSync(join(home(), basename(path))));
+  const argumentsAt = (site: Site, classPath: string, source: string): string[] => [
+    // Pools of threads grow with the processors, beyond what a container may have.
+    ...[...quickStart, '-XX:ActiveProcessorCount=2', ...flags],
+    ...Object.entries(properties(site)).map(([key, value]) => `-D${key}=${value}`),
+    ...['-cp', classPath, source],
+  ];
+  let fetching: Promise<unknown> = Promise.resolve();
+
+  const program: Program = {
+    kind,
+    origin,
+    async find() {
+      await java();
+      return { path: home(), version: async () => version, ...(missing().length > 0 && { toFetch: megabytes }) };
+    },
+    async prepare(folder, port, _secret, _signal, group) {
+      const command = await javaWithCompiler(name);
+      const endpoint = { host: '127.0.0.1', port };
+      group?.listens('peer', endpoint);
+      const ways = group?.members.filter((id) => id !== group.id).map((id) => group.reach(id, 'peer'));
+      const peers = (await Promise.all(ways ?? [])).map((way) => `${way.host}:${way.port}`);
+      await writeFile(join(folder, 'Main.java'), main);
+      return {
+        command,
+        args: argumentsAt({ ...endpoint, folder: '.', peers }, join(home(), '*'), 'Main.java'),
+        endpoint,
+      };
+    },
+  };
+
+  return {
+    service,
+    program,
+    container(_own, group) {
+      const peers = [...(group?.addresses ?? [])].flatMap(([id, host]) => (id === group?.id ? [] : `${host}:${usual}`));
+      return {
+        port: usual,
+        command: [
+          'java',
+          ...argumentsAt({ host: '0.0.0.0', port: usual, folder: '/tmp', peers }, '/jars/*', '/Main.java'),
+        ],
+        files: [{ target: '/Main.java', content: main }],
+        folders: [{ source: home(), target: '/jars' }],
+        access: {},
+      };
+    },
+    fetch(signal, progress) {
+      const words = text(`Fetching ${name} (${megabytes} MB, once)`, `正在下载 ${name}（${megabytes} MB，仅此一次）`);
+      // One after the other: the second server of a group finds all there.
+      const fetched = fetching.then(() =>
+        fetchJars(Object.fromEntries(missing()), home(), signal, (fraction) => progress({ text: words, fraction })),
+      );
+      fetching = fetched.catch(() => {});
+      return unlessAborted(signal, fetched);
+    },
+  };
+}
+
+/** A Java that runs a file of source. @throws HumanError 'no-server-binary' */
+async function javaWithCompiler(name: string): Promise<string> {
+  const path = await java();
+  const [, version = 0] = /^jdk\.compiler@(\d+)/m.exec(await outputOf(path, ['--list-modules'], 30_000)) ?? [];
+  if (Number(version) >= oldestJava) return path;
+  const hint = installHint(origin);
+  throw new HumanError(
+    'no-server-binary',
+    text(
+      `${name} needs a JDK ${oldestJava} or later, and ${path} is none.`,
+      `${name} 需要 JDK ${oldestJava} 或更高版本，而 ${path} 不是。`,
+    ),
+    text(`Set JAVA_HOME to one. ${hint.en}`, `请把 JAVA_HOME 指向这样的 JDK。${hint['zh-cn']}`),
+  );
+}

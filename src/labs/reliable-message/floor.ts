@@ -32,7 +32,10 @@ export class MessageFloor extends Floor {
     await ordering.done;
   }
 
-  /** The order service takes an order, and is asked about it while it stands at this place, if its code comes there. */
+  /**
+   * The order service takes an order, and is asked about it while it stands at this place, if its code comes there. Where it
+   * says no and commits all the same, it dies before it tells the broker: on RocketMQ that word would deliver the message yet.
+   */
   async checkAt(one: Order, where: Where): Promise<void> {
     const point = await this.stage.crashPoint('order-service', where);
     const ordering = this.ask(one);
@@ -40,8 +43,11 @@ export class MessageFloor extends Floor {
       const answered = this.#checked();
       const checking = this.checkBack();
       // Where there is no half message, nobody asks.
-      await Promise.race([answered, checking.done]);
+      const isDenied = (await Promise.race([answered, checking.done])) === 'rolled-back';
+      const late =
+        isDenied && (await this.stage.crashPoint('order-service', { side: 'before', operation: 'call commit' }));
       point.letGo();
+      if (late && (await late.reached(ordering))) await this.restart('order-service');
       await ordering.done;
       await checking.ok();
     }
@@ -64,13 +70,13 @@ export class MessageFloor extends Floor {
     await this.stage.look();
   }
 
-  /** Resolves when a check, from now on, is answered, or was given up. */
-  #checked(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
+  /** Resolves with the answer to the next check; with nothing when that is given up. */
+  #checked(): Promise<unknown> {
+    const { promise, resolve } = Promise.withResolvers<unknown>();
     const unlisten = this.stage.listen((event) => {
       if (!isCompletion(event) || event.process !== 'message-broker' || event.operation !== 'call check') return;
       unlisten();
-      resolve();
+      resolve((event.value as { state?: unknown } | undefined)?.state);
     });
     return promise;
   }

@@ -122,11 +122,11 @@ const lightRedis: Plugin = {
   },
 };
 
-/** mysql2 without what we never use: tables of other alphabets' old encodings, and Amazon's certificates. */
+/** mysql2 without Amazon's certificates. Its tables of encodings stay: it reads the names of columns with them. */
 const lightMySql: Plugin = {
   name: 'light-mysql',
   setup(build) {
-    build.onResolve({ filter: /^(iconv-lite|aws-ssl-profiles)$/ }, ({ path, importer }) =>
+    build.onResolve({ filter: /^aws-ssl-profiles$/ }, ({ path, importer }) =>
       /[\\/]mysql2[\\/]/.test(importer) ? { path, namespace: 'unused' } : undefined,
     );
     build.onLoad({ filter: /.*/, namespace: 'unused' }, () => ({ contents: 'module.exports = {};' }));

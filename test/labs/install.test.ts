@@ -63,7 +63,10 @@ describe('the package that npm installs', function () {
   /** Runs a lab there; compiles and runs code that uses the package. */
   async function use(folder: string): Promise<void> {
     const wanted = ['--scene', 'one-at-a-time', '--client', 'reference', '--runtime', 'processes', '--json'];
-    const result = JSON.parse(await inFolder(folder, 'npx', 'dlab', 'run', 'redis-lock', ...wanted));
+    const result = JSON.parse(
+      await inFolder(folder, 'npx', 'dlab', 'run', 'redis-lock', ...wanted, '--html', 'run.html'),
+    );
+    assert.ok(existsSync(join(folder, 'run.html')));
     assert.equal(result.verdict, 'holds');
 
     for (const name of ['ioredis', '@types']) {

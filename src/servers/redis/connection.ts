@@ -14,7 +14,7 @@ const commandLimit = 2000;
  */
 export async function connectRedis(endpoint: Endpoint, patient = false): Promise<Redis> {
   // From 'default': a bundled CommonJS package has no other export.
-  const { Redis } = (await import('ioredis')).default;
+  const { Redis } = (await import('ioredis')).default as unknown as typeof import('ioredis');
   const redis = new Redis({
     host: endpoint.host,
     port: endpoint.port,

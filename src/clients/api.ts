@@ -274,6 +274,54 @@ export interface ConsulFailure extends Error {
   readonly status: number | undefined;
 }
 
+/** What a service is handed that owns a database and reaches RocketMQ. */
+export interface RocketMqTools extends ServiceTools {
+  readonly rocketmq: RocketMq;
+}
+
+/** One topic of a broker. Each method throws when the connection breaks; the next one connects anew. */
+export interface RocketMq {
+  /** Sends a half message, which nobody receives yet. */
+  prepare(key: string, body: string): Promise<RocketMqMessage>;
+  /** Has a half message delivered: one that `prepare` or `nextCheck` gave. */
+  commit(half: RocketMqMessage): Promise<void>;
+  /** Has the broker ask for it no more. */
+  rollback(half: RocketMqMessage): Promise<void>;
+  /** Waits until the broker asks what has become of a half message. Who says nothing is asked again, 15 times in all. */
+  nextCheck(): Promise<RocketMqMessage>;
+  /** Waits for the first message that is not acknowledged. */
+  receive(): Promise<RocketMqMessage>;
+  acknowledge(message: RocketMqMessage): Promise<void>;
+  /** Has the broker check again all that it has given up: an operator's command. */
+  resume(): Promise<void>;
+}
+
+export interface RocketMqMessage {
+  readonly key: string;
+  readonly body: string;
+  /** Its place in its queue. Each copy of a message has another. */
+  readonly offset: number;
+  /** How often the broker has checked it. */
+  readonly checks: number;
+}
+
+/** What a process is handed that reaches both servers of Eureka. */
+export interface EurekasTools extends PartTools {
+  readonly eurekas: Readonly<Record<'eureka-1' | 'eureka-2', Eureka>>;
+}
+
+/** One server of Eureka. Each method throws when there is no answer within 2 s. */
+export interface Eureka {
+  /** The hosts that this server has for an application, in the order of the alphabet. */
+  instances(app: string): Promise<string[]>;
+  /** Registers this process as an instance, with a lease of 1 s. */
+  register(app: string, host: string): Promise<void>;
+  /** A heartbeat. false: the server does not know the instance, which has to register again. */
+  renew(app: string): Promise<boolean>;
+  /** Takes this process off the list. */
+  cancel(app: string): Promise<void>;
+}
+
 /** What `acquire` may tell of the lock it got. */
 export interface LockLease {
   /** The lock's own value: what the key holds while this client has the lock. */

@@ -3,7 +3,7 @@
 interface Facts {
   /** As its makers write it. */
   readonly name: string;
-  /** The official image, where the settings name no other. */
+  /** The official image, where the settings name no other; of a server that is jars, that of a JDK. */
   readonly image: string;
   /** Labs of several tracks are built on it, so one has it before one begins. The others are looked for when their lab starts. */
   readonly common?: true;
@@ -17,6 +17,8 @@ const servers = {
   postgres: { name: 'Postgres', image: 'postgres:18', common: true, database: true },
   consul: { name: 'Consul', image: 'hashicorp/consul:1.21' },
   mariadb: { name: 'MariaDB', image: 'mariadb:11.8', database: true },
+  rocketmq: { name: 'RocketMQ', image: 'eclipse-temurin:21' },
+  eureka: { name: 'Eureka', image: 'eclipse-temurin:21' },
 } as const satisfies Readonly<Record<string, Facts>>;
 
 export type ServiceKind = keyof typeof servers;

@@ -45,7 +45,7 @@ function useEngine(address: string): void {
 /** What starting Redis in a container comes to. */
 function startContainer(options: Parameters<typeof startOptions>[0] = {}, pullTimeout = 1): Promise<unknown> {
   const containers = { memory: 512, processes: 256, pullTimeout };
-  const images = { redis: 'registry.example/redis:8', zookeeper: 'z', postgres: 'p', consul: 'c', mariadb: 'm' };
+  const images = { ...settingsFor('containers').images, redis: 'registry.example/redis:8' };
   const runtime = new ContainerRuntime(settingsFor('containers', { containers, images }), owner);
   return runtime.start('redis', 'redis', startOptions(options));
 }

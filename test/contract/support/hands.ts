@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { Redis } from 'ioredis';
 import pg from 'pg';
-import type { ServiceKind } from '../../../src/protocol/servers.ts';
+import type { CommonKind } from '../../../src/protocol/servers.ts';
 import { askConsul } from '../../../src/servers/consul/http.ts';
 import { rowsOf, withMariaDb } from '../../../src/servers/mariadb/connection.ts';
 import type { Endpoint } from '../../../src/servers/service.ts';
@@ -53,7 +53,7 @@ export async function zooKeeper<T>(endpoint: Endpoint, use: (session: ZooKeeperS
   }
 }
 
-export const hands: Record<ServiceKind, Hands> = {
+export const hands: Record<CommonKind | 'consul' | 'mariadb', Hands> = {
   redis: {
     prefix: 'lock:',
     put: (endpoint, value) => redis(endpoint, async (client) => void (await client.set('lock:order-42', value))),

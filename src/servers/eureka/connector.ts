@@ -1,0 +1,26 @@
+/** A Eureka as a client's code is handed it: each request is told to the tracer, and is sent once. */
+import type { Eureka } from '../../clients/api.ts';
+import type { Tracer } from '../../clients/tracer.ts';
+import type { ClientLink } from '../../protocol/client.ts';
+import { type Asked, askEureka, instancesOf, register } from './rest.ts';
+
+/** So long an answer is waited for, ms. */
+const limit = 2000;
+
+export async function connect(link: ClientLink, tracer: Tracer, service: string): Promise<Eureka> {
+  // Not that of the run before, whose end may still be on its way from one server to the other.
+  const id = `${tracer.name}-${process.pid}`;
+  const traced = <T>(name: string, args: readonly string[], send: (server: Asked) => Promise<T>): Promise<T> =>
+    tracer.command({ operation: `eureka.${name}`, service, args }, () =>
+      send({ ...link, signal: AbortSignal.timeout(limit) }),
+    );
+  return {
+    instances: (app) =>
+      traced('get', [app], async (server) =>
+        (await instancesOf(server)).filter((one) => one.app === app.toUpperCase()).map(({ hostName }) => hostName),
+      ),
+    register: (app, host) => traced('register', [app, host], (server) => register(server, app, id, host)),
+    renew: (app) => traced('renew', [app], async (server) => (await askEureka(server, 'PUT', [app, id])).found),
+    cancel: (app) => traced('cancel', [app], async (server) => void (await askEureka(server, 'DELETE', [app, id]))),
+  };
+}

@@ -1,0 +1,47 @@
+/**
+ * Eureka as people run it: Spring Cloud's server.
+ * Source of the settings: EurekaServerConfigBean.java of github.com/spring-cloud/spring-cloud-netflix, 4.3
+ */
+import { jarServer } from '../java.ts';
+import type { Server } from '../servers.ts';
+import jars from './jars.json' with { type: 'json' };
+import { eurekaService, version } from './service.ts';
+
+const main = `
+@org.springframework.boot.autoconfigure.EnableAutoConfiguration
+@org.springframework.cloud.netflix.eureka.server.EnableEurekaServer
+public class Main {
+    public static void main(String[] args) {
+        Thread.currentThread().setContextClassLoader(Main.class.getClassLoader());
+        org.springframework.boot.SpringApplication.run(Main.class, args);
+    }
+}`;
+
+const urlOf = (address: string): string => `http://${address}/eureka/`;
+
+export const server: Server = jarServer({
+  service: eurekaService,
+  version,
+  jars,
+  megabytes: 39,
+  port: 8761,
+  main,
+  properties: ({ host, port, folder, peers }) => ({
+    ...{ 'server.address': host, 'server.port': port, 'java.io.tmpdir': folder },
+    ...{ 'spring.main.banner-mode': 'off', 'logging.level.root': 'error', 'eureka.dashboard.enabled': false },
+    // It would ask for the name of the machine's address, which can take seconds.
+    'spring.cloud.inetutils.ignored-interfaces': '.+',
+    // Without it a peer on the same host is taken for the server itself.
+    'eureka.server.my-url': urlOf(`${host}:${port}`),
+    'eureka.client.service-url.defaultZone': [`${host}:${port}`, ...peers].map(urlOf).join(),
+    ...{ 'eureka.client.register-with-eureka': false, 'eureka.client.fetch-registry': false },
+    'eureka.server.wait-time-in-ms-when-sync-empty': 0,
+    // Times that one can wait for: by default answers are up to 30 s old, heartbeats 30 s apart, evictions 60 s.
+    'eureka.server.use-read-only-response-cache': false,
+    'eureka.server.expected-client-renewal-interval-seconds': 1,
+    'eureka.server.eviction-interval-timer-in-ms': 200,
+    // In order, so that nothing of one run reaches the peer in the midst of the next; and with the patience for a busy machine.
+    'eureka.server.max-threads-for-peer-replication': 1,
+    'eureka.server.peer-node-read-timeout-ms': 3000,
+  }),
+});

@@ -1,0 +1,80 @@
+/** Source of the settings: BrokerConfig.java and MessageStoreConfig.java of github.com/apache/rocketmq, 5.3.3 */
+import { jarServer } from '../java.ts';
+import type { Server } from '../servers.ts';
+import jars from './jars.json' with { type: 'json' };
+import { rocketMqService } from './service.ts';
+import { groups, topics } from './topics.ts';
+
+const errorsOnly = [
+  "<configuration><appender name='out' class='org.apache.rocketmq.logging.ch.qos.logback.core.ConsoleAppender'>",
+  '<encoder><pattern>%m%n</pattern></encoder></appender>',
+  "<root level='ERROR'><appender-ref ref='out'/></root></configuration>",
+].join('');
+
+/** As RocketMQ's own `BrokerStartup`, but for what no setting can say. */
+const main = `
+import java.nio.file.*;
+import java.util.concurrent.ExecutorService;
+import org.apache.commons.lang3.reflect.FieldUtils;
+import org.apache.rocketmq.broker.BrokerController;
+import org.apache.rocketmq.common.*;
+import org.apache.rocketmq.remoting.netty.*;
+import org.apache.rocketmq.store.config.MessageStoreConfig;
+import org.apache.rocketmq.store.ha.DefaultHAService;
+
+public class Main {
+    static <T> T configured(T settings) {
+        MixAll.properties2Object(System.getProperties(), settings);
+        return settings;
+    }
+
+    public static void main(String[] args) throws Exception {
+        Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> {
+            error.printStackTrace();
+            System.exit(1);
+        });
+        // Its own log is many files, and it prints how it has set up each.
+        Files.writeString(Path.of(System.getProperty("rmq.logback.configurationFile")), "${errorsOnly}");
+        var network = configured(new NettyServerConfig());
+        var broker = new BrokerController(
+            configured(new BrokerConfig()), network, new NettyClientConfig(), configured(new MessageStoreConfig()));
+        if (!broker.initialize()) throw new IllegalStateException("Its store cannot be loaded.");
+        // Only now: its second port would be two below, which may be taken, and is any free one this way.
+        network.setListenPort(Integer.getInteger("port"));
+        // Its port for replicas would be open to every network, whatever bindAddress says: it has none.
+        var store = broker.getMessageStore();
+        FieldUtils.writeField(store, "haService", new DefaultHAService() {
+            @Override public void start() {}
+        }, true);
+        broker.start();
+        // Its housekeeping refuses every message on a disk that is 90 % full, as many a laptop's is.
+        ((ExecutorService) FieldUtils.readField(store, "scheduledExecutorService", true)).shutdown();
+        broker.getSubscriptionGroupManager().findSubscriptionGroupConfig("${groups.reset}");
+        broker.getTopicConfigManager().updateTopicConfig(new TopicConfig("${topics.delivered}", 1, 1, 6));
+        broker.getTopicConfigManager().createTopicOfTranCheckMaxTime(1, 6);
+    }
+}`;
+
+export const server: Server = jarServer({
+  service: rocketMqService,
+  version: '5.3.3',
+  jars,
+  megabytes: 51,
+  port: 10911,
+  main,
+  flags: ['java.nio', 'sun.nio.ch', 'jdk.internal.ref', 'java.lang'].map(
+    (name) => `--add-opens=java.base/${name}=ALL-UNNAMED`,
+  ),
+  properties: ({ host, port, folder }) => ({
+    ...{ 'user.home': folder, bindAddress: host, brokerIP1: '127.0.0.1', port },
+    'rmq.logback.configurationFile': `${folder}/logback.xml`,
+    // Times that one can wait for: by default 6 s until a check is due, a pass every 30 s, ends noted every 3 s.
+    ...{ transactionTimeOut: 500, transactionCheckInterval: 250, transactionOpBatchInterval: 20 },
+    // Small files, and none for what no lab uses.
+    ...{ mappedFileSizeCommitLog: 2 ** 24, mappedFileSizeConsumeQueue: 600_000 },
+    ...{ messageIndexEnable: false, timerWheelEnable: false, enableCompaction: false, 'tls.server.mode': 'disabled' },
+    // It would refuse what has waited for 200 ms on a busy machine.
+    brokerFastFailureEnable: false,
+    autoCreateTopicEnable: false,
+  }),
+});

@@ -1,0 +1,90 @@
+import { createHash } from 'node:crypto';
+import { untilAnswered } from '../limit.ts';
+import { poll } from '../polling.ts';
+import type { Endpoint, Seen, Service } from '../service.ts';
+import { Remoting } from './remoting.ts';
+import {
+  dispatched,
+  end,
+  figuresOf,
+  groups,
+  halvesOf,
+  lastOffsetOf,
+  offsetOf,
+  prepare,
+  sinceReset,
+  storeOffset,
+  topics,
+} from './topics.ts';
+
+async function withBroker<T>(endpoint: Endpoint, use: (broker: Remoting) => Promise<T>): Promise<T> {
+  const broker = new Remoting(endpoint);
+  return use(broker).finally(() => broker.close());
+}
+
+/** Has a message go its way: the first is slow, and the broker answers before it takes one. */
+async function tryOut(broker: Remoting): Promise<{ readonly version: string }> {
+  await end(broker, await prepare(broker, groups.reset, 'ready', '{}'), 'commit');
+  await halvesOf(broker);
+  const { brokerVersionDesc = '' } = await figuresOf(broker);
+  return { version: brokerVersionDesc.slice(1).replaceAll('_', '.') };
+}
+
+async function reset(broker: Remoting): Promise<void> {
+  await dispatched(broker);
+  for (const topic of Object.values(topics)) {
+    const last = await lastOffsetOf(broker, topic);
+    for (const group of [groups.reset, groups.consumers]) await storeOffset(broker, group, topic, last);
+  }
+}
+
+interface Entry extends Pick<Seen, 'key' | 'cause'> {
+  readonly value: string;
+  /** Why it is no more. */
+  readonly gone: string | undefined;
+}
+
+/** As `docs/history.md` tells it. Messages come first: of a half message that has ended, the message is known by then. */
+async function contentOf(broker: Remoting): Promise<Entry[]> {
+  const halves = await halvesOf(broker);
+  const acknowledged = await offsetOf(broker, groups.consumers, topics.delivered);
+  const messages = await sinceReset(broker, topics.delivered);
+  return [
+    ...messages.map(({ key, offset }, i) => ({
+      ...{ key: `messages/${i + 1}`, value: JSON.stringify({ key }), cause: 'delivered' },
+      gone: offset < acknowledged ? 'acknowledged' : undefined,
+    })),
+    ...halves.map(({ key, checks, state }, i) => ({
+      key: `half/${i + 1}`,
+      value: JSON.stringify({ key, checks, ...(state === 'given up' && { state }) }),
+      cause: state === 'given up' ? state : checks > 0 ? 'checked' : 'prepared',
+      gone: state === 'ended' ? state : undefined,
+    })),
+  ];
+}
+
+/** RocketMQ: one broker without a name server, with one topic. */
+export const rocketMqService: Service = {
+  kind: 'rocketmq',
+  ready: (endpoint, signal) => untilAnswered(signal, 100, () => withBroker(endpoint, tryOut)),
+  reset: (endpoint) => withBroker(endpoint, reset),
+
+  async fingerprint(endpoint) {
+    return createHash('sha256')
+      .update(JSON.stringify(await withBroker(endpoint, contentOf)))
+      .digest('hex');
+  },
+
+  observe(endpoint, prefixes, saw) {
+    const told = new Map<string, Entry>();
+    return poll(async () => {
+      for (const entry of await withBroker(endpoint, contentOf)) {
+        const { key, value, cause, gone } = entry;
+        if (!prefixes.some((prefix) => key.startsWith(prefix))) continue;
+        if (told.get(key)?.value !== value) saw({ key, value, left: null, cause });
+        if (gone && !told.get(key)?.gone) saw({ key, value: null, left: null, cause: gone });
+        told.set(key, entry);
+      }
+    });
+  },
+};

@@ -1,0 +1,57 @@
+/** The servers that are jars, on both runtimes. What they do in a scene, their labs show. */
+import assert from 'node:assert/strict';
+import { releaseAll } from '../../src/runtimes/leftovers.ts';
+import { register } from '../../src/servers/eureka/rest.ts';
+import { Remoting } from '../../src/servers/rocketmq/remoting.ts';
+import { end, prepare, producersOf } from '../../src/servers/rocketmq/topics.ts';
+import { serviceOf } from '../../src/servers/servers.ts';
+import type { Endpoint } from '../../src/servers/service.ts';
+import { isLoopback, pidListeningOn, socketsListenedOnBy } from './support/machine.ts';
+import { containersPlace, processesPlace, startOptions, uniqueId } from './support/places.ts';
+
+async function deliver(endpoint: Endpoint): Promise<void> {
+  const broker = new Remoting(endpoint);
+  await end(broker, await prepare(broker, await producersOf(broker), '订单 42', '{}'), 'commit');
+  broker.close();
+}
+
+const enrol = (endpoint: Endpoint): Promise<void> =>
+  register({ ...endpoint, signal: AbortSignal.timeout(30_000) }, 'payments', 'one', '主机 42');
+
+after(() => releaseAll());
+
+for (const [kind, put, key, value] of [
+  ['rocketmq', deliver, 'messages/1', '{"key":"订单 42"}'],
+  ['eureka', enrol, 'payments', '主机 42'],
+] as const) {
+  describe(kind, function () {
+    this.timeout(180_000);
+    const service = serviceOf(kind);
+
+    for (const [name, make] of Object.entries({ 'as a process': processesPlace, 'in a container': containersPlace })) {
+      it(`${name} listens on loopback only, shows what it is given, is reset, and comes back after its death`, async () => {
+        const place = await make();
+        try {
+          const node = await place.runtime.start(uniqueId(kind), kind, startOptions());
+          assert.match(node.version, /^\d+\.\d+\.\d+$/);
+          const sockets = socketsListenedOnBy(pidListeningOn(node.endpoint.port) ?? 0);
+          assert.ok(sockets.length > 0 && sockets.every(isLoopback), JSON.stringify(sockets));
+          const empty = await service.fingerprint(node.endpoint);
+          await put(node.endpoint);
+          const seen: unknown[] = [];
+          await (await service.observe(node.endpoint, [key], (one) => seen.push([one.key, one.value]))).close();
+          assert.deepEqual(seen, [[key, value]]);
+          assert.notEqual(await service.fingerprint(node.endpoint), empty);
+          await node.restart();
+          await service.reset(node.endpoint);
+          assert.equal(await service.fingerprint(node.endpoint), empty);
+          await put(node.endpoint);
+          await service.reset(node.endpoint);
+          assert.equal(await service.fingerprint(node.endpoint), empty);
+        } finally {
+          await place.close();
+        }
+      });
+    }
+  });
+}

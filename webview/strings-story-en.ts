@@ -48,6 +48,9 @@ export const storyEn = {
   isLeft: (who: string, task: string, id: string) => `Nobody asks ${who} to take back ${task}${about(id)}`,
   stopsTrying: (who: string, row: string) => `${who} gives up on ${row}`,
   answers: (who: string, answer: string, id: string) => `${who} answers ${answer}${about(id)}`,
+  answersCheck: (who: string, word: string, id: string) => `${who} answers the check${about(id)} with ${word}`,
+  delivers: (broker: string, id: string, isAgain: boolean) => `${broker} delivers ${id}${isAgain ? ' again' : ''}`,
+  lists: (registry: string, instances: string) => `${registry} lists ${instances || 'nobody'}`,
   isAsked: (who: string, task: string, id: string) => `${who} is asked to ${task}${about(id)}`,
   knows: (server: string, value: string, key: string) => `${server} has ${value} as ${key}`,
   /** @param state what the row has come to, where it says so */

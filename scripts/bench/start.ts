@@ -1,25 +1,48 @@
 /**
- * Times how long services take until they answer, each alone and all three side by side:
- * `npm run bench:start [containers|processes]…`; medians of five, on every runtime that this machine has.
+ * Times how long the servers of labs take until they answer, and says what memory they have then:
+ * `npm run bench:start [containers|processes]…`; medians of three, on every runtime that this machine has.
  */
-
-import type { ServiceKind } from '../../src/protocol/servers.ts';
-import { commonKinds } from '../../src/protocol/servers.ts';
+import { execFileSync } from 'node:child_process';
+import { labs } from '../../src/labs/index.ts';
+import { allKinds, commonKinds, type ServiceKind } from '../../src/protocol/servers.ts';
 import { parseSettings, type RuntimeKind, type Settings } from '../../src/protocol/settings.ts';
 import { chooseRuntime } from '../../src/runtimes/choose.ts';
 import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import { standInImages } from '../../test/support/images.ts';
 
-const rounds = 5;
+const rounds = 3;
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
 
-/** From the call to the last answer, ms. */
-async function timeStart(settings: Settings, kinds: readonly ServiceKind[]): Promise<number> {
+/** The servers of a kind: one, or as many as a lab has where none stands alone. */
+function membersOf(kind: ServiceKind): string[] {
+  const used = labs.flatMap(({ services }) => services).filter((service) => service.kind === kind);
+  return used.every(({ group }) => group) ? [...new Set(used.map(({ id }) => id))] : [kind];
+}
+
+/** Resident memory of the processes that this one has started, MB. */
+function resident(): number {
+  const rows = execFileSync('ps', ['-A', '-o', 'ppid=,rss=,comm='], { encoding: 'utf8' }).split('\n');
+  const own = rows
+    .map((row) => row.trim().split(/ +/))
+    .filter(([parent, , name]) => Number(parent) === process.pid && name !== 'ps');
+  return own.reduce((sum, [, kilobytes]) => sum + Number(kilobytes) / 1024, 0);
+}
+
+/** From the call to the last answer. */
+async function timeStart(
+  settings: Settings,
+  kinds: readonly ServiceKind[],
+): Promise<{ ms: number; megabytes: number }> {
   const runtime = await chooseRuntime(settings, { window: 'bench' });
   try {
     const began = performance.now();
-    await Promise.all(kinds.map((kind) => runtime.start(kind, kind, options)));
-    return performance.now() - began;
+    const starts = kinds.flatMap((kind) =>
+      membersOf(kind).map((id, _, all) =>
+        runtime.start(id, kind, { ...options, group: all.length > 1 ? all : undefined }),
+      ),
+    );
+    await Promise.all(starts);
+    return { ms: performance.now() - began, megabytes: resident() };
   } finally {
     await runtime.close();
   }
@@ -32,22 +55,23 @@ function median(times: readonly number[]): number {
 /** Rounds in turn, so that what else the machine does is shared by all of them. */
 async function bench(runtime: RuntimeKind): Promise<void> {
   const settings = parseSettings({ runtime, images: standInImages });
-  const cases: (readonly ServiceKind[])[] = [...commonKinds.map((kind) => [kind]), commonKinds];
-  // The first start prepares Postgres's data and loads the libraries.
-  await timeStart(settings, commonKinds);
-  const times = cases.map(() => [] as number[]);
+  const cases = [...allKinds.map((kind) => [kind]), commonKinds];
+  // The first start prepares data, fetches jars and loads the libraries.
+  await timeStart(settings, allKinds);
+  const results = cases.map(() => [] as Awaited<ReturnType<typeof timeStart>>[]);
   for (let round = 0; round < rounds; round += 1) {
-    for (const [i, kinds] of cases.entries()) times[i]?.push(await timeStart(settings, kinds));
+    for (const [i, kinds] of cases.entries()) results[i]?.push(await timeStart(settings, kinds));
   }
-  const medians = times.map(median);
-  const alone = medians.slice(0, -1);
-  const together = medians.at(-1) ?? Number.NaN;
   console.log(`\n${runtime}`);
-  for (const [i, kind] of commonKinds.entries())
-    console.log(`  ${kind.padEnd(10)} ${alone[i]?.toFixed(0).padStart(6)} ms`);
-  console.log(
-    `  all three  ${together.toFixed(0).padStart(6)} ms, ${(together / Math.max(...alone)).toFixed(2)} × the slowest alone`,
-  );
+  for (const [i, kinds] of cases.entries()) {
+    const of = (figure: 'ms' | 'megabytes'): string =>
+      median((results[i] ?? []).map((one) => one[figure]))
+        .toFixed(0)
+        .padStart(6);
+    console.log(
+      `  ${kinds.flatMap(membersOf).join(' ').padEnd(28)} ${of('ms')} ms${runtime === 'processes' ? ` ${of('megabytes')} MB` : ''}`,
+    );
+  }
 }
 
 const asked = process.argv.slice(2) as RuntimeKind[];

@@ -53,6 +53,8 @@ const settings = {
   'telemetry.telemetryLevel': 'off',
   'extensions.ignoreRecommendations': true,
   'git.openRepositoryInParentFolders': 'never',
+  // A lab has dozens of ports, and none is a page.
+  'remote.autoForwardPorts': false,
   'update.showReleaseNotes': false,
 };
 

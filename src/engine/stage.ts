@@ -161,6 +161,14 @@ export class Stage {
     return (await this.#recorder.until(isIt, { what, ...this.bounds, after: 0 })) as ServerState;
   }
 
+  /** What a server has said last of a key; null: that it has none, or nothing yet. */
+  lastWord(service: string, key: string): string | null {
+    const last = this.#recorder.last(
+      (event) => event.type === 'state' && event.service === service && event.key === key,
+    );
+    return last?.type === 'state' ? last.value : null;
+  }
+
   /** Tells `listener` of each event as it arrives, from now on; returns what ends that. */
   listen(listener: (event: Unrecorded) => void): () => void {
     return this.#recorder.listen(listener);

@@ -43,7 +43,10 @@ export interface Lookup {
 }
 
 /** All lookups that are over, in the order in which they began. */
-export function lookupsOf(events: readonly HistoryEvent[], { servers, registered }: Registry): Lookup[] {
+export function lookupsOf(
+  events: readonly HistoryEvent[],
+  { servers, registered }: Omit<Registry, 'hasSessions'>,
+): Lookup[] {
   const addresses = new Addresses(statesOf(events, registered));
   return [...operationsOf(events).values()].flatMap((operation) => {
     const { invoke, completion } = operation;

@@ -41,8 +41,8 @@ const halfMessages = v.object({
   stream: v.string(),
   /** The field of an entry that names its transaction. */
   transaction: v.string(),
-  /** A hash of those that nobody asks for any more; its fields are names of entries. */
-  parked: v.string(),
+  /** A hash of those that nobody asks for any more; its fields are names of entries. Absent: each entry tells its `checks` and `state`. */
+  parked: v.optional(v.string()),
 });
 
 /** A table of notices that are sent until they are answered, or given up. */

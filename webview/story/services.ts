@@ -1,10 +1,12 @@
 /** What services asked each other for, what they answered, and what they changed. */
+
 import { verbOf } from '../../src/protocol/commands.ts';
 import { fieldText, taskText } from '../format.ts';
 import type { RunModel } from '../model.ts';
 import type { Operation } from '../shapes.ts';
 import { rowIn } from '../views/row.ts';
-import { aboutOf, type Beat, fieldOf, rootOf, weights } from './beat.ts';
+import { aboutOf, type Beat, fieldOf, issuedBy, rootOf, weights } from './beat.ts';
+import { brokerBeats } from './broker.ts';
 
 /** Changes of a row that say something of the run. */
 const few = 2;
@@ -23,6 +25,10 @@ export function serviceBeats(model: RunModel): Beat[] {
     ...roots.flatMap((root) => rootBeats(model, root)),
     ...changeBeats(model),
     ...waitBeats(model),
+    ...brokerBeats(model),
+    ...done
+      .filter(({ name, outcome }) => name === 'eureka.get' && outcome === 'ok' && calls.length > 0)
+      .map((read) => listBeat(model, read)),
     ...missingBeats(model, calls),
   ];
 }
@@ -48,7 +54,22 @@ function callBeat(model: RunModel, calls: readonly Operation[]): Beat {
     return { ...common, weight: weights.fault, tell: (t) => t.refuses(service, task, about, reason) };
   }
   if (isOld(reply)) return { ...common, weight: weights.follows, tell: (t) => t.ignores(service, task, about) };
-  return { ...common, weight: weights.helps, tell: (t) => t.does(service, task, about, calls.length) };
+  const isInstead = issuedBy(model, call.parent ?? -1).some(
+    (other) =>
+      other.name === call.name && other.service !== service && other.outcome === 'info' && (other.to ?? to) < call.from,
+  );
+  return {
+    ...common,
+    weight: isInstead ? weights.follows : weights.helps,
+    tell: (t) => t.does(service, task, about, calls.length),
+  };
+}
+
+/** Whom a registry has named to a caller. */
+function listBeat(model: RunModel, read: Operation): Beat {
+  const { process, service = '', to = read.from, op, reply } = read;
+  const common = { time: to, who: [process, service], ops: [op], about: aboutOf(model, read), weight: weights.next };
+  return { ...common, tell: (t) => t.lists(service, [reply].flat().join(', ')) };
 }
 
 /** Whoever was asked had it already, or something newer. */
@@ -87,7 +108,7 @@ function rootBeats(model: RunModel, root: Operation): Beat[] {
     ...{ ...common, time: from, weight: weights.fills - 1, isBeginning: true },
     tell: (t) => t.isAsked(process, task, about),
   };
-  const begins = to === undefined ? [] : [asked];
+  const begins = to === undefined || root.name === 'run' ? [] : [asked];
   if (to === undefined || outcome !== 'ok' || fieldOf(root.args, 'address')) return begins;
   const [state, address, unknown] = [['state', 'status'], ['address'], ['unknown']].map((names) =>
     names.map((name) => fieldOf(reply, name)).find(Boolean),

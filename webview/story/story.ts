@@ -55,7 +55,7 @@ export const storyOf = remembered((model: RunModel): readonly StoryMoment[] => {
   const done = isLock ? lockBeats(model) : serviceBeats(model);
   const faults = faultBeats(model).filter((fault) => !done.some((beat) => isNoticed(fault, beat)));
   const beats = [...faults, ...done];
-  const told = verdict.outcome === 'violated' ? ofViolation(model, verdict, beats) : ofHold(beats);
+  const told = verdict.outcome === 'violated' ? ofViolation(model, verdict, beats) : ofHold(verdict, beats);
   const chosen = told
     .sort((a, b) => b.weight - a.weight)
     .filter(({ weight }, i) => i < roomFor(weight))
@@ -186,13 +186,21 @@ function shortOf(statement: string): string {
 }
 
 /** What was done to the run, and all that followed for the request that it struck; of one that was left alone, how it began. */
-function ofHold(all: readonly Beat[]): Beat[] {
+function ofHold({ sentence }: Verdict, all: readonly Beat[]): Beat[] {
   const beats = all.filter(({ isBeginning }) => !isBeginning).sort((a, b) => a.time - b.time);
   const first = beats.find(({ weight }) => weight >= weights.fault);
   if (!first) return beats;
   const begin = first.time - together;
   const struck = beats.findLast(({ about, time }) => about && time <= first.time + together);
-  const topic = first.about || struck?.about || beats.find(({ about, time }) => about && time >= begin)?.about;
+  const named = new Set(
+    beats.flatMap(({ about = '', time }) =>
+      time >= begin && /\d/.test(about) && sentence.en.includes(about) ? about : [],
+    ),
+  );
+  // The story is of the request that the verdict speaks of, where that is one.
+  const [spoken] = named.size === 1 ? named : [];
+  const topic =
+    spoken || first.about || struck?.about || beats.find(({ about, time }) => about && time >= begin)?.about;
   return once(beats, 0)
     .filter(({ time, about }) => time >= begin && (!about || about === topic))
     .reverse();

@@ -65,7 +65,8 @@ export function answersAt(model: RunModel, t: number): AnswersMoment | undefined
   }
   if (roles.size === 0) return undefined;
   const members = model.services.flatMap(({ service }): Member[] => {
-    const role = roles.get(service);
+    // Servers that are equals have none.
+    const role = roles.get(service) ?? (values.has(service) ? '' : undefined);
     const faults = model.faults.filter((fault) => fault.target === service && covers(fault, t));
     const kinds = faults.map(({ kind }) => kind).filter((kind) => kind !== 'pause');
     return role === undefined ? [] : [{ service, role, value: values.get(service), faults: kinds }];

@@ -57,9 +57,13 @@ function halvesOf({ service, keys }: ServiceLane, meaning: Meaning, t: number): 
     const entry = keyAt(lane, t);
     if (!entry) return [];
     const id = lane.key.slice(stream.length + 1);
-    const name = fieldOf(rowIn(entry.value), transaction) || id;
+    const row = rowIn(entry.value);
     return [
-      { service, id, transaction: name, since: entry.since, checks: checks.get(id) ?? 0, parked: id in parkedNow },
+      {
+        ...{ service, id, transaction: fieldOf(row, transaction) || id, since: lane.spans[0]?.from ?? entry.since },
+        checks: checks.get(id) ?? Number(fieldOf(row, 'checks')),
+        parked: id in parkedNow || fieldOf(row, 'state') === 'given up',
+      },
     ];
   });
   return { service, stream, undecided, decided: entries.length - undecided.length };

@@ -1,0 +1,49 @@
+/** What each system's client said last, in one sentence; each is held against the word of its own system's servers. */
+import { blame } from '../../checkers/explanation.ts';
+import type { Judgement } from '../../checkers/judgement.ts';
+import { lastCommandOf, operationsOf } from '../../checkers/operations.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { type Lookup, lookupsOf } from '../registry.ts';
+import { systems } from './systems.ts';
+
+export function judge(events: readonly HistoryEvent[]): Judgement {
+  const operations = operationsOf(events);
+  const asked = systems.flatMap((system) => {
+    const own = events.filter((event) => event.type !== 'state' || system.servers.includes(event.service));
+    const lookups = lookupsOf(own, system).filter(({ client }) => client === system.client);
+    const telling = lookups.find(({ outdated }) => outdated !== undefined) ?? lookups.at(-1);
+    return telling ? [{ ...system, telling, hasAnswered: lookups.some(({ address }) => address !== undefined) }] : [];
+  });
+  const said = asked.map(({ name, telling }) => saidBy(name, telling));
+  const sentence = text(
+    `Where is payments? ${said.map(({ en }) => en).join(' ')}`,
+    `payments 在哪里？${said.map((one) => one['zh-cn']).join('')}`,
+  );
+  const broken = (name: string, { op, from, outdated }: Lookup, cause: Text): Judgement => ({
+    ...{ outcome: 'violated', name, sentence, cause, operations: asked.map(({ telling }) => telling.op) },
+    interval: { from: outdated ?? from, to: Math.max(...asked.map(({ telling }) => telling.to)) },
+    ...blame(operations, lastCommandOf(operations, op)),
+  });
+  const stale = asked.find(({ telling }) => telling.outdated !== undefined);
+  if (stale) {
+    const { client, servers, telling } = stale;
+    const cause = text(
+      `${client} said ${telling.address} when ${servers[0]} had another address.`,
+      `${client} 回答 ${telling.address} 时，${servers[0]} 上已经是另一个地址了。`,
+    );
+    return broken('stale-read', telling, cause);
+  }
+  if (asked.length < systems.length) return { outcome: 'unknown', name: 'nobody-answered', sentence, operations: [] };
+  const mute = asked.find(({ hasAnswered }) => !hasAnswered);
+  if (!mute) return { outcome: 'holds', name: 'no-stale-read', sentence, operations: [] };
+  const cause = text(`${mute.client} did not know before the cut, either.`, `${mute.client} 在分区之前也说不知道。`);
+  return broken('needless-refusal', mute.telling, cause);
+}
+
+function saidBy(name: string, { address, outdated }: Lookup): Text {
+  if (address === undefined) return text(`On ${name}: not known.`, `${name}：不知道。`);
+  return outdated === undefined
+    ? text(`On ${name}: the right address.`, `${name}：答对了。`)
+    : text(`On ${name}: a wrong address.`, `${name}：答了，但是错的。`);
+}

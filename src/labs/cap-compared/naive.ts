@@ -1,0 +1,30 @@
+import type { ConsulPartTools, EurekasTools, Tools, ZooKeeperPartTools } from 'distributed-lab';
+
+type Answer = { address: string } | { unknown: string };
+
+/** An error, or a second without an answer, is 'unknown'. */
+async function within(pause: Tools['pause'], reading: Promise<string | undefined>): Promise<Answer> {
+  const address = await Promise.race([reading.catch(() => undefined), pause(1000)]);
+  return address ? { address } : { unknown: 'It could not be found out.' };
+}
+
+export const onZooKeeper = ({ zookeeper, pause }: ZooKeeperPartTools) => {
+  const read = async () => (await zookeeper.get('/services/payments')).data;
+  return { lookup: () => within(pause, read()) };
+};
+
+export const onConsul = ({ consul, pause }: ConsulPartTools) => {
+  async function read() {
+    const { body } = await consul.get<Record<string, unknown>[]>('/v1/catalog/service/payments');
+    return body[0] && `${body[0].ServiceAddress}:${body[0].ServicePort}`;
+  }
+  return { lookup: () => within(pause, read()) };
+};
+
+export const onEureka = ({ eurekas, pause }: EurekasTools) => {
+  async function read() {
+    const [near] = await eurekas['eureka-2'].instances('payments');
+    return near;
+  }
+  return { lookup: () => within(pause, read()) };
+};

@@ -1,0 +1,94 @@
+/** Whether each payment has reached one instance, of those that the registry has named. In every scene one lives and is registered. */
+import { blame } from '../../checkers/explanation.ts';
+import type { Judgement } from '../../checkers/judgement.ts';
+import { type Operation, operationsOf, statesOf } from '../../checkers/operations.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { struckAt } from '../registry.ts';
+
+const isOk = ({ completion }: Operation): boolean => completion?.type === 'ok';
+const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
+
+export function judge(events: readonly HistoryEvent[]): Judgement {
+  const operations = operationsOf(events);
+  const own = [...operations.values()].filter(({ invoke }) => invoke.process === 'checkout');
+  const judged = own.flatMap(({ invoke: pay, completion }): Judgement[] => {
+    if (pay.operation !== 'pay' || !completion) return [];
+    const { id } = pay.value as { id: string };
+    const commands = own.filter(({ invoke }) => invoke.parent === pay.op);
+    const broken = (name: string, sentence: Text, guilty?: Operation): Judgement => ({
+      ...{
+        outcome: 'violated',
+        name,
+        sentence,
+        operations: [pay.op],
+        interval: { from: pay.time, to: completion.time },
+      },
+      ...blame(operations, guilty?.invoke.op ?? pay.op),
+    });
+    const guess = commands.find((call) => isCall(call) && !wasNamed(own, call));
+    if (guess) {
+      const { service } = guess.invoke;
+      return [
+        broken(
+          'made-up-answer',
+          text(
+            `checkout called ${service}, which no Eureka had named to it.`,
+            `checkout 调用了 ${service}，可没有哪台 Eureka 告诉过它这个实例。`,
+          ),
+          guess,
+        ),
+      ];
+    }
+    const [charged, again] = commands.filter(isCall).filter(isOk);
+    if (again) return [broken('duplicate-effect', text(`${id} was charged twice.`, `${id} 扣了两次款。`), again)];
+    const failed = commands.find((command) => !isOk(command));
+    const cause = failed && obstacle(events, failed);
+    if (!charged) {
+      const sentence = text(
+        `${id} was not paid, though an instance of payments was up.`,
+        `${id} 没付成，可 payments 明明有实例活着。`,
+      );
+      return [{ ...broken('needless-refusal', sentence, failed), ...(cause && { cause }) }];
+    }
+    const { service } = charged.invoke;
+    const sentence = cause
+      ? text(`${cause.en} ${id} reached ${service} all the same.`, `${cause['zh-cn']}${id} 还是在 ${service} 付成了。`)
+      : text('Each payment reached an instance that was up.', '每笔付款都找到了活着的实例。');
+    return [{ outcome: 'holds', name: cause ? 'found-another-way' : 'all-served', sentence, operations: [] }];
+  });
+  const none = text('No payment came to its end.', '没有一笔付款走完。');
+  return (
+    judged.find(({ outcome }) => outcome === 'violated') ??
+    judged.findLast(({ name }) => name === 'found-another-way') ??
+    judged[0] ?? { outcome: 'unknown', name: 'nobody-answered', sentence: none, operations: [] }
+  );
+}
+
+function wasNamed(commands: readonly Operation[], { invoke: call }: Operation): boolean {
+  return commands.some(
+    ({ completion: list }) => Array.isArray(list?.value) && list.time <= call.time && list.value.includes(call.service),
+  );
+}
+
+/** Why a command has failed, by the servers' own word. */
+function obstacle(events: readonly HistoryEvent[], failed: Operation): Text {
+  const { service = '', time } = failed.invoke;
+  if (!isCall(failed)) return text(`checkout could not reach ${service}.`, `checkout 连不上 ${service}。`);
+  const has = (server: string, key: string): boolean =>
+    statesOf(events, key)
+      .findLast((state) => state.service === server && state.time <= time)
+      ?.value?.includes(service) === true;
+  if (struckAt(events, 'eureka-2', time) && has('eureka-2', 'payments') && !has('eureka-1', 'payments')) {
+    return text(
+      `${service} had left, but eureka-2 was cut off and still listed it.`,
+      `${service} 已经下线，可 eureka-2 被断开了，列表里还有它。`,
+    );
+  }
+  return has('eureka-2', 'overdue/payments')
+    ? text(
+        `${service} was dead and its lease over, but Eureka still listed it.`,
+        `${service} 已经宕机，租约也过期了，Eureka 却没有剔除它。`,
+      )
+    : text(`${service} did not answer.`, `${service} 没有回答。`);
+}

@@ -1,0 +1,72 @@
+/** What the scenes of this lab are played with. The broker checks by its own clock; the producer hears it once it runs. */
+import type { CrashPoint, Where } from '../../engine/crash-point.ts';
+import type { Operation } from '../../engine/stage.ts';
+import { Floor } from '../floor.ts';
+import { type Order, rowOf } from '../withdrawals.ts';
+
+/** A half message, as the broker tells of it. */
+export interface Half {
+  readonly key: string;
+  readonly checks: number;
+  readonly state?: 'given up';
+}
+
+export const producer = 'order-service';
+export const consumer = 'stock-service';
+
+export class BrokerFloor extends Floor {
+  ask(one: Order): Operation {
+    return this.stage.client(producer).ask('order', one);
+  }
+
+  /** The producer takes an order, and stands at this place if its code comes there. */
+  async standAt(one: Order, where: Where): Promise<{ ordering: Operation; point?: CrashPoint }> {
+    const point = await this.stage.crashPoint(producer, { ...where, during: 'order' });
+    const ordering = this.ask(one);
+    if (await point.reached(ordering)) return { ordering, point };
+    await ordering.ok();
+    return { ordering };
+  }
+
+  /** The same, and it is killed there and started again. */
+  async dieAt(one: Order, where: Where): Promise<void> {
+    if ((await this.standAt(one, where)).point) await this.restart(producer);
+  }
+
+  /** Has the producer answer checks. Resolves when the broker checks no more, or the producer has let one go by. */
+  async check(): Promise<void> {
+    const sent: string[] = [];
+    const unlisten = this.stage.listen((event) => {
+      if (event.type === 'invoke' && event.process === producer && event.service === 'rocketmq')
+        sent.push(event.operation);
+    });
+    this.run(producer);
+    await this.stage.look();
+    const isSilent = (): boolean => sent.length > 1 && sent.every((command) => command === 'rocketmq.check');
+    await this.until(() => isSilent() || !this.#isChecking, 'a check is answered');
+    unlisten();
+  }
+
+  /** Resolves when each half message has ended or is given up, and all that was delivered is acknowledged. */
+  async quiet(): Promise<void> {
+    await this.stage.look();
+    await this.until(() => !this.#isChecking, 'the broker checks no more');
+    await this.until(() => this.#all('messages').length === 0, 'all messages are acknowledged');
+  }
+
+  /** The same; what is given up, a person has checked once more. */
+  async settle(): Promise<void> {
+    await this.quiet();
+    if (this.#all('half').length === 0) return;
+    await this.stage.client('operator').ask('resume', {}).ok();
+    await this.quiet();
+  }
+
+  get #isChecking(): boolean {
+    return this.#all<Half>('half').some(({ state }) => state === undefined);
+  }
+
+  #all<Row>(topic: string): Row[] {
+    return [...this.words.values()].flatMap((word) => rowOf<Row>(topic, word) ?? []);
+  }
+}

@@ -1,0 +1,43 @@
+/** What a broker with half messages was told, and what it did: see `docs/history.md`. */
+import { serviceName } from '../../src/protocol/servers.ts';
+import { taskText } from '../format.ts';
+import type { RunModel } from '../model.ts';
+import { rowIn } from '../views/row.ts';
+import { type Beat, fieldOf, weights } from './beat.ts';
+
+export function brokerBeats(model: RunModel): Beat[] {
+  return [...wordBeats(model), ...deedBeats(model)];
+}
+
+/** A producer's word on a half message, by itself or when it is asked. */
+function wordBeats(model: RunModel): Beat[] {
+  return [...model.operations.values()].flatMap((command): Beat[] => {
+    const { name, process, service = '', args, from, op } = command;
+    if (!/\.(commit|rollback|resume)$/.test(name)) return [];
+    const [word, about] = [`\`${taskText(command)}\``, fieldOf(args, 'key')];
+    const common = { time: from, who: [process, service], ops: [op], about, weight: weights.next + 0.5 };
+    return fieldOf(args, 'checks')
+      ? [{ ...common, tell: (t) => t.answersCheck(process, word, about) }]
+      : [{ ...common, tell: (t) => t.sends(process, word, serviceName(service)) }];
+  });
+}
+
+function deedBeats(model: RunModel): Beat[] {
+  const delivered = new Set<string>();
+  return model.moments.flatMap((event): Beat[] => {
+    if (event.type !== 'state' || (event.cause !== 'delivered' && event.cause !== 'given up')) return [];
+    const { service, time, value, cause } = event;
+    const [about, broker] = [fieldOf(rowIn(value ?? undefined), 'key'), serviceName(service)];
+    const common = { time, who: [service], about, weight: weights.follows };
+    if (cause === 'given up') return [{ ...common, tell: (t) => t.stopsTrying(broker, about) }];
+    const isAgain = delivered.has(about);
+    delivered.add(about);
+    // It is heard of a little later, and the consumer has it by then.
+    const commit = [...model.operations.values()].findLast(
+      ({ name, args, from }) => name.endsWith('.commit') && fieldOf(args, 'key') === about && from <= time,
+    );
+    return [
+      { ...common, time: (commit?.from ?? time) + 1, seen: time, tell: (t) => t.delivers(broker, about, isAgain) },
+    ];
+  });
+}

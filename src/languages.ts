@@ -1,5 +1,6 @@
 /** In which languages a client's code may be, and what runs it. */
-import { extname } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, extname } from 'node:path';
 
 const isWindows = process.platform === 'win32';
 
@@ -28,8 +29,12 @@ export function isModule(file: string): boolean {
   return /\.[cm]?[jt]sx?$/i.test(file);
 }
 
+/** A file of this name stands for a command: its words, as a list in JSON. */
+export const commandFile = 'command.json';
+
 /** What runs a file that is no module: what its language is run with, or the file itself. */
 export function commandOf(file: string): readonly [program: string, ...args: string[]] {
+  if (basename(file) === commandFile) return JSON.parse(readFileSync(file, 'utf8'));
   const [program, ...args] = interpreters[extname(file).toLowerCase()] ?? [];
   return program === undefined ? [file] : [program, ...args, file];
 }

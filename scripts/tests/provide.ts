@@ -49,6 +49,7 @@ async function providePackages(needs: ReadonlySet<Need>): Promise<readonly Findi
     else if (!existsSync('/usr/sbin/dockerd') && !existsSync('/usr/bin/dockerd')) packages.push('docker.io');
   }
   if (needs.has('servers')) packages.push(...(await missing(['python3', 'python3-redis'])));
+  if (needs.has('servers') && !(await succeeds('go', ['version']))) packages.push('golang-go');
   if (needs.has('engine')) packages.push(...(await missing(['mmdebstrap', 'debian-archive-keyring'])));
   if (needs.has('browser')) packages.push(...(await missing(['chromium-headless-shell', 'fonts-noto-cjk'])));
   if (needs.has('addon')) packages.push(...(await missing(addonIsMadeWith)));

@@ -13,6 +13,7 @@ import { language, wrongUse } from './usage.ts';
 
 const options = {
   client: { type: 'string' },
+  command: { type: 'string' },
   seconds: { type: 'string' },
   seed: { type: 'string' },
   runtime: { type: 'string' },
@@ -26,7 +27,7 @@ export async function breakIt(args: string[]): Promise<number> {
   const settings = await readSettings(values.settings, values.runtime);
   const seconds = numberOf('--seconds', values.seconds, 1, searchSeconds.most) ?? settings.search.seconds;
   const seed = numberOf('--seed', values.seed, 0, 2 ** 32 - 1) ?? newSeed();
-  if (values.client === undefined) {
+  if (values.client === undefined && values.command === undefined) {
     throw wrongUse(text('Say whose code: --client <file.ts>.', '请指明是谁的代码：--client <文件.ts>。'));
   }
   const id = positionals[0] ?? '';
@@ -35,12 +36,12 @@ export async function breakIt(args: string[]): Promise<number> {
   // Before any server is started.
   if (lab && !lab.search) throw noSearch(id);
   const note = noteTaker(values.json);
-  const [client = { client: values.client }] = lab ? await codeOf(lab, values.client, note) : [];
+  const [client = { client: '' }] = lab ? await codeOf(lab, values, note) : [];
   return inLaboratory(all, settings, async ({ laboratory, signal, runtime }) => {
     await laboratory.open(id, signal, ({ text: words }) => note(words[language]));
     const result = await laboratory.search(client, { seconds, seed }, signal, (words) => note(words[language]));
     note('');
-    const about = { lab: id, client: values.client ?? '', runtime: runtime() };
+    const about = { lab: id, client: values.client ?? values.command ?? '', runtime: runtime() };
     process.stdout.write(values.json ? jsonLine(about, result) : plainLines(result));
     return result.found ? 1 : 0;
   });

@@ -28,7 +28,7 @@ export async function exercise(args: string[]): Promise<number> {
 }
 
 /** By the names that people call languages by. */
-const extensions: Readonly<Record<string, string>> = { python: '.py', typescript: '.ts' };
+const extensions: Readonly<Record<string, string>> = { go: '.go', java: '.java', python: '.py', typescript: '.ts' };
 
 function extensionOf(name: string): string {
   const extension = extensions[name.toLowerCase()];

@@ -18,6 +18,7 @@ import { language, wrongUse } from './usage.ts';
 const options = {
   scene: { type: 'string' },
   client: { type: 'string' },
+  command: { type: 'string' },
   runtime: { type: 'string' },
   settings: { type: 'string' },
   html: { type: 'string' },
@@ -33,7 +34,7 @@ export async function run(args: string[]): Promise<number> {
   const lab = labNamed(all, id);
   const scenes = lab && (values.scene === undefined ? lab.scenes : [findScene(lab, values.scene)]);
   const note = noteTaker(values.json);
-  const clients = lab && (await codeOf(lab, values.client, note));
+  const clients = lab && (await codeOf(lab, values, note));
   const wanted = (scenes ?? []).flatMap((scene) => (clients ?? []).map((client) => ({ scene: scene.id, ...client })));
   if (values.html !== undefined && wanted.length > 1) throw tooMany();
   return inLaboratory(all, settings, async ({ laboratory, signal, runtime }) => {
@@ -51,7 +52,7 @@ export async function run(args: string[]): Promise<number> {
         const { scene = '', client = '' } = wanted[i] ?? {};
         if (values.html !== undefined) await writePage(judged.file, values.html, knownLab(all, id), wanted[i]?.mine);
         const page = values.html === undefined ? {} : { page: resolve(values.html) };
-        const code = client === mine ? (values.client ?? '') : client;
+        const code = client === mine ? (values.client ?? values.command ?? '') : client;
         const about = { lab: id, scene, client: code, runtime: runtime(), ...page };
         process.stdout.write(values.json ? jsonLine(about, judged) : plainLines(about, judged));
       }

@@ -21,6 +21,7 @@ export const usage: Text = text(
        --client naive|reference|<file>|<library>
                                  whose code runs: .ts, a program in any language, or the
                                  lock of a library (default: both of ours in turn)
+       --command '<program> …'   instead of --client: what starts your program (also for break)
        --runtime auto|containers|processes|external
        --settings <file>         the settings of the extension as JSON, or VS Code's settings.json
        --html <file>             one run as a page that opens anywhere, without a network
@@ -32,7 +33,7 @@ export const usage: Text = text(
        --runtime, --settings     as above
        --json                    one JSON line
   dlab exercise <lab>            puts the lab's exercise into this folder
-       --language python         begins it in Python; docs/programs.md tells of other languages
+       --language go|java|python begins it in that language; docs/programs.md tells of others
   dlab verify [<lab>]            proves what a lab says of itself (default: all labs)
        --runtime, --settings     as above
        --json                    one JSON line a claim
@@ -55,6 +56,7 @@ Exit code: 0 when every verdict is as the lab says (break: when nothing broke th
        --scene <场景>            只运行一个场景（默认全部）
        --client naive|reference|<文件>|<库>
                                  运行谁的代码：.ts、任何语言的程序，或某个库的锁（默认先后运行我们的两份）
+       --command '<程序> …'      代替 --client：启动你的程序的命令（break 也能用）
        --runtime auto|containers|processes|external
        --settings <文件>         JSON 格式的扩展设置，也可以是 VS Code 的 settings.json
        --html <文件>             把一次运行写成网页，断网也能打开
@@ -66,7 +68,7 @@ Exit code: 0 when every verdict is as the lab says (break: when nothing broke th
        --runtime, --settings     同上
        --json                    输出一行 JSON
   dlab exercise <实验>           把实验的练习放进当前文件夹
-       --language python         用 Python 开始练习；其他语言见 docs/programs.md
+       --language go|java|python 用这种语言开始练习；其他语言见 docs/programs.md
   dlab verify [<实验>]           证明实验对自己的每条断言（默认全部实验）
        --runtime, --settings     同上
        --json                    每条断言输出一行 JSON

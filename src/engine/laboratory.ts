@@ -42,6 +42,8 @@ export interface Whose {
   readonly client: string;
   /** The learner's own file, an absolute path: what the client 'mine' runs. */
   readonly mine?: string | undefined;
+  /** What was compiled of it, to be run in its place. */
+  readonly program?: string | undefined;
 }
 
 /** What is to be run. Nothing of it is kept for the next run. */
@@ -184,9 +186,9 @@ export class Laboratory {
     return this.#noted(this.#player.play({ ...play, services: this.#services, signal: ends, debug }));
   }
 
-  #playOf({ scene, client, mine, faultless }: Choice): AsidePlay {
+  #playOf({ scene, client, mine, program = mine, faultless }: Choice): AsidePlay {
     const lab = this.#current();
-    const play = { lab, scene: findScene(lab, scene), client: codeOf(lab, client, mine), faultless };
+    const play = { lab, scene: findScene(lab, scene), client: codeOf(lab, client, program), faultless };
     if (!this.#isReady()) throw notReady();
     return play;
   }
@@ -216,7 +218,7 @@ export class Laboratory {
    * signal's reason
    */
   async search(
-    { client, mine }: Whose,
+    { client, mine, program = mine }: Whose,
     { seconds, seed, most }: SearchLimits,
     signal: AbortSignal,
     progress: (words: Text, fraction: number) => void,
@@ -226,7 +228,7 @@ export class Laboratory {
     const workload = lab.search;
     if (!workload) throw noSearch(lab.id);
     if (!this.#isReady()) throw notReady();
-    const play = { lab, client: codeOf(lab, client, mine) };
+    const play = { lab, client: codeOf(lab, client, program) };
     const map = new PlaceMap(workload.trials && trialsOf(workload.trials, play.client.file));
     this.#map = map;
     const found = (scene: Scene, faults: readonly Text[]): void => this.#keepScene(scene, faults);

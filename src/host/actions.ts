@@ -1,5 +1,7 @@
 /** What the person can do with labs: each command, button and message of the panel ends in one of these. */
+
 import * as vscode from 'vscode';
+import { isModule } from '../languages.ts';
 import { type LabInfo, mine, type SceneInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
@@ -281,14 +283,21 @@ export class Actions {
     else panel.update(session.snapshot());
   }
 
-  /** The learner's file, as it is in the editor. @throws HumanError 'untrusted-workspace', 'no-folder'… */
-  async own(lab: LabInfo): Promise<{ mine: string }> {
+  /** The learner's file, as it is in the editor, and what was compiled of it. @throws HumanError 'untrusted-workspace', 'no-folder'… */
+  async own(lab: LabInfo): Promise<{ mine: string; program?: string }> {
     const file = await this.#parts.exercises.ensure(lab);
     this.#saving = true;
     await saved(file).finally(() => {
       this.#saving = false;
     });
-    return { mine: file.fsPath };
+    const own = { mine: file.fsPath };
+    if (isModule(own.mine)) return own;
+    const program = await withProgress(
+      vscode.l10n.t('Preparing your code'),
+      vscode.ProgressLocation.Notification,
+      (options) => this.#parts.process.ask({ method: 'compile', ...own }, options),
+    );
+    return { ...own, program: String(program) };
   }
 
   /** Brings the lab's code and the panel beside it into sight. */

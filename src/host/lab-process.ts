@@ -34,7 +34,7 @@ interface Pending extends Pick<AskOptions, 'progress' | 'debugger'> {
 }
 
 /** Asked to do these, it may take as long as it needs: the person sees it at work and can cancel. All else is answered at once. */
-const patient: ReadonlySet<Ask['method']> = new Set(['open', 'run', 'search', 'doctor', 'reset', 'close']);
+const patient: ReadonlySet<Ask['method']> = new Set(['open', 'compile', 'run', 'search', 'doctor', 'reset', 'close']);
 
 export interface Limits {
   /** ms that a request which does no long work may take, and a cancelled one may take to end. */

@@ -1,8 +1,10 @@
 /** Serves a laboratory over Node's IPC channel until the channel closes, then ends everything that was started. */
+
 import * as v from 'valibot';
 import type { Lab } from '../engine/lab.ts';
 import { Laboratory } from '../engine/laboratory.ts';
 import { newSeed } from '../engine/search/random.ts';
+import { programOf } from '../libraries/own-program.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError, reportOf } from '../protocol/errors.ts';
 import { type Answer, type Request, request } from '../protocol/host.ts';
@@ -59,6 +61,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       await laboratory.open(lab, signal, tell, results);
     },
     workspace: ({ folders }) => workspace.look(folders),
+    compile: ({ id, mine }, signal) => programOf(mine, (words) => send({ type: 'progress', id, text: words }), signal),
     run: async ({ id, debug, aside, ...choice }, signal) => {
       await workspace.refresh(laboratory.current);
       if (aside) return laboratory.runAside(choice, signal);
@@ -70,9 +73,9 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
           : { process: debug, onReady: (port) => send({ type: 'debugger', id, process: debug, port }) },
       );
     },
-    search: async ({ id, client, mine, seconds, seed = newSeed() }, signal) => {
+    search: async ({ id, client, mine, program, seconds, seed = newSeed() }, signal) => {
       await workspace.refresh(laboratory.current);
-      return laboratory.search({ client, mine }, { seconds, seed }, signal, (words, fraction) =>
+      return laboratory.search({ client, mine, program }, { seconds, seed }, signal, (words, fraction) =>
         send({ type: 'progress', id, text: words, fraction }),
       );
     },

@@ -3,13 +3,13 @@ import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { cacheFolder } from '../cache.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
-import { builders, type Run } from './builders.ts';
+import { type Build, builders, type Run } from './builders.ts';
 import { filesOf, type Library, versionOf } from './library.ts';
 
 /** The file that says which one is the program. */
@@ -19,6 +19,7 @@ const made = 'program.txt';
 const sources: Readonly<Record<string, string>> = {
   go: 'https://go.dev/dl',
   jar: 'https://adoptium.net',
+  java: 'https://adoptium.net',
   javac: 'https://adoptium.net',
   npm: 'https://nodejs.org',
   python: 'https://www.python.org/downloads',
@@ -31,26 +32,45 @@ const sources: Readonly<Record<string, string>> = {
  * @param told what is done now
  * @throws HumanError 'no-builder', 'not-built', 'not-fetched'; the signal's reason
  */
-export async function builtLibrary(
-  library: Library,
+export function builtLibrary(library: Library, told: (words: Text) => void, signal: AbortSignal): Promise<string> {
+  const { id, manifest } = library;
+  return builtOnce(
+    { id, name: `${id} ${versionOf(library)}`, files: filesOf(library), build: builders[manifest] },
+    told,
+    signal,
+  );
+}
+
+interface Plan {
+  /** How its folder's name begins. */
+  readonly id: string;
+  /** For people. */
+  readonly name: string;
+  /** All that it is made of. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly build: Build;
+}
+
+/** The path of what these files make. @throws as {@link builtLibrary} */
+export async function builtOnce(
+  { id, name, files, build }: Plan,
   told: (words: Text) => void,
   signal: AbortSignal,
 ): Promise<string> {
-  const files = filesOf(library);
   const digest = createHash('sha256')
     .update(JSON.stringify([...files]))
     .digest('hex');
   const all = join(cacheFolder(), 'libraries');
-  const folder = join(all, `${library.id}-${digest.slice(0, 12)}`);
+  const folder = join(all, `${id}-${digest.slice(0, 12)}`);
   if (!existsSync(folder)) {
     await mkdir(all, { recursive: true });
+    await makeRoom(all, id);
     const site = await mkdtemp(join(all, 'new-'));
     try {
-      for (const [name, content] of files) await writeFile(join(site, name), content);
-      const name = `${library.id} ${versionOf(library)}`;
-      told(text(`Fetching ${name}`, `正在获取 ${name}`));
+      for (const [file, content] of files) await writeFile(join(site, file), content);
+      told(text(`Preparing ${name}`, `正在准备 ${name}`));
       const run = runIn(site, name, told, signal);
-      await writeFile(join(site, made), await builders[library.manifest]({ folder: site, run, signal }));
+      await writeFile(join(site, made), await build({ folder: site, home: folder, run, signal }));
       await rename(site, folder);
     } catch (error) {
       signal.throwIfAborted();
@@ -61,6 +81,19 @@ export async function builtLibrary(
     }
   }
   return join(folder, await readFile(join(folder, made), 'utf8'));
+}
+
+/** Of what is built anew at each save, so many stay. */
+const kept = 10;
+
+async function makeRoom(all: string, id: string): Promise<void> {
+  const folders = (await readdir(all)).filter((name) => name.startsWith(`${id}-`)).map((name) => join(all, name));
+  // Another window may be making room, too.
+  const aged = await Promise.all(
+    folders.map(async (folder) => ({ folder, made: (await stat(folder).catch(() => undefined))?.mtimeMs ?? 0 })),
+  );
+  for (const { folder } of aged.sort((a, b) => b.made - a.made).slice(kept))
+    await rm(folder, { recursive: true, force: true });
 }
 
 function runIn(folder: string, name: string, told: (words: Text) => void, signal: AbortSignal): Run {
@@ -86,7 +119,7 @@ function runIn(folder: string, name: string, told: (words: Text) => void, signal
       throw error.code === 'ENOENT' ? noBuilder(name, program) : error;
     });
     if (code === 0) return;
-    const why = said.find((line) => /error/i.test(line)) ?? said.at(-1) ?? `exit code ${code}`;
+    const why = said.find((line) => /error|\.(go|java):\d+:/i.test(line)) ?? said.at(-1) ?? `exit code ${code}`;
     throw new HumanError(
       'not-built',
       text(`${name} could not be fetched and built: ${why}`, `无法获取并构建 ${name}：${why}`),

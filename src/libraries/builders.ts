@@ -12,12 +12,14 @@ export type Run = (program: string, ...args: readonly string[]) => Promise<void>
 
 export interface Site {
   readonly folder: string;
+  /** Where the folder will be when all is built. */
+  readonly home: string;
   readonly run: Run;
   readonly signal: AbortSignal;
 }
 
 /** Resolves with the name of the file that is the program. */
-type Build = (site: Site) => Promise<string>;
+export type Build = (site: Site) => Promise<string>;
 
 export type Manifest = 'requirements.txt' | 'go.mod' | 'jars.json' | 'package.json';
 

@@ -16,6 +16,8 @@ const choice = {
   client: v.string(),
   /** The learner's own file, an absolute path: what the client 'mine' runs. */
   mine: v.optional(v.string()),
+  /** What `compile` has made of it. */
+  program: v.optional(v.string()),
 };
 
 /** What can be asked of the lab process. Each request has one answer; `progress` messages may come before it. */
@@ -26,6 +28,8 @@ export const request = v.variant('method', [
   v.object({ id, method: v.literal('open'), lab: v.string(), results: v.optional(v.array(result)) }),
   /** The workspace's folders, absolute paths: their labs can be opened from now on. The answer is {@link workspaceLabs}; nothing of them is run. */
   v.object({ id, method: v.literal('workspace'), folders: v.array(v.string()) }),
+  /** Compiles a learner's file where its language needs that; the answer is the path of what is to be run. */
+  v.object({ id, method: v.literal('compile'), mine: v.string() }),
   /**
    * Runs a scene to its verdict; the answer is the verdict event. `debug`: the client that waits for a debugger. `aside`: out of
    * sight, beside others that are asked for at the same time.
@@ -43,6 +47,7 @@ export const request = v.variant('method', [
     method: v.literal('search'),
     client: choice.client,
     mine: choice.mine,
+    program: choice.program,
     seconds: v.pipe(v.number(), v.minValue(1), v.maxValue(searchSeconds.most)),
     seed: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),
   }),

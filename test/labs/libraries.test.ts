@@ -39,7 +39,7 @@ describe('the lock of a library', function () {
     const told: string[] = [];
     const library = libraryNamed('redlock');
     const file = await builtLibrary(library, ({ en }) => told.push(en), never);
-    assert.equal(told[0], 'Fetching redlock 4.2.0');
+    assert.equal(told[0], 'Preparing redlock 4.2.0');
     const before = told.length;
     assert.equal(await builtLibrary(library, ({ en }) => told.push(en), never), file);
     assert.equal(told.length, before, 'it was fetched again');

@@ -43,10 +43,17 @@ const mayImport: Record<string, readonly string[]> = {
     ...['src/labs/lock-search.ts', 'src/saved-text.ts'],
   ],
   'src/labs': ['src/protocol', 'src/engine', 'src/patterns', 'src/checkers', 'src/clients', 'src/paths.ts'],
-  'src/libraries': ['src/protocol', 'src/cache.ts', 'src/paths.ts', 'src/languages.ts', 'src/maven.ts'],
+  'src/libraries': [
+    'src/protocol',
+    'src/cache.ts',
+    'src/paths.ts',
+    'src/languages.ts',
+    'src/maven.ts',
+    'src/saved-text.ts',
+  ],
   'src/lab-process': [
     ...['src/protocol', 'src/engine', 'src/labs', 'src/authoring', 'src/servers', 'src/runtimes'],
-    'src/paths.ts',
+    ...['src/paths.ts', 'src/libraries'],
   ],
   'src/cli': [
     ...['src/protocol', 'src/engine', 'src/labs', 'src/servers', 'src/runtimes', 'src/history', 'src/checkers'],
@@ -55,7 +62,7 @@ const mayImport: Record<string, readonly string[]> = {
   ],
   'src/documents': ['src/protocol'],
   'src/exercises': ['src/protocol', 'src/saved-text.ts', 'src/languages.ts'],
-  'src/host': ['src/protocol', 'src/history', 'src/exercises', 'src/documents', 'src/sharing'],
+  'src/host': ['src/protocol', 'src/history', 'src/exercises', 'src/documents', 'src/sharing', 'src/languages.ts'],
   'src/sharing': ['src/protocol', 'src/history', 'src/documents', 'src/languages.ts'],
   'src/extension.ts': ['src/protocol', 'src/host'],
   webview: ['src/protocol'],

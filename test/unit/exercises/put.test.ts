@@ -76,10 +76,10 @@ describe('an exercise in a workspace', function () {
 
   it('is what the learner has put there in any language, and cannot be begun again where none is given', async () => {
     mkdirSync(at());
-    writeFileSync(at('redis-lock.go'), 'package main\n');
-    assert.deepEqual(await put(), { file: at('redis-lock.go'), created: false });
+    writeFileSync(at('redis-lock.rb'), 'puts 1\n');
+    assert.deepEqual(await put(), { file: at('redis-lock.rb'), created: false });
     await refused('no-exercise', () => beginAgain(workspace, lab, { labs, types, language: 'en' }));
-    assert.equal(readFileSync(at('redis-lock.go'), 'utf8'), 'package main\n');
+    assert.equal(readFileSync(at('redis-lock.rb'), 'utf8'), 'puts 1\n');
   });
 
   it('never goes over a file that exists', async () => {

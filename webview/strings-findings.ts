@@ -12,6 +12,7 @@ const findings: Readonly<Record<string, Text>> = {
   'last-change-lost': text('last change lost', '最后的修改丢了'),
   'left-open': text('left open', '没有了结'),
   'missing-effect': text('never took effect', '始终没有生效'),
+  'needless-refusal': text('not served', '本可以成功'),
   'never-gives-up': text('sent without end', '无休止重发'),
   'orphan-node': text('orphan node', '孤儿节点'),
   overtaken: text('overtaken', '被插队'),

@@ -74,6 +74,7 @@ function beatOf(model: RunModel, group: readonly Stretch[]): Beat {
   const weight = mild ? weights.next : victim === 'client' ? weights.fault + 0.5 : weights.fault;
   return {
     time: from,
+    seen: Math.max(...group.map((fault) => fault.from)),
     weight,
     who: [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,

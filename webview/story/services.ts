@@ -65,6 +65,8 @@ function callBeat(model: RunModel, calls: readonly Operation[]): Beat {
   };
 }
 
+const kindOf = (instance: string): string => instance.replace(/-\d+$/, '');
+
 /** Whom a registry has named to a caller. */
 function listBeat(model: RunModel, read: Operation): Beat {
   const { process, service = '', to = read.from, op, reply } = read;

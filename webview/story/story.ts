@@ -200,7 +200,7 @@ function ofHold({ sentence }: Verdict, all: readonly Beat[]): Beat[] {
   // The story is of the request that the verdict speaks of, where that is one.
   const [spoken] = named.size === 1 ? named : [];
   const topic =
-    spoken || first.about || struck?.about || beats.find(({ about, time }) => about && time >= begin)?.about;
+    first.about || spoken || struck?.about || beats.find(({ about, time }) => about && time >= begin)?.about;
   return once(beats, 0)
     .filter(({ time, about }) => time >= begin && (!about || about === topic))
     .reverse();

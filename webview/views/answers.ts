@@ -13,10 +13,16 @@ export function answersView(frame: Frame, model: RunModel): Card[] {
   const moment = answersAt(model, frame.at);
   if (!moment) return [];
   const words = frame.t.answers;
-  const { members } = moment;
   // The table is of the whole run: what lies behind the playhead, and, dimmed, what lies before it.
   const { answers } = answersAt(model, frame.now) ?? moment;
-  const shown = around(answers, frame.at, frame.lanes !== 'story');
+  const members = moment.members.filter(
+    ({ service }) => !isMixed(model) || answers.some((one) => one.service === service),
+  );
+  // Of several systems what each said last is compared.
+  const shown =
+    isMixed(model) && frame.lanes === 'story'
+      ? answers.slice(-new Set(answers.map(({ process }) => process)).size)
+      : around(answers, frame.at, frame.lanes !== 'story');
   const now = members.map(({ service, role }) => `${service} ${words.roles[role] ?? role}`).join(' · ');
   const body = (): TemplateResult => html`<ul class="ensemble">${members.map((one) => member(frame, one))}</ul>
     ${
@@ -28,6 +34,9 @@ export function answersView(frame: Frame, model: RunModel): Card[] {
     ${answers.length > shown.length ? html`<p class="dim more">${frame.t.andMore(answers.length - shown.length)}</p>` : nothing}`;
   return [{ id: 'answers', isAsked: true, title: words.title, now, body }];
 }
+
+/** Servers of several kinds: there is room only for those that are asked. */
+const isMixed = ({ services }: RunModel): boolean => services.some(({ kind }) => kind !== services[0]?.kind);
 
 function member({ t }: Frame, { service, role, value, faults }: Member): TemplateResult {
   const notes = faults.map((kind) => html`<span class="warn">${t.serverFaults[kind]}</span>`);
@@ -45,5 +54,5 @@ function row({ t, at }: Frame, model: RunModel, answer: Answer): TemplateResult 
         ? html`<td>${words.right}</td>`
         : html`<td class="bad-text">${words.outdated(formatDuration(outdated))}</td>`;
   return html`<tr class="${colourClass(model, process)} ${time > at ? 'later' : ''}"><td class="dim time">${formatTime(time)}</td><td class="who">${process}</td>
-    <td><span class="mono">${service}</span> <span class="dim">${words.roles[role] ?? role}</span></td><td class="mono">${value ?? '–'}</td>${right}</tr>`;
+    <td><span class="mono">${service}</span> <span class="dim">${isMixed(model) ? '' : (words.roles[role] ?? role)}</span></td><td class="mono">${value ?? '–'}</td>${right}</tr>`;
 }

@@ -1,7 +1,9 @@
 /** What each system's client said last, in one sentence; each is held against the word of its own system's servers. */
+
 import { blame } from '../../checkers/explanation.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { lastCommandOf, operationsOf } from '../../checkers/operations.ts';
+import { listing } from '../../checkers/sentences.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { type Lookup, lookupsOf } from '../registry.ts';
@@ -15,11 +17,11 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
     const telling = lookups.find(({ outdated }) => outdated !== undefined) ?? lookups.at(-1);
     return telling ? [{ ...system, telling, hasAnswered: lookups.some(({ address }) => address !== undefined) }] : [];
   });
-  const said = asked.map(({ name, telling }) => saidBy(name, telling));
-  const sentence = text(
-    `Where is payments? ${said.map(({ en }) => en).join(' ')}`,
-    `payments 在哪里？${said.map((one) => one['zh-cn']).join('')}`,
-  );
+  const said = [...Map.groupBy(asked, ({ telling }) => kindOf(telling))].map(([words, alike]) => {
+    const names = listing(alike.map(({ name }) => name));
+    return text(`Whoever asked ${names.en} ${words.en}.`, `问 ${names['zh-cn']} 的${words['zh-cn']}。`);
+  });
+  const sentence = text(said.map(({ en }) => en).join(' '), said.map((one) => one['zh-cn']).join(''));
   const broken = (name: string, { op, from, outdated }: Lookup, cause: Text): Judgement => ({
     ...{ outcome: 'violated', name, sentence, cause, operations: asked.map(({ telling }) => telling.op) },
     interval: { from: outdated ?? from, to: Math.max(...asked.map(({ telling }) => telling.to)) },
@@ -41,9 +43,10 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
   return broken('needless-refusal', mute.telling, cause);
 }
 
-function saidBy(name: string, { address, outdated }: Lookup): Text {
-  if (address === undefined) return text(`On ${name}: not known.`, `${name}：不知道。`);
-  return outdated === undefined
-    ? text(`On ${name}: the right address.`, `${name}：答对了。`)
-    : text(`On ${name}: a wrong address.`, `${name}：答了，但是错的。`);
+const none = text('said that it could not know', '如实回答“不知道”');
+const right = text('got the right address', '拿到了正确的地址');
+const wrong = text('got a wrong address', '拿到了错的地址');
+
+function kindOf({ address, outdated }: Lookup): Text {
+  return address === undefined ? none : outdated === undefined ? right : wrong;
 }

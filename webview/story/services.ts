@@ -54,9 +54,10 @@ function callBeat(model: RunModel, calls: readonly Operation[]): Beat {
     return { ...common, weight: weights.fault, tell: (t) => t.refuses(service, task, about, reason) };
   }
   if (isOld(reply)) return { ...common, weight: weights.follows, tell: (t) => t.ignores(service, task, about) };
+  // Another instance of the same was asked in vain.
   const isInstead = issuedBy(model, call.parent ?? -1).some(
-    (other) =>
-      other.name === call.name && other.service !== service && other.outcome === 'info' && (other.to ?? to) < call.from,
+    ({ service: other = '', outcome: came }) =>
+      came === 'info' && other !== service && kindOf(other) === kindOf(service),
   );
   return {
     ...common,

@@ -18,9 +18,9 @@ export function answersView(frame: Frame, model: RunModel): Card[] {
   const members = moment.members.filter(
     ({ service }) => !isMixed(model) || answers.some((one) => one.service === service),
   );
-  // Of several systems what each said last is compared.
+  // Where room is short, of several systems what each said last is compared.
   const shown =
-    isMixed(model) && frame.lanes === 'story'
+    isMixed(model) && frame.lanes !== 'story'
       ? answers.slice(-new Set(answers.map(({ process }) => process)).size)
       : around(answers, frame.at, frame.lanes !== 'story');
   const now = members.map(({ service, role }) => `${service} ${words.roles[role] ?? role}`).join(' · ');

@@ -106,7 +106,8 @@ export class SideBySide {
       this.#running -= 1;
       this.#alone = false;
       this.#next();
-      if (this.#running === 0) this.#idle = setTimeout(() => void this.close(), kept).unref();
+      const close = (): void => void this.close().catch((error) => this.#options.log(String(error)));
+      if (this.#running === 0) this.#idle = setTimeout(close, kept).unref();
     }
   }
 

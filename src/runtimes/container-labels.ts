@@ -43,10 +43,12 @@ async function list(
 
 /** Removes a container by force, with its anonymous volumes; one that is gone already is no error. */
 export async function removeContainer(engine: Engine, id: string): Promise<void> {
-  let { status, body } = await engine.request(`/containers/${id}?force=1&v=1`, { method: 'DELETE' });
+  // An engine that removes dozens at once takes longer over each than over any other request.
+  const limit = 60_000;
+  let { status, body } = await engine.request(`/containers/${id}?force=1&v=1`, { method: 'DELETE', limit });
   // 409: somebody else is removing it. It is on its network until that is done.
   if (status === 409)
-    ({ status, body } = await engine.request(`/containers/${id}/wait?condition=removed`, { method: 'POST' }));
+    ({ status, body } = await engine.request(`/containers/${id}/wait?condition=removed`, { method: 'POST', limit }));
   if (status >= 400 && status !== 404) throw new Error(`Container ${id}: ${messageOf(body)}`);
 }
 

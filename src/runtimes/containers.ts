@@ -55,13 +55,13 @@ export class ContainerRuntime implements Runtime {
   }
 
   async close(): Promise<void> {
-    try {
-      await this.#nodes.close();
-    } finally {
-      const networks = [...this.#networks.values()];
-      this.#networks.clear();
-      for (const network of networks) await (await network).remove();
-    }
+    const stopped = await Promise.allSettled([this.#nodes.close()]);
+    const networks = [...this.#networks.values()];
+    this.#networks.clear();
+    const removed = await Promise.allSettled(networks.map(async (network) => (await network).remove()));
+    // The first is the cause: a container that stays keeps its network.
+    const failed = [...stopped, ...removed].find((each) => each.status === 'rejected');
+    if (failed) throw failed.reason;
   }
 
   #networkOf(engine: Engine, group: readonly string[]): Promise<ContainerNetwork> {

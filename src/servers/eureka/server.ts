@@ -38,6 +38,8 @@ export const server: Server = jarServer({
     'eureka.server.wait-time-in-ms-when-sync-empty': 0,
     // Times that one can wait for: by default answers are up to 30 s old, heartbeats 30 s apart, evictions 60 s.
     'eureka.server.use-read-only-response-cache': false,
+    // And no other cache: one that is filled just while an instance registers lacks it for three minutes.
+    'eureka.server.response-cache-auto-expiration-in-seconds': 0,
     'eureka.server.expected-client-renewal-interval-seconds': 1,
     'eureka.server.eviction-interval-timer-in-ms': 200,
     // In order, so that nothing of one run reaches the peer in the midst of the next; and with the patience for a busy machine.

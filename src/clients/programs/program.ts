@@ -42,7 +42,7 @@ export async function runProgram(
   for (const [service, link] of Object.entries(links)) {
     if (link.kind !== 'redis')
       throw new Misfit(`A program can be a lock on Redis only, and this lab has a ${link.kind}.`);
-    const port = await relay({ link, tracer, service, within: (act) => within(act) });
+    const port = await relay({ link, tracer, service, within: (act) => within(act), tell: console.error });
     const user = link.password ? `${link.user ?? ''}:${link.password}@` : '';
     addresses[`${service.toUpperCase().replaceAll('-', '_')}_URL`] = `redis://${user}127.0.0.1:${port}`;
   }

@@ -13,6 +13,9 @@ const greetings: ReadonlySet<string> = new Set([
 /** After one of these a server speaks without being asked. */
 const subscriptions: ReadonlySet<string> = new Set(['monitor', 'psubscribe', 'ssubscribe', 'subscribe']);
 
+/** The first byte that a client of TLS sends. Source: RFC 8446, 5.1 */
+const tlsHandshake = 22;
+
 interface Reply {
   readonly message: Message;
   /** As it came. */
@@ -26,6 +29,8 @@ export interface Relaying {
   readonly service: string;
   /** Runs what belongs to the operation that the program is at. */
   within<T>(act: () => T): T;
+  /** Says something to the program's author. */
+  tell(line: string): void;
 }
 
 /** @returns the port of 127.0.0.1 at which the program finds the Redis */
@@ -80,14 +85,14 @@ class Passage {
     if (this.#isBusy) return;
     this.#isBusy = true;
     try {
-      for (let next = readMessage(this.#asked); next; next = readMessage(this.#asked)) {
+      for (let next = this.#nextCommand(); next; next = this.#nextCommand()) {
         const bytes = this.#asked.subarray(0, next.end);
         this.#asked = this.#asked.subarray(next.end);
         await this.#pass((next.value as readonly string[]).map(String), bytes);
         if (this.#isOpen) return;
       }
     } catch {
-      // It does not speak as Redis does, or one of the two has hung up.
+      // One of the two has hung up.
       this.#end();
     } finally {
       this.#isBusy = false;
@@ -110,7 +115,31 @@ class Passage {
     const answered = greetings.has(called) ? ask() : within(() => tracer.command(asked, ask));
     const reply = await answered.catch(refusedIn);
     this.#program.write(reply.bytes);
-    if (!subscriptions.has(called)) return;
+    if (subscriptions.has(called)) this.#open();
+  }
+
+  /** undefined: it is not there to its end, or is none; then all passes unread from now on. */
+  #nextCommand(): Message | undefined {
+    const { service, tell } = this.#relaying;
+    if (this.#asked[0] === tlsHandshake) {
+      tell(
+        `The program speaks TLS to ${service}, which a lab cannot read. Use the address as it is given: redis://, not rediss://.`,
+      );
+      this.#end();
+      return undefined;
+    }
+    try {
+      return readMessage(this.#asked);
+    } catch {
+      tell(
+        `The program sends ${service} what is not understood. That connection passes unchanged, and is not on the history.`,
+      );
+      this.#open();
+      return undefined;
+    }
+  }
+
+  #open(): void {
     this.#isOpen = true;
     this.#program.write(this.#answered);
     this.#redis.write(this.#asked);

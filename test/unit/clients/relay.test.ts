@@ -19,7 +19,7 @@ describe('what stands between a program and its Redis', () => {
         const within = AsyncLocalStorage.snapshot();
         const link = { kind: 'redis', host: '127.0.0.1', port } as const;
         const program = connect(
-          await relay({ link, tracer, service: 'redis', within: (act) => within(act) }),
+          await relay({ link, tracer, service: 'redis', within: (act) => within(act), tell: assert.fail }),
           '127.0.0.1',
         );
         for (const command of ['*1\r\n$4\r\nPING\r\n', '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n']) {
@@ -37,4 +37,29 @@ describe('what stands between a program and its Redis', () => {
     );
     assert.deepEqual(commands, ['redis.set']);
   });
+
+  for (const [what, sent, back, words] of [
+    ['passes on unchanged what it does not understand', 'PING\r\n', 'PING\r\n', /not understood/],
+    ['hangs up on TLS', '\u0016\u0003\u0001', '', /speaks TLS/],
+  ] as const) {
+    it(`${what}, and says so`, async () => {
+      const echo = createServer((socket) => socket.once('data', (bytes) => socket.end(bytes)));
+      await once(echo.listen(0, '127.0.0.1'), 'listening');
+      const link = { kind: 'redis', host: '127.0.0.1', port: (echo.address() as AddressInfo).port } as const;
+      const tracer = new Tracer({ name: 'A', labs: '/', ordinal: 0 }, () => {});
+      const told: string[] = [];
+      const port = await relay({
+        link,
+        tracer,
+        service: 'redis',
+        within: (act) => act(),
+        tell: (line) => told.push(line),
+      });
+      const program = connect(port, '127.0.0.1');
+      program.write(sent);
+      const heard = (await program.toArray().finally(() => echo.close())).join('');
+      assert.equal(heard, back);
+      assert.match(told.join(), words);
+    });
+  }
 });

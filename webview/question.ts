@@ -4,7 +4,7 @@
  */
 export function questionIn(text: string): string {
   const asked = sentencesOf(text).findLast((one) => one.includes('**'));
-  return asked?.replace(/(?<=\*\*.+\*\*[^*]*)(?:[:;] |[：；]).*$/s, asked.endsWith('。') ? '。' : '.') ?? text;
+  return asked?.replace(/(?<=\*\*.+\*\*[^*]*)(?:[:;] |[：；]).*$/s, /[。？！]$/.test(asked) ? '。' : '.') ?? text;
 }
 
 function sentencesOf(text: string): string[] {

@@ -266,7 +266,7 @@ export const en = {
     /** By what a server takes itself for. */
     roles: byName({ leader: 'leads', follower: 'follows', undecided: 'has no leader' }),
     right: 'right',
-    outdated: (age: string) => `out of date for ${age}`,
+    outdated: (age: string) => `${age} stale`,
     /** It was not told, so many times in a row. */
     unknown: (times: number) => (times > 1 ? `not known, ${times} times` : 'not known'),
   },

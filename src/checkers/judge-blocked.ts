@@ -99,6 +99,13 @@ function refusalIn(operations: Operations, { service, gid }: Blocked): Operation
 function refusal({ invoke, completion }: Operation): Text {
   const [phrase, at] = [commandPhrase(invoke), formatDuration(invoke.time)];
   const { error = '' } = completion ?? {};
+  // Of a branch that is prepared, that is what anybody hears but the connection which prepared it.
+  if (error.includes('Unknown XID')) {
+    return text(
+      `${invoke.process}'s ${phrase} at ${at} got 'Unknown XID': the connection that prepared it still owns it.`,
+      `${invoke.process} 在 ${at} 执行 ${phrase}，得到 Unknown XID：分支还被准备它的那个连接占着。`,
+    );
+  }
   return text(
     `${invoke.process}'s ${phrase} at ${at} was refused (${error}), and it is still prepared.`,
     `${invoke.process} 在 ${at} 执行的 ${phrase} 被拒绝了（${error}），事务仍处于预备状态。`,

@@ -25,9 +25,10 @@ export function judgeComeback(events: readonly HistoryEvent[], key: string): Jud
   return {
     ...judgement,
     name: 'delayed-restart',
-    sentence: text(
-      `${target} had forgotten its vote when it came back, but it had been away for ${away}: the lease that it had voted for was over by then, and ${key} never had two holders.`,
-      `${target} 回来时忘了自己投过票，但它停了 ${away}：那份租约早已到期，${key} 从未被两个人同时持有。`,
+    sentence: text(`${key} never had two holders.`, `${key} 从未被两个人同时持有。`),
+    cause: text(
+      `${target} forgot its vote, but stayed away for ${away}: until the lease that it had voted for was over.`,
+      `${target} 忘了自己投过票，但它停了 ${away}，回来时那份租约早已到期。`,
     ),
   };
 }

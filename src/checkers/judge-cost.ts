@@ -65,6 +65,6 @@ function asking(
   const { process } = acquire.invoke;
   return text(
     `Each lock cost ${commands.toFixed(1)} commands: the waiters asked again and again, ${process} ${most} times to get ${key} once.`,
-    `每次加锁花 ${commands.toFixed(1)} 条命令：等锁的人一遍遍地问，${process} 为了拿一次 ${key} 就问了 ${most} 遍。`,
+    `每次加锁花 ${commands.toFixed(1)} 条命令：等锁的人一遍遍地问，${process} 试了 ${most} 次才拿到 ${key}。`,
   );
 }

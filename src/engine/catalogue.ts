@@ -41,6 +41,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
     track: lab.track,
     title: text(en.title, zh.title),
     summary: text(en.summary, zh.summary),
+    ...(en.why && zh.why ? { why: text(en.why, zh.why) } : {}),
     minutes: minutesOf(en, lab.scenes.length),
     services: lab.services.map(({ id, kind, version = oldestVersions[kind] }) => ({
       id,

@@ -10,6 +10,8 @@ export interface Guide {
   readonly title: string;
   /** The first paragraph under the title. */
   readonly summary: string;
+  /** Why the reference holds: the line that is quoted, with `>`, before the first scene. */
+  readonly why?: string;
   /** By the scene's id, from headings such as `## The wrong release {#wrong-release}`. */
   readonly scenes: ReadonlyMap<string, { readonly title: string; readonly text: string }>;
   /** The section `{#exercise}`: its first paragraph, and each of its `###` parts as a hint. */
@@ -70,7 +72,16 @@ export function parseGuide(markdown: string, name: string): Guide {
     scenes.set(heading[2], { title: heading[1], text: firstParagraph(section, `${name}#${heading[2]}`) });
   }
   const words = markdown.split(/\s+/).length;
-  return { title, summary: firstParagraph(head, name), scenes, exercise, ...(card ? { card } : {}), words };
+  const why = /^> *(.+)$/m.exec(head)?.[1];
+  return {
+    title,
+    summary: firstParagraph(head, name),
+    ...(why ? { why } : {}),
+    scenes,
+    exercise,
+    ...(card ? { card } : {}),
+    words,
+  };
 }
 
 function parseCard(section: string, name: string): Card {

@@ -62,6 +62,8 @@ export const labInfo = v.object({
   track,
   title: bilingual,
   summary: bilingual,
+  /** What the client 'reference' does, by which it holds. */
+  why: v.optional(bilingual),
   /** About how long it takes to read its guide and to play its scenes. */
   minutes: v.optional(v.number()),
   /** `version`: the oldest that will do; absent: any. */

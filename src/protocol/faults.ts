@@ -82,7 +82,7 @@ const entries = {
     client: {
       about: 'it is ended without warning; only one that runs a part of its own can be started again',
       course: 'stays',
-      word: text('killed', '被杀死'),
+      word: text('killed', '被杀掉'),
       told: ({ who }) => text(`${who} is killed`, `${who} 被杀掉`),
     },
     server: {

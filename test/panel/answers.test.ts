@@ -26,7 +26,7 @@ describe('an ensemble in the panel', () => {
     assert.equal(await page.locator('.ensemble li').count(), 3);
     const bad = await page.locator('.answers td.bad-text').allInnerTexts();
     assert.equal(bad.length, 1);
-    assert.match(bad[0] ?? '', /^out of date for \d/);
+    assert.match(bad[0] ?? '', /^[\d.]+\sm?s stale$/);
   });
 
   it('writes what struck a server beside what it says, not over it', async () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { describeLab } from '../../src/engine/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
+import type { History } from '../../src/protocol/history.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { viewOf } from '../support/labs.ts';
 import { recorded, recordedNames } from '../support/recorded.ts';
@@ -10,6 +11,13 @@ import { onePanel } from './one-panel.ts';
 
 /** Of the panel beside the code, in a window of 1400 × 900. */
 const size = { width: 521, height: 798 } as const;
+
+function isGreenReference({ header, events }: History): boolean {
+  return (
+    header.client === 'reference' &&
+    events.some((event) => event.type === 'verdict' && event.outcome === 'holds' && !event.cause)
+  );
+}
 
 describe('a run that has ended', function () {
   this.timeout(60_000);
@@ -34,6 +42,9 @@ describe('a run that has ended', function () {
         for (const language of ['en', 'zh-cn'] satisfies Language[]) {
           await panel.send({ type: 'hello', language });
           await look(`${name}, ${language}`);
+          const why = info.why?.[language].replaceAll('`', '');
+          const isSaid = why !== undefined && (await panel.page.locator('.verdict').innerText()).includes(why);
+          assert.equal(isSaid, isGreenReference(recorded(name)), `${name} says why it holds`);
         }
         await panel.page.evaluate(`[...document.querySelectorAll('.story button')].at(-1)?.click()`);
         await panel.send({ type: 'hello', language: 'en' });

@@ -17,13 +17,16 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     // A dot that stands still: a ring that turns would have the page paint twice as often as the run has news.
     return html`<section class="verdict pending"><span class="recording" aria-hidden="true"></span><p>${t.judging}</p></section>`;
   }
-  const remark = remarkOn(frame, verdict);
+  const why =
+    verdict.outcome === 'holds' && frame.model?.header.client === 'reference' ? frame.view.lab?.why : undefined;
+  const cause = verdict.cause ?? why;
+  const remark = why && verdict.expected ? undefined : remarkOn(frame, verdict);
   const reason = verdict.reason === undefined ? undefined : t.abortReasons[verdict.reason];
   return html`<section class="verdict ${verdict.outcome} ${verdict.expected ? 'expected' : 'unexpected'}">
     <span class="sign" role="img" aria-label=${t.outcomes[verdict.outcome]}>${signs[verdict.outcome]}</span>
     <div>
       <h3>${inline(say(frame, verdict.sentence))}</h3>
-      ${verdict.cause ? html`<p>${inline(say(frame, verdict.cause))}</p>` : nothing}
+      ${cause ? html`<p>${inline(say(frame, cause))}</p>` : nothing}
       ${reason === undefined ? nothing : html`<p class="dim">${reason}</p>`}
       &ensp;<div class="verdict-links">${links(frame, verdict)}${remark ? html`<span class="remark">${remark}</span>` : nothing}</div>
     </div>

@@ -139,10 +139,11 @@ function changeBeats(model: RunModel): Beat[] {
     );
     // Nobody writes who is dead.
     const { since = seen } = event;
-    const hasDied = model.faults.some(
-      ({ kind, target, from }) => kind === 'kill' && target === by && from >= since && from <= seen,
+    // The server's clock and ours may differ by a little.
+    const death = model.faults.find(
+      ({ kind, target, from, to = seen }) => kind === 'kill' && target === by && from <= seen && to >= since,
     );
-    const time = hasDied ? since : (proved ?? since);
+    const time = death ? Math.min(since, death.from - 1) : (proved ?? since);
     const isProof = proved !== undefined;
     const weight = isProof ? weights.proof : event.cause === 'insert' ? weights.helps - 0.5 : weights.fills;
     const common = { time, seen, weight, who: [by ?? service, service] };

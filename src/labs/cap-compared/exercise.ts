@@ -3,7 +3,7 @@ import type { ConsulPartTools, EurekasTools, Tools, ZooKeeperPartTools } from 'd
 // Where is payments? Each `lookup` resolves with { address } or { unknown: why }.
 // Have `onEureka` never tell an address that has been replaced. It reaches 'eureka-1' and 'eureka-2'.
 //zh-cn payments 在哪里？每个 `lookup` 返回 { address } 或 { unknown: 原因 }。
-//zh-cn 让 `onEureka` 绝不回答已经换掉的地址。它连得上 'eureka-1' 和 'eureka-2'。
+//zh-cn 让 `onEureka` 绝不返回旧地址。它连得上 'eureka-1' 和 'eureka-2'。
 
 type Answer = { address: string } | { unknown: string };
 

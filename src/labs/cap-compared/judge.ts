@@ -19,7 +19,7 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
   });
   const said = [...Map.groupBy(asked, ({ telling }) => kindOf(telling))].map(([words, alike]) => {
     const names = listing(alike.map(({ name }) => name));
-    return text(`Whoever asked ${names.en} ${words.en}.`, `问 ${names['zh-cn']} 的${words['zh-cn']}。`);
+    return text(`On ${names.en} the client ${words.en}.`, `${names['zh-cn']} 的客户端${words['zh-cn']}。`);
   });
   const sentence = text(said.map(({ en }) => en).join(' '), said.map((one) => one['zh-cn']).join(''));
   const broken = (name: string, { op, from, outdated }: Lookup, cause: Text): Judgement => ({
@@ -43,7 +43,7 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
   return broken('needless-refusal', mute.telling, cause);
 }
 
-const none = text('said that it could not know', '如实回答“不知道”');
+const none = text('said that it did not know', '如实回答“不知道”');
 const right = text('got the right address', '拿到了正确的地址');
 const wrong = text('got a wrong address', '拿到了错的地址');
 

@@ -82,7 +82,7 @@ function wrong(
   is: unknown,
 ): Judgement {
   const wanted =
-    quantity === null ? text('took it out', '把它拿了出来') : text(`made it ${quantity}`, `把它改成 ${quantity} 个`);
+    quantity === null ? text('took it out', '已把它删除') : text(`made it ${quantity}`, `把它改成 ${quantity} 个`);
   const found =
     is === null ? text('the cart has none', '购物车里却没有') : text(`the cart has ${is}`, `购物车里却有 ${is} 个`);
   const late = changesOf(events).findLast(({ state }) => state.key === `entry/${key}`)?.state;

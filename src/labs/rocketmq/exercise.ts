@@ -15,7 +15,7 @@ import type { RocketMqTools } from 'distributed-lab';
 //   inbox (key PRIMARY KEY)
 //zh-cn 每笔已提交的订单恰好出库一次，没提交的不许出库。
 //zh-cn
-//zh-cn   orderService.order  写订单，并且让库存知道。
+//zh-cn   orderService.order  写订单，并通知库存服务。
 //zh-cn   orderService.run    回答 broker 的回查：commit、rollback，或者不回答，等它再问。
 //zh-cn   stockService.run    为每笔订单写一条出库记录。
 //zh-cn

@@ -70,7 +70,7 @@ function wayOf(events: Events, id: string): { name: string; words: Text } | unde
   }
   if (!(sentOf(events, 'commit', id)?.value as Half | undefined)?.checks) return undefined;
   const words = text(
-    `RocketMQ was not told of ${id}, asked back, and delivered it.`,
+    `RocketMQ got no commit for ${id}, asked back, and delivered it.`,
     `RocketMQ 没等到 ${id} 的结果，回查之后投递了。`,
   );
   return { name: 'delivered-by-check', words };

@@ -13,7 +13,7 @@ import type { DatabasesTools, Session } from 'distributed-lab';
 //zh-cn
 //zh-cn   order    要么在两个库里都做成这笔订单，要么都不做。返回 { outcome: 'committed' } 或 'aborted'。
 //zh-cn   recover  了结所有遗留的预备分支，一个不剩，而且两个库的结局要一致。它由另一个进程执行，跑的是同一份代码；
-//zh-cn            开始那笔订单的协调者可能宕机了，也可能只是卡住不动。
+//zh-cn            发起这笔事务的协调者可能宕机了，也可能只是卡住不动。
 //zh-cn
 //zh-cn `databases.orders.session(…)` 把一个连接交给你的函数，直到函数返回；`databases.orders.query(…)` 随便用哪个连接。
 //zh-cn 两者都返回 { rows, rowCount }。错误的 `code` 是 mysql2 起的名字：'ER_XAER_NOTA'。`pause(ms)` 等待。
@@ -78,7 +78,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     async order(order: Order) {
       const { id } = order;
       // A branch is ended over the connection that has prepared it: both are kept until then.
-      //zh-cn 分支由哪个连接准备，就由哪个连接了结，所以两个连接都留到那时。
+      //zh-cn 分支由哪个连接准备，就由哪个连接提交或回滚，所以两个连接都要保持到第二阶段结束。
       return databases.orders.session((orders) =>
         databases.accounts.session(async (accounts) => {
           const sessions = { orders, accounts };

@@ -65,6 +65,15 @@ describe('the story of a run', () => {
     assert.ok(told(recorded('cap/reference/cut-leader')).includes('client-3 says that it does not know'));
   });
 
+  it('lets nobody write after its death', () => {
+    assert.equal(told(recorded('reliable-message/naive/dies-after-committing')).at(-1), 'order-service is killed');
+  });
+
+  it('follows a half message through its copies, and a payment to the instance that lives', () => {
+    assert.equal(told(recorded('rocketmq/reference/slow-transaction')).at(-1), 'RocketMQ delivers order-1 again');
+    assert.equal(told(recorded('eureka/reference/self-preservation')).at(-1), 'payments-2 does `charge` for order-3');
+  });
+
   it('is not made of what is only done again and again to be measured', () => {
     assert.deepEqual(told(recorded('request-order/lock/cost')), []);
     assert.equal(told(recorded('request-order/reference/sent-again')).length, 3);

@@ -57,6 +57,8 @@ interface JarServer {
   readonly megabytes: number;
   /** Its own, in a container. */
   readonly port: number;
+  /** Where its official image has its own jars, which go before the fetched ones. */
+  readonly inImage?: string;
   /** Source of the class `Main`. */
   readonly main: string;
   readonly flags?: readonly string[];
@@ -66,12 +68,20 @@ interface JarServer {
 
 const oldestJava = 17;
 
+/** An image may have Java 8, which runs no file of source, has its compiler in tools.jar, and knows no `--add-opens`. */
+const startScript = (inImage?: string): string => `set -e
+jars="${inImage ? `${inImage}/*:` : ''}/jars/*"
+java ${quickStart.join(' ')} -cp "$JAVA_HOME/lib/tools.jar:$jars" com.sun.tools.javac.Main -proc:none -encoding UTF-8 -d /tmp /Main.java
+exec java -XX:+IgnoreUnrecognizedVMOptions "$@" -cp "/tmp:$jars" Main
+`;
+
 export function jarServer({
   service,
   version,
   jars,
   megabytes,
   port: usual,
+  inImage,
   main,
   flags = [],
   properties,
@@ -82,11 +92,10 @@ export function jarServer({
   const home = (): string => join(cacheFolder(), 'jars', `${kind}-${digest}`);
   const missing = (): [string, string][] =>
     Object.entries(jars).filter(([path]) => !existsSync(join(home(), basename(path))));
-  const argumentsAt = (site: Site, classPath: string, source: string): string[] => [
+  const argumentsAt = (site: Site): string[] => [
     // Pools of threads grow with the processors, beyond what a container may have.
     ...[...quickStart, '-XX:ActiveProcessorCount=2', ...flags],
     ...Object.entries(properties(site)).map(([key, value]) => `-D${key}=${value}`),
-    ...['-cp', classPath, source],
   ];
   let fetching: Promise<unknown> = Promise.resolve();
 
@@ -106,7 +115,7 @@ export function jarServer({
       await writeFile(join(folder, 'Main.java'), main);
       return {
         command,
-        args: argumentsAt({ ...endpoint, folder: '.', peers }, join(home(), '*'), 'Main.java'),
+        args: [...argumentsAt({ ...endpoint, folder: '.', peers }), '-cp', join(home(), '*'), 'Main.java'],
         endpoint,
       };
     },
@@ -119,11 +128,11 @@ export function jarServer({
       const peers = [...(group?.addresses ?? [])].flatMap(([id, host]) => (id === group?.id ? [] : `${host}:${usual}`));
       return {
         port: usual,
-        command: [
-          'java',
-          ...argumentsAt({ host: '0.0.0.0', port: usual, folder: '/tmp', peers }, '/jars/*', '/Main.java'),
+        command: ['sh', '/start.sh', ...argumentsAt({ host: '0.0.0.0', port: usual, folder: '/tmp', peers })],
+        files: [
+          { target: '/Main.java', content: main },
+          { target: '/start.sh', content: startScript(inImage) },
         ],
-        files: [{ target: '/Main.java', content: main }],
         folders: [{ source: home(), target: '/jars' }],
         access: {},
       };

@@ -11,7 +11,7 @@ const errorsOnly = [
   "<root level='ERROR'><appender-ref ref='out'/></root></configuration>",
 ].join('');
 
-/** As RocketMQ's own `BrokerStartup`, but for what no setting can say. */
+/** As RocketMQ's own `BrokerStartup`, but for what no setting can say. In Java 8, which its official image has. */
 const main = `
 import java.nio.file.*;
 import java.util.concurrent.ExecutorService;
@@ -34,15 +34,15 @@ public class Main {
             System.exit(1);
         });
         // Its own log is many files, and it prints how it has set up each.
-        Files.writeString(Path.of(System.getProperty("rmq.logback.configurationFile")), "${errorsOnly}");
-        var network = configured(new NettyServerConfig());
-        var broker = new BrokerController(
+        Files.write(Paths.get(System.getProperty("rmq.logback.configurationFile")), "${errorsOnly}".getBytes());
+        NettyServerConfig network = configured(new NettyServerConfig());
+        BrokerController broker = new BrokerController(
             configured(new BrokerConfig()), network, new NettyClientConfig(), configured(new MessageStoreConfig()));
         if (!broker.initialize()) throw new IllegalStateException("Its store cannot be loaded.");
         // Only now: its second port would be two below, which may be taken, and is any free one this way.
         network.setListenPort(Integer.getInteger("port"));
         // Its port for replicas would be open to every network, whatever bindAddress says: it has none.
-        var store = broker.getMessageStore();
+        Object store = broker.getMessageStore();
         FieldUtils.writeField(store, "haService", new DefaultHAService() {
             @Override public void start() {}
         }, true);
@@ -61,6 +61,7 @@ export const server: Server = jarServer({
   jars,
   megabytes: 51,
   port: 10911,
+  inImage: '$ROCKETMQ_HOME/lib',
   main,
   flags: ['java.nio', 'sun.nio.ch', 'jdk.internal.ref', 'java.lang'].map(
     (name) => `--add-opens=java.base/${name}=ALL-UNNAMED`,

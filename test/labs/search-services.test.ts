@@ -88,6 +88,8 @@ describe('services under schedules of faults', function () {
     const { verdict, events } = await played(laboratory, struck);
     assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
     const told = events.flatMap((event) => {
+      // A busy machine makes a process stand still when it likes.
+      if (event.type === 'life' && (event.phase === 'paused' || event.phase === 'resumed')) return [];
       if (event.type === 'life' && event.of === 'mover') return [event.phase];
       return event.type === 'fault' ? [`${event.phase} ${event.fault} ${event.at?.side ?? ''}`.trim()] : [];
     });

@@ -74,12 +74,39 @@ const struck = {
   id: 'struck',
 };
 
+const start = { when: 'start', process: 'north', nth: 1 } as const;
+
+/** Its time is over while all that it sends to its database is lost, the making of a connection too. */
+const struckTwice = {
+  ...scheduledScene(
+    {
+      ...workload,
+      async play(stage) {
+        await new Promise<void>((resolve) =>
+          stage.listen((event) => {
+            if (event.type === 'life' && event.of === 'north' && event.phase === 'ready') resolve();
+          }),
+        );
+        await stage.client('mover').ask('transfer', transfer('t-1')).ok();
+      },
+    },
+    {
+      seed: 1,
+      faults: [
+        { kind: 'drop', target: 'north>north-db', from: start, until: { most: 1500 } },
+        { kind: 'kill', target: 'north', from: start, until: { most: 100 } },
+      ],
+    },
+  ),
+  id: 'struck-twice',
+};
+
 describe('services under schedules of faults', function () {
   this.timeout(120_000);
   let laboratory: Laboratory;
 
   before(async () => {
-    const scenes = [sceneOf('first', async () => {}), struck];
+    const scenes = [sceneOf('first', async () => {}), struck, struckTwice];
     laboratory = await openTransfers(scenes, 'processes', workload);
   });
   after(() => laboratory.close());
@@ -95,6 +122,15 @@ describe('services under schedules of faults', function () {
     });
     assert.deepEqual(told, ['begin stop after', 'begin kill', 'exit', 'end stop after', 'ready', 'end kill']);
     assert.equal(verdict.sentence.en, `There are ${2 * balance - 500} cents.`);
+  });
+
+  it('come back from a death also when their requests are being lost', async () => {
+    const { verdict, events } = await played(laboratory, struckTwice);
+    assert.ok(
+      events.some((event) => event.type === 'ok' && event.operation === 'transfer'),
+      verdict.sentence.en,
+    );
+    assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 
   it('are broken by a search, and the fault that does it is named', async () => {

@@ -40,6 +40,8 @@ class Placing {
   readonly #owners = new Map<string, string | null>();
   readonly #dead = new Set<string>();
   readonly #restarts: Promise<void>[] = [];
+  /** Links that are going to be severed, and when that is behind them. */
+  readonly #losses: { readonly link: string; readonly healed: Promise<void> }[] = [];
   readonly #unlisten: () => void;
 
   #over = false;
@@ -104,11 +106,13 @@ class Placing {
     const owners = new Map(this.#owners);
     if (at?.type === 'state') owners.set(placeOf(at), at.owner);
     const isTime = until.moment ? watchFor(until.moment, owners) : () => false;
+    const { promise: healed, resolve } = Promise.withResolvers<void>();
+    if (isLoss(fault.kind)) this.#losses.push({ link: target, healed });
     const over = (): void => {
       this.#watching.delete(watch);
       clearTimeout(timer);
       this.#timers.delete(timer);
-      placed.then(() => this.#heal(fault)).catch(() => {});
+      placed.then(() => this.#heal(fault)).then(resolve, () => resolve());
     };
     const watch = (event: Unrecorded): void => {
       if (isTime(event)) over();
@@ -122,6 +126,8 @@ class Placing {
 
   async #heal({ kind, target }: PlannedFault): Promise<void> {
     if (isLoss(kind)) await this.#stage.fault('sever', target);
+    // A process connects as it starts. Were that severed it would stay dead, and its code be blamed for what is left undone.
+    for (const { link, healed } of this.#losses) if (kind === 'kill' && link.startsWith(`${target}>`)) await healed;
     await this.#stage.heal(faultOf(kind), target);
   }
 }

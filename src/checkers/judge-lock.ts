@@ -45,7 +45,7 @@ function unfounded(
   key: string,
   acquisitions: readonly Acquisition[],
 ): Judgement | undefined {
-  const wrong = acquisitions.find(({ grant }) => grant === undefined);
+  const wrong = acquisitions.find(({ grant, invoke }) => grant === undefined && !wentUnseen(events, key, invoke));
   if (!wrong) return undefined;
   const { op, process, time } = wrong.invoke;
   return {
@@ -59,6 +59,25 @@ function unfounded(
     ...explainAnswer(operationsOf(events), op),
     interval: { from: time, to: wrong.completion.time },
   };
+}
+
+/**
+ * Whether ZooKeeper has replied to an acquire that it made an ephemeral node for it, which its observer has never read: a watch
+ * tells only that something has changed, and a lock may be held for less time than it takes to ask what.
+ */
+function wentUnseen(events: readonly HistoryEvent[], key: string, acquire: Invoke): boolean {
+  const made = [...operationsOf(events).values()].findLast(
+    ({ invoke: { parent, operation, value }, completion }) =>
+      parent === acquire.op &&
+      operation === 'zookeeper.create' &&
+      completion?.type === 'ok' &&
+      Array.isArray(value) &&
+      String(value[2]).startsWith('ephemeral'),
+  );
+  const node = String(made?.completion?.value);
+  const isSeen = ({ owner, value, time }: ServerState): boolean =>
+    owner === acquire.process && value !== null && time >= acquire.time;
+  return `${node}/`.startsWith(`${key}/`) && !statesOf(events, node).some(isSeen);
 }
 
 /** Whether what stands for the lock of a process goes with its session: a client knows that to be over before its server does. */

@@ -260,6 +260,22 @@ describe('an observer of ZooKeeper', () => {
     });
   });
 
+  it('says of each that it had its turn, where they went faster than it could ask', async () => {
+    await zooKeeper(node.endpoint, async (session) => {
+      await session.create('/order', '', 'persistent');
+      const line = [...'zaymbxc'].map((name) => `/order/${name}`);
+      for (const path of line) await session.create(path, 'A', 'ephemeral');
+      await observe('zookeeper', '/order');
+      await Promise.all(line.map((path) => session.remove(path)));
+      await observation?.look();
+      const turns = seen.all.filter(({ key, cause }) => key === '/order' && cause === 'delete');
+      assert.deepEqual(
+        turns.map(({ value }) => value),
+        [...line.slice(1), null],
+      );
+    });
+  });
+
   it('tells what is there already, and again when it looks, without watching twice', async () => {
     await zooKeeper(node.endpoint, async (session) => {
       await session.create('/locks', '', 'persistent');

@@ -62,6 +62,8 @@ const herd: Scene = {
     const [a, ...others] = stage.clients;
     if (!a) return;
     await a.invoke('acquire', key, noLease).ok();
+    // It holds the lock for a few round trips only, and is to be in the picture.
+    await stage.look();
     const asking = await waiting(stage, () => others.map((client) => client.invoke('acquire', key, noLease)));
     await a.invoke('release', key).ok();
     // Each uses the lock once, in whatever order they get it.

@@ -37,6 +37,8 @@ class ZooKeeperObserver implements Observation {
   readonly #isConnected: IsConnected;
   /** By path; '' is the root. */
   readonly #watched = new Map<string, Watched>();
+  /** Nodes that are yet to be told as gone, in the order in which they went. */
+  readonly #deleted = new Set<Watched>();
   #work: Promise<void> = Promise.resolve();
   #closed = false;
 
@@ -128,7 +130,9 @@ class ZooKeeperObserver implements Observation {
       onData: ({ name }) => {
         if (name === 'NODE_DATA_CHANGED') this.#soon(() => this.#dataChanged(path, node));
         // It may have been made again at once, which its parent's list of children does not tell.
-        if (name === 'NODE_DELETED') this.#soon(() => this.#gone(path, node));
+        if (name !== 'NODE_DELETED') return;
+        this.#deleted.add(node);
+        this.#soon(() => this.#gone(path, node).finally(() => this.#deleted.delete(node)));
       },
       onChildren: ({ name }) => {
         if (name === 'NODE_CHILDREN_CHANGED') this.#soon(() => this.#readChildren(path, 'create', node));
@@ -158,7 +162,9 @@ class ZooKeeperObserver implements Observation {
     const now = new Set(names.map((name) => `${path}/${name}`).filter((child) => this.#leadsToMatch(child)));
     const before = node.children;
     node.children = now;
-    await this.#forget([...gone, ...[...before].filter((child) => !now.has(child))]);
+    // Who was first in line in between depends on the order, and a list of children has none.
+    const inOrder = [...this.#deleted].map((one) => one.path).filter((child) => before.has(child));
+    await this.#forget([...gone, ...[...inOrder, ...before].filter((child) => !now.has(child))]);
     await this.#watch(
       [...now].filter((child) => !before.has(child)),
       cause,

@@ -1,4 +1,5 @@
 /** What is made of a main thread that is looked at every 50 ms: by a thread beside it, or by the lab process. */
+import { readFileSync } from 'node:fs';
 import { clientHeap, controlLine } from './protocol/control.ts';
 
 /** Time between two looks, ms. */
@@ -6,7 +7,7 @@ export const step = 50;
 /** A main thread that makes no turn for so long is paused, ms. */
 const patience = 250;
 /** Memory of the whole process, bytes; its JavaScript heap has a lower limit of its own. */
-const memoryLimit = 640 * 2 ** 20;
+export const memoryLimit = 640 * 2 ** 20;
 /**
  * A main thread that has stood still for so long, ms, in a process of this size, bytes, is collecting garbage in a heap that is
  * full: V8 gives up in the end, but on a busy machine that can take longer than an endless loop is given.
@@ -37,5 +38,14 @@ export class Watch {
       this.#told(this.#paused ? controlLine.paused : controlLine.resumed);
     }
     if (memory > (this.#still >= struggle.time ? struggle.memory : memoryLimit)) this.#told(controlLine.memory);
+  }
+}
+
+/** Bytes; 0: it has ended, or the system is no Linux. */
+export function memoryOf(pid: number): number {
+  try {
+    return Number(/^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0) * 1024;
+  } catch {
+    return 0;
   }
 }

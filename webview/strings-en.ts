@@ -49,6 +49,8 @@ export const en = {
   breakIt: 'Break my code',
   nextLab: 'Next lab',
   /** After the last scene. */
+  library: 'library',
+  whichLibrary: 'How does a real library do?',
   yourCode: 'Your code',
   everyPlace: 'Every place between two commands',
   openFile: 'Open file',

@@ -42,6 +42,8 @@ export const zhCn: Strings = {
   tryPlaces: '接下来，在任意两条命令之间都试一遍。',
   breakIt: '攻破我的代码',
   nextLab: '下一个实验',
+  library: '开源库',
+  whichLibrary: '换成开源库会怎样？',
   yourCode: '写自己的',
   everyPlace: '任意两条命令之间',
   openFile: '打开文件',

@@ -1,14 +1,8 @@
 /** What came of libraries in the scenes, as tables of docs/libraries.md and its Chinese twin. */
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { catalogueOf } from '../../src/engine/catalogue.ts';
-import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { libraries } from '../../src/libraries/library.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { placeWords, type TriedPlace, tallyOf, trialWords } from '../../src/protocol/places.ts';
 import { type Language, type Text, text } from '../../src/protocol/text.ts';
-import { root } from '../setup/places.ts';
-import { longLease, title as longLeaseTitle } from './long-lease.ts';
+import { bringUpToDate, withPart } from '../generated.ts';
 
 /** A library in a scene. */
 export interface Cell {
@@ -21,15 +15,15 @@ export interface Cell {
 }
 
 export interface Result {
+  readonly title: string;
   readonly version: string;
   /** By the scene's id. */
   readonly scenes: Readonly<Record<string, Cell>>;
   readonly places: readonly TriedPlace[];
-  /** What came of the search. */
-  readonly summary: Text;
 }
 
-const [begin, end] = ['<!-- tables -->\n', '<!-- end of tables -->'];
+type Titles = readonly { readonly id: string; readonly title: Text }[];
+
 const signs = { holds: '✓', violated: '✗', unknown: '?', aborted: '!' } as const;
 const words = {
   library: text('library', '库'),
@@ -42,31 +36,16 @@ const words = {
   struck: text('Where they broke', '在哪一处没守住'),
 } as const;
 
-/** Writes the tables into both pages, each between its two marks. */
-export async function writeTables(results: Readonly<Record<string, Result>>): Promise<void> {
-  const [lab] = await catalogueOf([redisLock]);
-  const titles = new Map(lab?.scenes.map(({ id, title }) => [id, title])).set(longLease.id, longLeaseTitle);
-  for (const [name, language] of [
-    ['libraries.md', 'en'],
-    ['libraries.zh-cn.md', 'zh-cn'],
-  ] as const) {
-    const file = join(root, 'docs', name);
-    const page = await readFile(file, 'utf8');
-    const [from, to] = [page.indexOf(begin) + begin.length, page.indexOf(end)];
-    if (from < begin.length || to < from) throw new Error(`${file} has no place for the tables.`);
-    await writeFile(file, page.slice(0, from) + tablesOf(results, titles, language) + page.slice(to));
-  }
+/** Writes the tables of a lab into both pages, each between its two marks. */
+export function writeTables(lab: string, titles: Titles, results: readonly Result[]): void {
+  bringUpToDate('docs/libraries.md', (page) => withPart(page, lab, tablesOf(results, titles, 'en')));
+  bringUpToDate('docs/libraries.zh-cn.md', (page) => withPart(page, lab, tablesOf(results, titles, 'zh-cn')));
 }
 
-function tablesOf(
-  results: Readonly<Record<string, Result>>,
-  titles: ReadonlyMap<string, Text>,
-  language: Language,
-): string {
-  const played = libraries.flatMap(({ id, lock }) => (results[id] ? [{ lock, ...results[id] }] : []));
-  const scenes = [...titles].map(([id, title]) => ({ id, title: title[language] }));
-  const overview = played.map(({ lock, version, scenes: cells, places }) => [
-    lock,
+function tablesOf(played: readonly Result[], titles: Titles, language: Language): string {
+  const scenes = titles.map(({ id, title }) => ({ id, title: title[language] }));
+  const overview = played.map(({ title, version, scenes: cells, places }) => [
+    title,
     version,
     ...scenes.map(({ id }) => countOf(cells[id])),
     placesCount(places, language),
@@ -75,11 +54,11 @@ function tablesOf(
   const verdicts = scenes.flatMap(({ id, title }) =>
     [...Map.groupBy(played, ({ scenes: cells }) => sentencesOf(cells[id], language))].map(([verdict, alike]) => [
       title,
-      alike.map(({ lock }) => lock).join(', '),
+      alike.map((library) => library.title).join(', '),
       verdict,
     ]),
   );
-  const struck = played.flatMap(({ lock, places }) => brokenAt(places, language).map((place) => [lock, place]));
+  const struck = played.flatMap(({ title, places }) => brokenAt(places, language).map((place) => [title, place]));
   const said = (...names: readonly (keyof typeof words)[]): string[] => names.map((name) => words[name][language]);
   const tables = [
     tableOf([...said('library', 'version'), ...scenes.map(({ title }) => title), ...said('places')], overview),
@@ -110,9 +89,10 @@ function placesCount(places: readonly TriedPlace[], language: Language): string 
   const { trials, broke, unknown, untried } = tallyOf(places);
   const tried = trials - untried;
   const held = tried - broke - unknown;
+  const left = untried > 0 ? text(`, ${untried} not tried`, `，另有 ${untried} 项没试`)[language] : '';
   return text(
-    `${broke > 0 ? '✗' : '✓'} ${held} of ${tried} trials at ${places.length} places held`,
-    `${broke > 0 ? '✗' : '✓'} ${places.length} 处共 ${tried} 项试验，守住 ${held} 项`,
+    `${broke > 0 ? '✗' : '✓'} ${held} of ${tried} trials at ${places.length} places held${left}`,
+    `${broke > 0 ? '✗' : '✓'} ${places.length} 处共 ${tried} 项试验，守住 ${held} 项${left}`,
   )[language];
 }
 

@@ -48,7 +48,8 @@ async function providePackages(needs: ReadonlySet<Need>): Promise<readonly Findi
     if (!(await succeeds('docker', ['--version']))) packages.push('docker.io', 'docker-cli');
     else if (!existsSync('/usr/sbin/dockerd') && !existsSync('/usr/bin/dockerd')) packages.push('docker.io');
   }
-  if (needs.has('servers')) packages.push(...(await missing(['python3', 'python3-redis'])));
+  if (needs.has('servers'))
+    packages.push(...(await missing(['python3', 'python3-redis', 'python3-kazoo', 'python3-psycopg'])));
   if (needs.has('servers') && !(await succeeds('go', ['version']))) packages.push('golang-go');
   if (needs.has('engine')) packages.push(...(await missing(['mmdebstrap', 'debian-archive-keyring'])));
   if (needs.has('browser')) packages.push(...(await missing(['chromium-headless-shell', 'fonts-noto-cjk'])));

@@ -4,9 +4,11 @@ import { realpath } from 'node:fs/promises';
 import type { Lab } from '../engine/lab.ts';
 import type { Whose } from '../engine/laboratory.ts';
 import { findClient } from '../engine/lookup.ts';
+import { builtLibrary } from '../libraries/build.ts';
 import { programOf, programOfCommand } from '../libraries/own-program.ts';
 import { mine } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
+import { libraries } from '../protocol/libraries.ts';
 import { text } from '../protocol/text.ts';
 import { interruptible } from './interruption.ts';
 import type { Note } from './note.ts';
@@ -29,7 +31,7 @@ export async function codeOf(
   if (wanted === undefined) return lab.clients.map(({ id }) => ({ client: id }));
   if (!/[/\\]|\.\w+$/.test(wanted)) {
     const file = await libraryNamed(lab, wanted, note);
-    return [file === undefined ? { client: findClient(lab, wanted).id } : { client: mine, mine: file }];
+    return [file === undefined ? { client: findClient(lab, wanted).id } : { client: wanted, program: file }];
   }
   const file = await realpath(wanted).catch(() => undefined);
   if (file !== undefined) {
@@ -62,21 +64,15 @@ function wordsOf(command: string): string[] {
 
 /** The program that is the lock of a library; undefined: there is none of this name. */
 async function libraryNamed(lab: Lab, id: string, note: Note): Promise<string | undefined> {
-  const { libraries } = await import('../libraries/library.ts');
   const library = libraries.find((known) => known.id === id);
-  if (!library) return undefined;
-  const [service, another] = lab.services;
-  if (service?.kind !== 'redis' || another) {
+  if (!library || lab.clients.some((own) => own.id === id)) return undefined;
+  if (!library.labs.includes(lab.id)) {
     throw new HumanError(
       'unfit-library',
-      text(
-        `${id} is a lock on one Redis, and ${lab.id} has other servers.`,
-        `${id} 是单台 Redis 上的锁，而 ${lab.id} 用的是别的服务器。`,
-      ),
-      text('Play it in redis-lock.', '请在 redis-lock 里运行它。'),
+      text(`${id} cannot be a client of ${lab.id}.`, `${id} 不能用作 ${lab.id} 的客户端。`),
+      text(`Play it in ${library.labs.join(' or ')}.`, `请在 ${library.labs.join(' 或 ')} 里运行它。`),
     );
   }
-  const { builtLibrary } = await import('../libraries/build.ts');
   const file = await interruptible((signal) => builtLibrary(library, (words) => note(words[language]), signal));
   note('');
   return file;

@@ -1,4 +1,5 @@
 import { HumanError } from '../protocol/errors.ts';
+import { libraries } from '../protocol/libraries.ts';
 import { type Language, languageOf, type Text, text } from '../protocol/text.ts';
 import { takeLocale } from './locale.ts';
 
@@ -11,6 +12,10 @@ export const words: readonly string[] = rest;
 export const language: Language = languageOf(
   locale || process.env['LC_ALL'] || process.env['LC_MESSAGES'] || process.env['LANG'],
 );
+
+const librariesByLab = [...Map.groupBy(libraries, ({ labs }) => labs.join(', '))]
+  .map(([labs, alike]) => `  ${labs.padEnd(20)}${alike.map(({ id }) => id).join(', ')}`)
+  .join('\n');
 
 export const usage: Text = text(
   `dlab: distributed locks and transactions on real servers
@@ -43,7 +48,8 @@ export const usage: Text = text(
   dlab doctor                    what is here, what is missing, what mends it
        --settings <file>
 
-Libraries, all of them locks on Redis: redisson, redis-py, redsync, redislock, redlock, redis-semaphore.
+Libraries, by the lab that they are played in:
+${librariesByLab}
 Each command takes --locale en or --locale zh-cn; the default is the language of the terminal.
 
 Labs are ours and those in .distributed-lab/ of the current folder or the nearest above it.
@@ -78,7 +84,8 @@ Exit code: 0 when every verdict is as the lab says (break: when nothing broke th
   dlab doctor                    环境诊断：有什么、缺什么、怎么补
        --settings <文件>
 
-库有 redisson、redis-py、redsync、redislock、redlock 和 redis-semaphore，都是 Redis 锁。
+各实验里可用的库：
+${librariesByLab}
 每个命令都可以加 --locale en 或 --locale zh-cn；默认用终端的语言。
 
 实验包括自带的，以及当前目录或最近的上级目录里 .distributed-lab/ 下的。

@@ -93,10 +93,11 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
     prepared ??= prepare(links);
     await prepared;
     if (message.debug) waitForDebugger(name);
-    const code = isModule(message.file)
-      ? ((await start.importFile(pathToFileURL(message.file).href + instance)) as Record<string, unknown>)
-      : await (await import('./programs/program.ts')).runProgram(message.file, { name, links, tracer });
-    member.role = await roleOf(message.runs, { name, code, links, tracer, call: callsThrough(calling, tracer) });
+    const context = { name, links, tracer, call: callsThrough(calling, tracer) };
+    const loaded = isModule(message.file)
+      ? { code: (await start.importFile(pathToFileURL(message.file).href + instance)) as RoleContext['code'] }
+      : await (await import('./programs/stand-in.ts')).standIn(message.file, message.runs, context);
+    member.role = await roleOf(message.runs, { ...context, ...loaded });
     const port = calling.serves ? await serveCalls(member.role, calling.token, tracer) : undefined;
     send({ type: 'loaded', client: name, ...(port === undefined ? {} : { port }) });
     // Now, since most clients are killed. It does nothing where no cache is asked for, by NODE_COMPILE_CACHE.

@@ -7,8 +7,8 @@ import type { Language } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import { chineseIn, inChinese } from './comments.ts';
 
-/** What a document may be: code and guides of labs and patterns, nothing else of the package. */
-const readable = /^\/(labs|patterns)\/[^?#\\]+\.(ts|md)$/;
+/** What a document may be: code and guides of labs and patterns, the clients of libraries, nothing else of the package. */
+const readable = /^\/((labs|patterns)\/[^?#\\]+\.(ts|md)|libraries\/[\w-]+\/(lock|Client)\.\w+)$/;
 
 /**
  * The document's path of a file that a history or the catalogue names.

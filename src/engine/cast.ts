@@ -176,7 +176,8 @@ export class Cast {
     const names = namesOf(participants);
     const [first = ''] = names;
     const watchdog = debug !== undefined || participants.some((participant) => isStrange(participant, client));
-    const forked = new ClientProcess(this.#mark, watchdog, {
+    const mark = this.#mark + randomBytes(4).toString('hex');
+    const forked = new ClientProcess(mark, watchdog, {
       message: (message) => {
         // What a process says when another has its place comes too late.
         if (this.clients.get(first) !== forked) return;
@@ -192,6 +193,8 @@ export class Cast {
       },
       exit: (reason, why) => {
         if (forked.pid !== undefined) processes.ended(forked.pid);
+        // A program dies with its client; what is left after that goes with the run.
+        if (this.#recorder && !isModule(client.file)) endStrays(mark).catch(() => {});
         for (const name of names) this.#exit(name, reason, why);
       },
     });

@@ -42,7 +42,7 @@ export interface Whose {
   readonly client: string;
   /** The learner's own file, an absolute path: what the client 'mine' runs. */
   readonly mine?: string | undefined;
-  /** What was compiled of it, to be run in its place. */
+  /** What was built of it, or of the library that is the client: that is run. */
   readonly program?: string | undefined;
 }
 

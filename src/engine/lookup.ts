@@ -1,8 +1,10 @@
 /** Finding things by their ids, and what is said when there is none. */
+
 import { isAbsolute, resolve } from 'node:path';
 import { labsFolder } from '../paths.ts';
 import { mine } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
+import { libraryIn } from '../protocol/libraries.ts';
 import { text } from '../protocol/text.ts';
 import type { Lab, Scene } from './lab.ts';
 
@@ -30,12 +32,13 @@ export function findClient(lab: Lab, id: string): Lab['clients'][number] {
 
 /**
  * The code that a client runs.
- * @param own the learner's file, which the client 'mine' runs
+ * @param own the learner's file, which the client 'mine' runs; or what was built of a library
  * @throws HumanError 'unknown-client', 'no-file'
  */
 export function codeOf(lab: Lab, client: string, own: string | undefined): Code {
-  if (client !== mine) return { id: client, file: resolve(labsFolder, findClient(lab, client).file) };
-  if (own && isAbsolute(own)) return { id: mine, file: own };
+  if (client !== mine && !libraryIn(lab.id, client))
+    return { id: client, file: resolve(labsFolder, findClient(lab, client).file) };
+  if (own && isAbsolute(own)) return { id: client, file: own };
   throw new HumanError(
     'no-file',
     text('There is no file of yours to run yet.', '还没有可以运行的你自己的代码。'),

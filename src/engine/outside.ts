@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { step, Watch } from '../watch.ts';
+import { memoryOf, step, Watch } from '../watch.ts';
 
 /** Has the kernel end what follows when its parent ends. Source: prctl(2), PR_SET_PDEATHSIG. */
 export const withParent = ['setpriv', '--pdeathsig', 'KILL'] as const;
@@ -34,15 +34,6 @@ export function watchFrom(
     if (now) watch.look(now.turns, now.frozen, memoryOf(pid));
   }, step);
   return () => clearInterval(timer);
-}
-
-/** Bytes; 0: it has ended. */
-function memoryOf(pid: number): number {
-  try {
-    return Number(/^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0) * 1024;
-  } catch {
-    return 0;
-  }
 }
 
 /**

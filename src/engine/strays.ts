@@ -10,7 +10,7 @@ export const markVariable = 'DISTRIBUTED_LAB_RUN';
 const rounds = 10;
 
 /**
- * Ends every process that bears the mark. A process that has been cut off from its parent keeps its environment.
+ * Ends every process whose mark begins so. A process that has been cut off from its parent keeps its environment.
  * Windows tells no environment of a process: there, what a client starts ends with it or is the learner's to end.
  */
 export async function endStrays(mark: string): Promise<void> {
@@ -38,7 +38,7 @@ function markedInProc(entry: string): number[] {
     if (!/^\d+$/.test(name)) return [];
     try {
       // A process that is ended but not yet reaped has an empty environment.
-      return readFileSync(`/proc/${name}/environ`, 'latin1').split('\0').includes(entry) ? [Number(name)] : [];
+      return readFileSync(`/proc/${name}/environ`, 'latin1').includes(entry) ? [Number(name)] : [];
     } catch {
       return [];
     }

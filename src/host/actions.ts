@@ -4,6 +4,7 @@ import * as vscode from 'vscode';
 import { isModule } from '../languages.ts';
 import { type LabInfo, mine, type SceneInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
+import { libraryIn } from '../protocol/libraries.ts';
 import { text } from '../protocol/text.ts';
 import { findLab } from './catalogue.ts';
 import type { Judged } from './checks.ts';
@@ -98,7 +99,7 @@ export class Actions {
     const scene = target.scene ?? (ask ? await pickScene(lab, session.resultsOf(lab.id), chosen.scene) : chosen.scene);
     if (scene === undefined) return undefined;
     const client = target.client ?? chosen.client;
-    const own = client === mine ? await this.own(lab) : {};
+    const own = await this.#codeOf(lab, client);
     await this.leaveReplay();
     await this.#remember(lab);
     if (!quiet && (!panel.visible || session.standing.lab?.id !== lab.id)) await this.#show(lab, client);
@@ -281,6 +282,18 @@ export class Actions {
     session.choose(choice);
     if (session.live) panel.choose(session.chosen);
     else panel.update(session.snapshot());
+  }
+
+  /** What is run where it is no file of the lab's. */
+  async #codeOf(lab: LabInfo, client: string): Promise<{ mine?: string; program?: string }> {
+    if (client === mine) return this.own(lab);
+    if (!libraryIn(lab.id, client)) return {};
+    const program = await withProgress(
+      vscode.l10n.t('Preparing the library'),
+      vscode.ProgressLocation.Notification,
+      (options) => this.#parts.process.ask({ method: 'build', library: client }, options),
+    );
+    return { program: String(program) };
   }
 
   /** The learner's file, as it is in the editor, and what was compiled of it. @throws HumanError 'untrusted-workspace', 'no-folder'… */

@@ -1,8 +1,10 @@
 /** The code and the guides of the labs in the editor: always in the first column, so that the panel beside stays in sight. */
+
 import { isAbsolute, join, resolve } from 'node:path';
 import * as vscode from 'vscode';
 import { documentPath, readDocument, unknownFile } from '../documents/documents.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
+import { codeChoices } from '../protocol/choices.ts';
 import type { SourceLine } from '../protocol/history.ts';
 import type { SharedFile } from '../protocol/shared-run.ts';
 import { scheme } from './ids.ts';
@@ -38,7 +40,7 @@ export class Code implements vscode.TextDocumentContentProvider, vscode.Disposab
 
   /** Shows the code that a lab's client runs; the focus stays where it is. Nothing happens for a client that the lab does not have. */
   async showClient(lab: LabInfo, client: string): Promise<void> {
-    const file = lab.clients.find(({ id }) => id === client)?.file;
+    const file = codeChoices(lab).find(({ id }) => id === client)?.file;
     if (file) await this.#show(documentUri(file), { preserveFocus: true });
   }
 

@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import * as vscode from 'vscode';
 import { exerciseFile } from '../exercises/places.ts';
-import { byTrack, type LabInfo, mine, type SceneInfo, trackTitles } from '../protocol/catalogue.ts';
+import { byTrack, type LabInfo, type SceneInfo, trackTitles } from '../protocol/catalogue.ts';
 import { codeChoices } from '../protocol/choices.ts';
 import type { Text } from '../protocol/text.ts';
 import { say } from './messages.ts';
@@ -58,10 +58,10 @@ export function pickScene(lab: LabInfo, results: readonly Result[], chosen: stri
 export function pickClient(lab: LabInfo, chosen: string): Promise<string | undefined> {
   const workspace = vscode.workspace.workspaceFolders?.[0]?.uri.fsPath ?? '';
   const own = relative(workspace, exerciseFile(workspace, lab.id));
-  const items = codeChoices(lab).map(({ id, title }) => ({
+  const items = codeChoices(lab).map(({ id, title, file }) => ({
     label: say(title),
     description: id === chosen ? vscode.l10n.t('chosen') : '',
-    detail: id === mine ? own : (lab.clients.find((client) => client.id === id)?.file ?? ''),
+    detail: file ?? own,
     value: id,
   }));
   return pick(items, vscode.l10n.t('Choose the code that the clients run'));

@@ -3,11 +3,14 @@
 import * as v from 'valibot';
 import type { Lab } from '../engine/lab.ts';
 import { Laboratory } from '../engine/laboratory.ts';
+import { idOf, unknown } from '../engine/lookup.ts';
 import { newSeed } from '../engine/search/random.ts';
+import { builtLibrary } from '../libraries/build.ts';
 import { programOf } from '../libraries/own-program.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError, reportOf } from '../protocol/errors.ts';
 import { type Answer, type Request, request } from '../protocol/host.ts';
+import { libraries } from '../protocol/libraries.ts';
 import { parseSettings, type Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
 import { chooseRuntime } from '../runtimes/choose.ts';
@@ -62,6 +65,11 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     },
     workspace: ({ folders }) => workspace.look(folders),
     compile: ({ id, mine }, signal) => programOf(mine, (words) => send({ type: 'progress', id, text: words }), signal),
+    build: ({ id, library: wanted }, signal) => {
+      const library = libraries.find((known) => known.id === wanted);
+      if (!library) throw unknown('client', wanted, libraries.map(idOf));
+      return builtLibrary(library, (words) => send({ type: 'progress', id, text: words }), signal);
+    },
     run: async ({ id, debug, aside, ...choice }, signal) => {
       await workspace.refresh(laboratory.current);
       if (aside) return laboratory.runAside(choice, signal);

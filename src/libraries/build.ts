@@ -1,4 +1,5 @@
 /** Fetches a library and builds its client, once: what is made lies in the cache. */
+
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,9 +9,10 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { cacheFolder } from '../cache.ts';
 import { HumanError } from '../protocol/errors.ts';
+import type { Library } from '../protocol/libraries.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { type Build, builders, type Run } from './builders.ts';
-import { filesOf, type Library, versionOf } from './library.ts';
+import { filesOf, versionOf } from './library.ts';
 
 /** The file that says which one is the program. */
 const made = 'program.txt';
@@ -18,9 +20,7 @@ const made = 'program.txt';
 /** What installs a program that builds. */
 const sources: Readonly<Record<string, string>> = {
   go: 'https://go.dev/dl',
-  jar: 'https://adoptium.net',
   java: 'https://adoptium.net',
-  javac: 'https://adoptium.net',
   npm: 'https://nodejs.org',
   python: 'https://www.python.org/downloads',
   python3: 'https://www.python.org/downloads',
@@ -87,7 +87,9 @@ export async function builtOnce(
 const kept = 10;
 
 async function makeRoom(all: string, id: string): Promise<void> {
-  const folders = (await readdir(all)).filter((name) => name.startsWith(`${id}-`)).map((name) => join(all, name));
+  const folders = (await readdir(all))
+    .filter((name) => name.replace(/-\w+$/, '') === id)
+    .map((name) => join(all, name));
   // Another window may be making room, too.
   const aged = await Promise.all(
     folders.map(async (folder) => ({ folder, made: (await stat(folder).catch(() => undefined))?.mtimeMs ?? 0 })),

@@ -1,10 +1,11 @@
 /** How a library and its client become a program: by what pins the library. All of it happens in a folder that has nothing else. */
 
 import { chmod, readFile, writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { commandOf } from '../languages.ts';
+import { basename, delimiter, join, resolve } from 'node:path';
+import { commandFile, commandOf } from '../languages.ts';
 import { fetchJars, type Jars } from '../maven.ts';
 import { HumanError } from '../protocol/errors.ts';
+import type { Manifest } from '../protocol/libraries.ts';
 import { text } from '../protocol/text.ts';
 
 /** Runs a program in the folder. @throws HumanError when it is not there, or fails */
@@ -20,8 +21,6 @@ export interface Site {
 
 /** Resolves with the name of the file that is the program. */
 export type Build = (site: Site) => Promise<string>;
-
-export type Manifest = 'requirements.txt' | 'go.mod' | 'jars.json' | 'package.json';
 
 const isWindows = process.platform === 'win32';
 
@@ -39,14 +38,15 @@ export const builders: Readonly<Record<Manifest, Build>> = {
     return program;
   },
 
-  'jars.json': async ({ folder, run, signal }) => {
-    const jars = JSON.parse(await readFile(join(folder, 'jars.json'), 'utf8')) as Jars;
-    await fetchJars(jars, folder, signal);
-    const names = Object.keys(jars).map((path) => basename(path));
-    await writeFile(join(folder, 'manifest.txt'), `Main-Class: Lock\nClass-Path: ${names.join(' ')}\n`);
-    await run('javac', '-cp', names.join(isWindows ? ';' : ':'), 'Lock.java');
-    await run('jar', '--create', '--file', 'lock.jar', '--manifest', 'manifest.txt', 'Lock.class');
-    return 'lock.jar';
+  'jars.json': async (site) => {
+    const jars = JSON.parse(await readFile(join(site.folder, 'jars.json'), 'utf8')) as Jars;
+    await fetchJars(jars, site.folder, site.signal);
+    return compileJava(
+      site,
+      'Client.java',
+      'Client',
+      Object.keys(jars).map((path) => basename(path)),
+    );
   },
 
   'package.json': async ({ folder, run }) => {
@@ -58,6 +58,21 @@ export const builders: Readonly<Record<Manifest, Build>> = {
     return 'lock';
   },
 };
+
+/** @param jars absolute paths, or those of the site */
+export async function compileJava(
+  { folder, home, run }: Site,
+  source: string,
+  main: string,
+  jars: readonly string[],
+): Promise<string> {
+  const options = ['-encoding', 'UTF-8', '-proc:none', '-d', '.', '-cp', jars.join(delimiter)];
+  await run('java', '-m', 'jdk.compiler/com.sun.tools.javac.Main', ...options, source);
+  const quick = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx128m', '-Dfile.encoding=UTF-8'];
+  const classPath = ['.', ...jars].map((path) => resolve(home, path)).join(delimiter);
+  await writeFile(join(folder, commandFile), JSON.stringify(['java', ...quick, '-cp', classPath, main]));
+  return commandFile;
+}
 
 function notOnWindows(): HumanError {
   return new HumanError(

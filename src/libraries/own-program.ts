@@ -3,8 +3,8 @@
  * `usual/` pins, once for each text: not by each client of each run.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
-import { basename, delimiter, extname, join } from 'node:path';
+import { readFile } from 'node:fs/promises';
+import { basename, extname, join } from 'node:path';
 import { commandFile } from '../languages.ts';
 import { fetchJars } from '../maven.ts';
 import { librariesFolder } from '../paths.ts';
@@ -12,7 +12,7 @@ import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { savedText } from '../saved-text.ts';
 import { builtOnce } from './build.ts';
-import { builders } from './builders.ts';
+import { builders, compileJava } from './builders.ts';
 
 type Told = (words: Text) => void;
 
@@ -70,21 +70,9 @@ async function ofJava(name: string, source: string, told: Told, signal: AbortSig
   const [, inPackage] = /^package\s+([\w.]+)/m.exec(source) ?? [];
   const [, first] = /^(?:\w+ +)*class\s+([^\s{]+)/m.exec(source) ?? [];
   const files = new Map([jars, ['lock.java', source.replace(/^public +(?=(?:\w+ +)*class\b)/m, '')]]);
+  const main = [inPackage ?? [], first].flat().join('.');
   return builtOnce(
-    {
-      ...{ id: 'own', name, files },
-      async build({ folder, home, run }) {
-        const options = ['-encoding', 'UTF-8', '-d', '.', '-cp', classPath.join(delimiter)];
-        await run('java', '-m', 'jdk.compiler/com.sun.tools.javac.Main', ...options, 'lock.java');
-        const quick = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx128m'];
-        const main = [inPackage ?? [], first].flat().join('.');
-        await writeFile(
-          join(folder, commandFile),
-          JSON.stringify(['java', ...quick, '-cp', [home, ...classPath].join(delimiter), main]),
-        );
-        return commandFile;
-      },
-    },
+    { id: 'own', name, files, build: (site) => compileJava(site, 'lock.java', main, classPath) },
     told,
     signal,
   );

@@ -1,16 +1,25 @@
-/** Whose code the clients of a lab can run: ours, and the learner's. */
+/** Whose code the clients of a lab can run: ours, the learner's, a library's. */
 import { type LabInfo, mine } from './catalogue.ts';
+import { librariesIn, sourceOf } from './libraries.ts';
 import type { Text } from './text.ts';
 import { text } from './text.ts';
 
 export interface CodeChoice {
   readonly id: string;
   readonly title: Text;
+  readonly whose: 'lab' | 'learner' | 'library';
+  /** The one to read, relative to the folder of labs; the learner's is not known here. */
+  readonly file?: string;
 }
 
-const own: CodeChoice = { id: mine, title: text('mine', '我的') };
-
-/** In the order in which they are offered: the lab's own, then the learner's. */
-export function codeChoices(lab: LabInfo): readonly CodeChoice[] {
-  return [...lab.clients.map(({ id, title }) => ({ id, title })), own];
+/** In the order in which they are offered. */
+export function codeChoices(lab: Pick<LabInfo, 'id' | 'clients'>): readonly CodeChoice[] {
+  return [
+    ...lab.clients.map((client): CodeChoice => ({ ...client, whose: 'lab' })),
+    { id: mine, title: text('mine', '我的'), whose: 'learner' },
+    ...librariesIn(lab.id).map((library): CodeChoice => {
+      const [name = ''] = library.title.split(' ');
+      return { id: library.id, title: text(name, name), whose: 'library', file: sourceOf(library) };
+    }),
+  ];
 }

@@ -16,7 +16,7 @@ const choice = {
   client: v.string(),
   /** The learner's own file, an absolute path: what the client 'mine' runs. */
   mine: v.optional(v.string()),
-  /** What `compile` has made of it. */
+  /** What `compile` has made of it, or `build` of a library. */
   program: v.optional(v.string()),
 };
 
@@ -30,6 +30,8 @@ export const request = v.variant('method', [
   v.object({ id, method: v.literal('workspace'), folders: v.array(v.string()) }),
   /** Compiles a learner's file where its language needs that; the answer is the path of what is to be run. */
   v.object({ id, method: v.literal('compile'), mine: v.string() }),
+  /** Fetches a library and builds its client, the first time; the answer is the same. */
+  v.object({ id, method: v.literal('build'), library: v.string() }),
   /**
    * Runs a scene to its verdict; the answer is the verdict event. `debug`: the client that waits for a debugger. `aside`: out of
    * sight, beside others that are asked for at the same time.

@@ -1,10 +1,12 @@
 /** A run as one HTML file that opens anywhere, without a network and without us. */
+
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { historyElement, jsonInPage } from '../history/page.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
+import { codeChoices } from '../protocol/choices.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { History } from '../protocol/history.ts';
 import { type SharedRun, sharedIds } from '../protocol/shared-run.ts';
@@ -59,7 +61,7 @@ interface WholeRun {
 async function withFiles(history: History, sharing: Sharing): Promise<WholeRun> {
   const { scene, client } = history.header;
   const { folder, card, exercise, ...lab } = sharing.lab;
-  const main = client === mine ? sharing.mine : lab.clients.find(({ id }) => id === client)?.file;
+  const main = client === mine ? sharing.mine : codeChoices(lab).find(({ id }) => id === client)?.file;
   // The code that was run comes first.
   const named = [...new Set([...(main === undefined ? [] : [main]), ...filesNamed(history)])];
   const files = await readFiles(named, history.header.startedAt, sharing);

@@ -46,6 +46,13 @@ describe('the first lab in a real VS Code', function () {
     await panel.verdict('It held');
     await window.status('Redis lock · The wrong release · held').waitFor();
     await window.screenshot('held');
+
+    await frame.getByRole('combobox').selectOption('redlock');
+    await window.page.locator('.tab.active', { hasText: 'lock.mjs' }).waitFor();
+    await panel.run();
+    await frame.locator('.run-facts', { hasText: 'redlock' }).waitFor({ timeout: 120_000 });
+    await panel.verdict('It held');
+    await window.screenshot('library');
     assert.deepEqual(window.violations, []);
   });
 

@@ -5,9 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { builtLibrary } from '../../src/libraries/build.ts';
-import { type Library, libraries } from '../../src/libraries/library.ts';
-import { mine } from '../../src/protocol/catalogue.ts';
 import { HumanError } from '../../src/protocol/errors.ts';
+import { type Library, libraries } from '../../src/protocol/libraries.ts';
 import { testLaboratory } from '../support/laboratory.ts';
 
 const never = new AbortController().signal;
@@ -46,7 +45,10 @@ describe('the lock of a library', function () {
     const laboratory = await testLaboratory([redisLock], { runtime: 'processes', historyFolder: cache });
     try {
       await laboratory.open(redisLock.id, never, () => {});
-      const { verdict } = await laboratory.runAside({ scene: 'wrong-release', client: mine, mine: file }, never);
+      const { verdict } = await laboratory.runAside(
+        { scene: 'wrong-release', client: library.id, program: file },
+        never,
+      );
       assert.equal(verdict.outcome, 'holds', `${verdict.sentence.en} ${verdict.cause?.en}`);
     } finally {
       await laboratory.close();

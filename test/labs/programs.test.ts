@@ -87,5 +87,13 @@ describe('a lock that is a program', function () {
     assert.match(await told('print("hello")\n'), /has ended/);
     assert.match(await told(right.replace('"ttl"', '"tll"')), /KeyError: 'tll'/);
     assert.match(await told('#!/bin/sh\n', 'lock'), /make it executable/);
+    assert.match(await told(right.replace('json.dumps(', 'str(')), /answered \{'id': 0.*no JSON/);
+    assert.match(await told(right.replace('"id": asked["id"], ', '')), /without "id"/);
+    assert.match(await told(right.replace('asked["id"]', '0')), /nothing with that id/);
+    assert.match(await told(right.replace('{"token": token}', '{"token": 7}')), /"token" is no string/);
+    assert.match(await told('while True: print("x" * 9999, end="")'), /more than 1 MB in one line/);
+    assert.match(await told('import sys\nall = b"x" * 700 * 2**20\nsys.stdin.read()'), /more than 640 MB/);
+    assert.equal((await play('one-at-a-time', 'while True: print("x" * 999)')).reason, 'flooded');
+    assert.equal((await play('one-at-a-time', right.replace('global token', 'time.sleep(99)'))).reason, 'hung');
   });
 });

@@ -40,6 +40,18 @@ describe('the controls of the panel', () => {
     ]);
   });
 
+  it('offer the libraries of the lab, and a way back for the keyboard', async () => {
+    await panel.snapshot(viewOf(run));
+    const library = panel.page.getByRole('combobox', { name: 'How does a real library do?' });
+    await library.selectOption({ label: 'Redisson' });
+    assert.deepEqual(await panel.posted(), [{ type: 'choose', client: 'redisson' }]);
+    await panel.batch([{ type: 'standing', standing: { client: 'redisson' } }]);
+    await library.press('Shift+Tab');
+    assert.equal(await panel.page.evaluate('document.activeElement.textContent'), 'naive');
+    await panel.batch([{ type: 'standing', standing: { client: 'naive' } }]);
+    assert.equal(await library.inputValue(), '');
+  });
+
   it('lead on to the learner’s own code after the last scene', async () => {
     await panel.snapshot(viewOf(undefined, { scene: 'lost-reply' }));
     await press('Your code');

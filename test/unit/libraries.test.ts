@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { usage } from '../../src/cli/usage.ts';
-import { libraries, versionOf } from '../../src/libraries/library.ts';
+import { versionOf } from '../../src/libraries/library.ts';
+import { libraries } from '../../src/protocol/libraries.ts';
 
 describe('libraries', () => {
   it('are pinned', () => {
@@ -9,8 +10,8 @@ describe('libraries', () => {
   });
 
   it('are told of by dlab', () => {
-    for (const { id } of libraries) {
-      for (const words of Object.values(usage)) assert.match(words, new RegExp(`^(Libraries|库).*${id}`, 'm'));
+    for (const { id, labs } of libraries) {
+      for (const words of Object.values(usage)) assert.match(words, new RegExp(`^  ${labs[0]}.* ${id}`, 'm'));
     }
   });
 });

@@ -1,6 +1,6 @@
 /** The panel's head: which lab, how far it has come, and what it runs on. */
 import { html, type TemplateResult } from 'lit';
-import { type LabInfo, mine, type SceneInfo } from '../../src/protocol/catalogue.ts';
+import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { codeChoices } from '../../src/protocol/choices.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import { serviceName } from '../../src/protocol/servers.ts';
@@ -34,7 +34,9 @@ export function factsLine(frame: Frame, lab: LabInfo, run: RunModel | undefined)
 function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): TemplateResult {
   const { view, t, act } = frame;
   const current = scene.id === view.scene;
-  const choices = codeChoices(lab).filter(({ id }) => id !== mine || shownAtAll(view, mine));
+  const choices = codeChoices(lab).filter(
+    ({ id, whose }) => whose === 'lab' || (whose === 'learner' ? shownAtAll(view, id) : id === view.client),
+  );
   const results = choices.map((client) => view.results.find((r) => r.scene === scene.id && r.client === client.id));
   const shown = view.results.find((r) => r.scene === scene.id && r.client === view.client);
   const told = choices.map((client, i) => `${say(frame, client.title)}: ${resultWords(frame, results[i])}`);

@@ -25,7 +25,7 @@ export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: 
     </div>
     ${prose(frame, scene, hasRun)}
     <div class="actions">
-      ${runButton(frame)} ${clientChoice(frame, lab)}
+      ${runButton(frame)} ${clientChoice(frame, lab)} ${libraryChoice(frame, lab)}
     </div>
   </section>`;
 }
@@ -66,7 +66,8 @@ function runButton({ t, act, view }: Frame): TemplateResult {
 function clientChoice(frame: Frame, lab: LabInfo): TemplateResult {
   const { view, t, act } = frame;
   const busy = view.phase === 'running' || view.phase === 'stopping';
-  const choices = codeChoices(lab);
+  const choices = codeChoices(lab).filter(({ whose }) => whose !== 'library');
+  const focused = choices.find(({ id }) => id === view.client) ?? choices[0];
   const choose = (client: string): void => {
     if (client !== view.client) act.post({ type: 'choose', client });
   };
@@ -85,7 +86,21 @@ function clientChoice(frame: Frame, lab: LabInfo): TemplateResult {
   return html`<div class="choice" role="radiogroup" aria-label=${t.code} @keydown=${keys}>
     ${choices.map(
       (client) => html`<button role="radio" aria-checked=${client.id === view.client} ?disabled=${busy}
-        tabindex=${client.id === view.client ? 0 : -1} @click=${() => choose(client.id)}>${say(frame, client.title)}</button>`,
+        tabindex=${client === focused ? 0 : -1} @click=${() => choose(client.id)}>${say(frame, client.title)}</button>`,
     )}
   </div>`;
+}
+
+/** 'How does Redisson do?' */
+function libraryChoice(frame: Frame, lab: LabInfo): TemplateResult | typeof nothing {
+  const { view, t, act } = frame;
+  const libraries = codeChoices(lab).filter(({ whose }) => whose === 'library');
+  if (libraries.length === 0) return nothing;
+  const isChosen = libraries.some(({ id }) => id === view.client);
+  return html`<select class="library ${isChosen ? 'chosen' : ''}" aria-label=${t.whichLibrary} title=${t.whichLibrary}
+    ?disabled=${view.phase === 'running' || view.phase === 'stopping'}
+    @change=${(e: Event) => act.post({ type: 'choose', client: (e.target as HTMLSelectElement).value })}>
+    <option value="" disabled .selected=${!isChosen}>${t.library}</option>
+    ${libraries.map(({ id, title }) => html`<option value=${id} .selected=${id === view.client}>${say(frame, title)}</option>`)}
+  </select>`;
 }

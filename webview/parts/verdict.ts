@@ -1,7 +1,9 @@
 /** The verdict: what happened, in a sentence, whose line did it, and whether the lab had said so. */
+
 import { html, nothing, type TemplateResult } from 'lit';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
+import { libraryIn } from '../../src/protocol/libraries.ts';
 import { placeText } from '../format.ts';
 import { type Frame, say } from '../frame.ts';
 import { storyOf } from '../story/story.ts';
@@ -48,6 +50,8 @@ function links({ t, act, model }: Frame, { line, interval }: Verdict): TemplateR
 }
 
 function remarkOn({ t, model, view }: Frame, { outcome, expected }: Verdict): string | undefined {
+  // The lab has said nothing of what a library does.
+  if (model && libraryIn(model.header.lab, model.header.client)) return undefined;
   const own = model?.header.client === mine;
   if (own && outcome === 'violated' && !expected) return t.ownViolation;
   if (own && outcome === 'holds') return t.ownHold;

@@ -1,20 +1,19 @@
 /** ZooKeeper as a client's code is handed it: each request is told to the tracer, and so is what a watch tells. */
+
 import { AsyncResource } from 'node:async_hooks';
 import type { NodeStat, Watch, ZooKeeper } from '../../clients/api.ts';
 import type { Notice, Tracer } from '../../clients/tracer.ts';
 import type { ClientLink } from '../../protocol/client.ts';
 import type { ZooKeeperError } from './connector/failure.ts';
 import { openZooKeeper } from './connector/open.ts';
-
-/** After so much silence the server ends a session, ms: long enough for a busy machine, short enough to wait for. */
-const sessionTimeout = 3000;
+import { usualSessionTimeout } from './connector/protocol.ts';
 
 /**
  * Begins a session at a ZooKeeper through the lab's link.
  * @throws ZooKeeperFailure 'ConnectionLoss' when there is no session after twice its timeout
  */
 export async function connectZooKeeper(link: ClientLink, tracer: Tracer, service: string): Promise<ZooKeeper> {
-  const client = await openZooKeeper(`${link.host}:${link.port}`, link.sessionTimeout ?? sessionTimeout);
+  const client = await openZooKeeper(`${link.host}:${link.port}`, link.sessionTimeout ?? usualSessionTimeout);
   const tell = (): void => tracer.session(service, client.library, client.session);
   client.onState((state) => {
     if (state === 'connected') tell();

@@ -5,6 +5,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { relay } from '../../../src/clients/programs/relay.ts';
 import { Tracer } from '../../../src/clients/tracer.ts';
 import type { FromClient } from '../../../src/protocol/client.ts';
+import * as wire from '../../../src/servers/redis/connector/wire.ts';
 
 describe('what stands between a program and its Redis', () => {
   it('tells of its commands, and not of what its library says to keep the connection', async () => {
@@ -19,7 +20,7 @@ describe('what stands between a program and its Redis', () => {
         const within = AsyncLocalStorage.snapshot();
         const link = { kind: 'redis', host: '127.0.0.1', port } as const;
         const program = connect(
-          await relay({ link, tracer, service: 'redis', within: (act) => within(act), tell: assert.fail }),
+          await relay({ link, wire, tracer, service: 'redis', within: (_, act) => within(act), tell: assert.fail }),
           '127.0.0.1',
         );
         for (const command of ['*1\r\n$4\r\nPING\r\n', '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n']) {
@@ -52,7 +53,8 @@ describe('what stands between a program and its Redis', () => {
         link,
         tracer,
         service: 'redis',
-        within: (act) => act(),
+        wire,
+        within: (_, act) => act(),
         tell: (line) => told.push(line),
       });
       const program = connect(port, '127.0.0.1');

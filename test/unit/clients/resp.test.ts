@@ -1,7 +1,7 @@
 /** Redis's protocol, as the relay of programs reads it. */
 import assert from 'node:assert/strict';
-import { readMessage } from '../../../src/clients/programs/resp.ts';
 import { randomFrom } from '../../../src/engine/search/random.ts';
+import { readMessage } from '../../../src/servers/redis/connector/resp.ts';
 
 type Value = string | number | boolean | null | Value[];
 

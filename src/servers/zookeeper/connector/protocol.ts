@@ -1,6 +1,9 @@
 /** Numbers of ZooKeeper's protocol that both libraries hand through. Source: zookeeper.jute and ZooDefs of ZooKeeper 3.9. */
 import type { NodeMode, Watch, WatchEvent } from '../../../clients/api.ts';
 
+/** After so much silence the server ends a session, ms: long enough for a busy machine, short enough to wait for. */
+export const usualSessionTimeout = 3000;
+
 /** Flags of a create: 1 is ephemeral, 2 sequential. */
 export const modeFlags: Readonly<Record<NodeMode, number>> = {
   persistent: 0,

@@ -7,7 +7,7 @@ import org.redisson.client.RedisException;
 import org.redisson.config.Config;
 
 /** The RLock of Redisson, as a client of a lab. */
-public final class Lock {
+public final class Client {
     public static void main(String[] args) {
         var config = new Config();
         // 24 connections unless it is said: a process has one lock here.

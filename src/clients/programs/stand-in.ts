@@ -1,0 +1,68 @@
+/** Stands in for a file of TypeScript where a client's code is a program in any language. See docs/programs.md. */
+import type { Runs } from '../../protocol/client.ts';
+import { serviceName } from '../../protocol/servers.ts';
+import type { RedisMastersTools, WritingLock } from '../api.ts';
+import { Misfit, type RoleContext } from '../roles/role.ts';
+import { exchange } from './exchange.ts';
+import { Program } from './program.ts';
+import { relay } from './relay.ts';
+import { Tasks } from './tasks.ts';
+import { wireOf } from './wire.ts';
+
+/**
+ * Starts the program and waits until it is ready.
+ * @returns what such a file exports, and the links that its role is to connect by
+ * @throws Misfit when it cannot be started, or does not speak as it should
+ */
+export async function standIn(
+  file: string,
+  runs: Runs,
+  { name, links, tracer, call }: Omit<RoleContext, 'code'>,
+): Promise<Pick<RoleContext, 'code' | 'links'>> {
+  const tasks = new Tasks();
+  const environment: Record<string, string> = { CLIENT_NAME: name };
+  for (const [service, link] of Object.entries(links)) {
+    const wire = await wireOf(link.kind);
+    if (!wire) throw new Misfit(`Only TypeScript can reach ${serviceName(link.kind)} in a lab.`);
+    const port = await relay({ link, wire, tracer, service, within: tasks.within.bind(tasks), tell: console.error });
+    const isAlone = Object.values(links).filter(({ kind }) => kind === link.kind).length === 1;
+    for (const [ending, address] of Object.entries(wire.addresses({ ...link, port }, name))) {
+      for (const called of isAlone ? [service, link.kind] : [service])
+        environment[`${called.toUpperCase().replaceAll('-', '_')}_${ending}`] = address;
+    }
+  }
+  if ('part' in runs) environment.CALL_URL = await exchange(call, tasks);
+  const program = new Program(file, environment, tasks);
+  await program.begin({ name, ...('part' in runs ? { part: runs.part } : {}) });
+  return {
+    code:
+      'part' in runs
+        ? { [runs.part]: () => partOf(program, runs.operations) }
+        : { default: (tools: RedisMastersTools) => lockOf(program, tools) },
+    // Scenes wait until a Redis that was down can be reached again. Ours finds out; most libraries only when they are used.
+    links: Object.fromEntries(Object.entries(links).filter(([, { kind }]) => kind === 'redis')),
+  };
+}
+
+function lockOf(program: Program, { refusal }: RedisMastersTools): WritingLock {
+  return {
+    async acquire(key, ttl) {
+      const { ok, refused, token, fence, valid, lost } = await program.ask({ op: 'acquire', key, ttl });
+      if (typeof refused === 'string' || ok === false) throw refusal(refused ?? 'it answered "ok":false');
+      return {
+        lost,
+        ...(token ? { token } : {}),
+        ...(fence === undefined || fence === null ? {} : { fence }),
+        ...(typeof valid === 'number' ? { validUntil: performance.now() + valid } : {}),
+      };
+    },
+    write: async (key, value) => (await program.ask({ op: 'write', key, value })).ok !== false,
+    release: async (key) => (await program.ask({ op: 'release', key })).ok !== false,
+  };
+}
+
+function partOf(program: Program, operations: readonly string[]): object {
+  return Object.fromEntries(
+    operations.map((op) => [op, async (request: unknown = null) => (await program.ask({ op, request })).reply]),
+  );
+}

@@ -1,11 +1,11 @@
 /** Writes what is known of the labs without running one, and lists them wherever they are listed: `node scripts/catalogue.ts <file>`. */
 
-import { operationsTable } from './operations.ts';
 import { writeFile } from 'node:fs/promises';
 import { catalogueOf } from '../src/engine/catalogue.ts';
 import { labs } from '../src/labs/index.ts';
 import { bringUpToDate, withPart } from './generated.ts';
 import { listings } from './listings.ts';
+import { operationsTable } from './operations.ts';
 
 const file = process.argv[2];
 if (!file) throw new Error('usage: node scripts/catalogue.ts <file>');

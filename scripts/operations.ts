@@ -5,7 +5,10 @@ import type { Lab } from '../src/engine/lab.ts';
 import { type Language, text } from '../src/protocol/text.ts';
 import { root } from './setup/places.ts';
 
-const head = text('| lab | part and operations | servers | `--language` |', '| 实验 | 角色和操作 | 服务器 | `--language` |');
+const head = text(
+  '| lab | part and operations | servers | `--language` |',
+  '| 实验 | 角色和操作 | 服务器 | `--language` |',
+);
 const starters = { go: 'go', java: 'java', python: 'py' };
 
 const isThere = (...path: string[]): boolean => existsSync(join(root, 'src', ...path));
@@ -20,8 +23,15 @@ function rowOf({ id, scenes, services }: Lab): string {
   const reached = services.filter((service) => own.some(({ reaches }) => reaches?.includes(service.id) ?? true));
   if (!reached.every(({ kind }) => isThere('servers', kind, 'connector', 'wire.ts'))) return '';
   const lock = reached.some(({ kind }) => kind === 'postgres') ? 'acquire, write, release' : 'acquire, release';
-  const parts = new Set(own.map(({ runs }) => ('part' in runs ? `\`${runs.part}\`: ${runs.operations.join(', ')}` : lock)));
+  const parts = new Set(
+    own.map(({ runs }) => ('part' in runs ? `\`${runs.part}\`: ${runs.operations.join(', ')}` : lock)),
+  );
   const given = Object.entries(starters).filter(([, extension]) => isThere('labs', id, `exercise.${extension}`));
-  const cells = [[`[${id}](../src/labs/${id}/exercise.ts)`], [...parts], reached.map((one) => one.id), given.map(([name]) => name)];
+  const cells = [
+    [`[${id}](../src/labs/${id}/exercise.ts)`],
+    [...parts],
+    reached.map((one) => one.id),
+    given.map(([name]) => name),
+  ];
   return `| ${cells.map((cell) => cell.join(' · ')).join(' | ')} |\n`;
 }

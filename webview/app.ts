@@ -43,6 +43,7 @@ export class App {
   #heardAt = Number.NEGATIVE_INFINITY;
   #generation = 0;
   #parkedFor: Verdict | undefined;
+  #scrolledFor: Verdict | undefined;
   /** Something has changed since the panel was drawn. */
   #due = false;
   #awaitsFrame = false;
@@ -134,6 +135,7 @@ export class App {
     const frame = this.#frame(elapsed);
     render(this.#page(frame), this.#root);
     while (this.#isTooTall(frame)) render(this.#page({ ...frame, lanes: this.#fit.lanes }), this.#root);
+    this.#bringIntoSight(frame);
     const moving = frame.live || this.#playback.playing || this.#axisEnd !== goalOf(frame);
     this.#drawnAt = moving ? time : undefined;
     if (frame.live) this.#moveOn();
@@ -145,6 +147,13 @@ export class App {
     if (live || !model?.verdict) return false;
     const picture = this.#root.querySelector('.picture')?.getBoundingClientRect();
     return picture !== undefined && this.#fit.tighten(picture.bottom + scrollY, innerHeight);
+  }
+
+  /** Where even the least does not fit below the scene's words, those go out of sight: once for a verdict. */
+  #bringIntoSight({ model }: Frame): void {
+    if (this.#fit.lanes !== 'cramped' || model?.verdict === this.#scrolledFor) return;
+    this.#scrolledFor = model?.verdict;
+    for (const part of ['.picture', '.verdict']) this.#root.querySelector(part)?.scrollIntoView({ block: 'nearest' });
   }
 
   #frame(elapsed: number): Frame {

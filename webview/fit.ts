@@ -1,10 +1,13 @@
 /** Takes lanes out of the picture of a run that has ended until all that its story needs is on the screen at once. */
 import type { RunModel } from './model.ts';
 
-/** Which lanes are drawn: those of the story, of these only the clients', or none, which leaves the track of the playhead. */
-export type Lanes = 'story' | 'clients' | 'none';
+/**
+ * Which lanes are drawn beside those that the scene asks for: those of the story, of these only the clients', or none. 'cramped':
+ * none, and the story tells one moment at a time.
+ */
+export type Lanes = 'story' | 'clients' | 'none' | 'cramped';
 
-const fewer: Partial<Record<Lanes, Lanes>> = { story: 'clients', clients: 'none' };
+const fewer: Partial<Record<Lanes, Lanes>> = { story: 'clients', clients: 'none', none: 'cramped' };
 
 export class Fit {
   lanes: Lanes = 'story';

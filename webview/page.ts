@@ -15,7 +15,7 @@ import { sceneCard } from './parts/scene.ts';
 import { storyCard } from './parts/story.ts';
 import { tooltip } from './parts/tooltip.ts';
 import { verdictCard } from './parts/verdict.ts';
-import { moreLanes } from './timeline/more-lanes.ts';
+import { lookOf, moreLanes } from './timeline/more-lanes.ts';
 import { emptyTimeline, timeline } from './timeline/timeline.ts';
 import { cardsOf } from './views/views.ts';
 
@@ -47,7 +47,7 @@ export function run(frame: Frame, model: RunModel, between: unknown): TemplateRe
     <div class="lanes">${timeline(inCard(frame), model, difference?.here?.time)} ${moreLanes(frame, model)}</div> ${readOut(frame, model)}</section>`;
   const cards = [...besideCard(frame, inCard(frame), model), ...cardsOf(frame, model), momentCard(frame, model)];
   const isLive = model.verdict === undefined;
-  const asked = cards.find(({ isAsked }) => isAsked);
+  const asked = isLive || !lookOf(frame, model) ? cards.find(({ isAsked }) => isAsked) : undefined;
   const others = cards.filter((card) => card !== asked);
   return html`${verdict} ${asked ? drawCard(frame, asked, true) : nothing} ${picture} ${between}
     ${others.map((card) => drawCard(frame, card, isLive))}`;

@@ -25,6 +25,8 @@ export const storyEn = {
   writesOver: (who: string, whose: string) => `${who} writes over what ${whose} wrote`,
   isWithheld: (who: string) => `${who} knows that it is late, and writes nothing`,
   storeRefuses: (who: string) => `The store refuses ${who}’s write`,
+  watch: (n: number, nodes: number) =>
+    `${n} waiters watch ${nodes === 1 ? 'the same node' : `${nodes} different nodes`}`,
   wakes: (n: number) => (n === 1 ? 'One waiter is woken' : `${n} waiters are woken`),
   say: (words: Text) => words.en,
   /** It was started again. */

@@ -20,6 +20,7 @@ export const storyZhCn: StoryWords = {
   writesOver: (who, whose) => `${who} 的写入盖掉了 ${whose} 的`,
   isWithheld: (who) => `${who} 知道自己晚了，没有写入`,
   storeRefuses: (who) => `数据库拒绝了 ${who} 的写入`,
+  watch: (n, nodes) => `${n} 个等待者${nodes === 1 ? '监听的都是同一个节点' : `分别监听 ${nodes} 个节点`}`,
   wakes: (n) => `${n} 个等待者被唤醒`,
   say: (words) => words['zh-cn'],
   isBack: (who) => `${who} 重新上线`,

@@ -42,7 +42,7 @@ function noToken(events: readonly HistoryEvent[], { write, turn, state }: Taken)
       `${a} 的写入在 ${written} 到达存储，而存储无从知道它来迟了。`,
     );
   }
-  const over = formatDuration(turn.to);
+  const over = formatDuration(Math.min(turn.told ?? turn.to, state.time));
   return wasFrozen(events, a, turn.to)
     ? text(
         `${a}'s lock was over at ${over}, while ${a} was frozen. Its write at ${written} carried no token by which the store could have refused it.`,

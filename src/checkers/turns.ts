@@ -13,6 +13,8 @@ export interface Turn {
   readonly from: number;
   /** When it was over by the servers' word: given back, run out or lost; Infinity: it never was. */
   readonly to: number;
+  /** When the server told of the end of its session, which `to` puts earlier to be fair. */
+  readonly told?: number | undefined;
 }
 
 /** All turns at the lock `key`, in the order in which the servers gave them. */
@@ -24,6 +26,7 @@ export const turnsAtOneServer: TurnsOf = (events, key) =>
     .flatMap(({ invoke: { op, process }, grant }) => {
       if (!grant) return [];
       const to = Math.min(grant.leaseEnd, grant.gone?.at ?? Number.POSITIVE_INFINITY);
-      return [{ op, process, from: grant.state.time, to }];
+      const told = grant.gone?.cause === 'closeSession' ? grant.gone.at : undefined;
+      return [{ op, process, from: grant.state.time, to, told }];
     })
     .sort((a, b) => a.from - b.from);

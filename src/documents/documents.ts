@@ -42,7 +42,7 @@ export async function readDocument(dist: string, path: string, language: Languag
 
 /** A guide without what its headings say to the panel; a question that a scene answers names the scene by its title. */
 function forReader(guide: string): string {
-  const titles = new Map([...guide.matchAll(/^## (.+?) *\{#([\w-]+)\} *$/gm)].map(([, title, id]) => [id, title]));
+  const titles = new Map([...guide.matchAll(/^## (.+?) *\{#([\w-]+)[^}]*\} *$/gm)].map(([, title, id]) => [id, title]));
   return guide.replace(/^(#+ .+?) *\{([^}]+)\} *$/gm, (_, heading: string, given: string) => {
     const scene = /^scene=([\w-]+)/.exec(given)?.[1];
     const title = titles.get(scene);

@@ -55,6 +55,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
         title: text(a?.title ?? '', b?.title ?? ''),
         text: text(a?.text ?? '', b?.text ?? ''),
         processes: namesOf(processes),
+        ...(a?.look ? { look: a.look } : {}),
         ...(beyond ? { beyond } : {}),
       };
     }),

@@ -12,13 +12,19 @@ export interface Guide {
   readonly summary: string;
   /** Why the reference holds: the line that is quoted, with `>`, before the first scene. */
   readonly why?: string;
-  /** By the scene's id, from headings such as `## The wrong release {#wrong-release}`. */
-  readonly scenes: ReadonlyMap<string, { readonly title: string; readonly text: string }>;
+  /** By the scene's id, from headings such as `## The wrong release {#wrong-release look=A,redis}`. */
+  readonly scenes: ReadonlyMap<string, GuideScene>;
   /** The section `{#exercise}`: its first paragraph, and each of its `###` parts as a hint. */
   readonly exercise: { readonly text: string; readonly hints: readonly string[] };
   /** The section `{#interview}`; absent: this guide has none. */
   readonly card?: Card;
   readonly words: number;
+}
+
+interface GuideScene {
+  readonly title: string;
+  readonly text: string;
+  readonly look?: string[];
 }
 
 /** What is asked in an interview: the question (quoted, with `>`), the answer below it, and each `###` part as a question that follows. */
@@ -54,11 +60,11 @@ export function parseGuide(markdown: string, name: string): Guide {
   const title = /^# +(.+?) *$/m.exec(markdown)?.[1];
   if (!title) throw badGuide(`${name}: no title`, `${name}：没有标题`);
   const [head = '', ...sections] = markdown.split(/^## /m);
-  const scenes = new Map<string, { title: string; text: string }>();
+  const scenes = new Map<string, GuideScene>();
   let exercise = { text: '', hints: [] as string[] };
   let card: Card | undefined;
   for (const section of sections) {
-    const heading = /^(.+?) *\{#([\w-]+)\} *$/m.exec(section.split('\n', 1)[0] ?? '');
+    const heading = /^(.+?) *\{#([\w-]+)(?: +look=(\S+))?\} *$/m.exec(section.split('\n', 1)[0] ?? '');
     if (!heading?.[1] || !heading[2]) continue;
     if (heading[2] === 'exercise') {
       const [task = '', ...hints] = section.split(/^### .*$/m);
@@ -69,7 +75,8 @@ export function parseGuide(markdown: string, name: string): Guide {
       card = parseCard(section, `${name}#interview`);
       continue;
     }
-    scenes.set(heading[2], { title: heading[1], text: firstParagraph(section, `${name}#${heading[2]}`) });
+    const look = heading[3] ? { look: heading[3].split(',') } : {};
+    scenes.set(heading[2], { ...look, title: heading[1], text: firstParagraph(section, `${name}#${heading[2]}`) });
   }
   const words = markdown.split(/\s+/).length;
   const why = /^> *(.+)$/m.exec(head)?.[1];

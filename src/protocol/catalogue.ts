@@ -22,6 +22,8 @@ export const sceneInfo = v.object({
   /** What happens and what to look at; Markdown with `code` and **bold** only. */
   text: bilingual,
   processes: v.array(v.string()),
+  /** The lanes that its text asks to look at: a process, a server, or those rows of one that have a word in their key ('orders:prepared'). */
+  look: v.optional(v.array(v.string())),
   /** It shows what no client's code can mend: no part of the exercise. */
   beyond: v.optional(v.boolean()),
 });

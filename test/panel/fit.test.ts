@@ -11,6 +11,7 @@ import { onePanel } from './one-panel.ts';
 
 /** Of the panel beside the code, in a window of 1400 × 900. */
 const size = { width: 521, height: 798 } as const;
+const zoomed = { width: Math.floor(size.width / 1.5), height: size.height / 1.5 } as const;
 
 function isGreenReference({ header, events }: History): boolean {
   return (
@@ -51,6 +52,27 @@ describe('a run that has ended', function () {
         await look(`${name}, last moment`);
       }
       assert.deepEqual(below, []);
+    });
+
+    it(`has its verdict, its moment and what it asks to look at in sight at 150 %, on mine: ${lab.id}`, async () => {
+      const info = await describeLab(lab);
+      const panel = await open({ ...zoomed, reducedMotion: true });
+      const hidden: string[] = [];
+      for (const { id, look } of info.scenes) {
+        const { header, events } = recorded(`${lab.id}/${lab.clients[0]?.id}/${id}`);
+        await panel.snapshot(viewOf({ header: { ...header, client: 'mine' }, events }, { lab: info }));
+        const [verdict, asked] = await Promise.all(
+          ['.verdict', look ? '.picture .lanes' : '.card:not(.picture, .exercise, .is-folded)'].map((part) =>
+            panel.page.locator(part).boundingBox(),
+          ),
+        );
+        assert.ok(verdict && asked);
+        const out = Math.floor(Math.max(-verdict.y, asked.y + asked.height - zoomed.height));
+        if (out > 0) hidden.push(`${id}: ${out} px`);
+        const processes = look?.filter((name) => header.processes.includes(name)) ?? [];
+        assert.ok((await panel.page.locator('.picture .chip').count()) >= processes.length, id);
+      }
+      assert.deepEqual(hidden, []);
     });
   }
 });

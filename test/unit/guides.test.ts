@@ -28,7 +28,7 @@ function plainAsterisks(markdown: string): string[] {
 const code = (markdown: string): string[] =>
   (markdown.match(/```\w+\n.*?```/gs) ?? []).map((block) => block.replace(/(?:\/\/|--) .*/g, '').replace(/ +$/gm, ''));
 
-const ids = (markdown: string): string[] => markdown.match(/^#+ |\{[^}]+\}$/gm) ?? [];
+const ids = (markdown: string): string[] => markdown.replace(/ look=[^}]+/g, '').match(/^#+ |\{[^}]+\}$/gm) ?? [];
 
 describe('the guides', () => {
   it('would be caught with asterisks on the page', () => {

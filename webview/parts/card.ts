@@ -12,7 +12,7 @@ export interface Card {
   readonly now: string;
   /** Beside the title, in place of the time. */
   readonly aside?: unknown;
-  /** It is what the scenes that have it ask to look at: it stands above the timeline, and stays open when the run has ended. */
+  /** It is what the scenes that have it ask to look at, unless they name lanes: it stands above the timeline, and stays open when the run has ended. */
   readonly isAsked?: true;
   readonly body: () => unknown;
 }

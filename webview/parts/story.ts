@@ -30,9 +30,10 @@ export function storyCard(frame: Frame, model: RunModel): TemplateResult | typeo
     act.seek(moments[next]?.seen ?? at);
     buttons[next]?.focus();
   };
-  return html`<ol class="story" aria-label=${t.story.title} @keydown=${keys}>
+  return html`<ol class="story ${frame.lanes === 'cramped' ? 'cramped' : ''}" aria-label=${t.story.title} @keydown=${keys}>
     ${moments.map((moment, i) => item(frame, model, moment, i, now))}
-  </ol>`;
+  </ol>
+  ${frame.lanes === 'cramped' ? html`<p class="story-now" aria-hidden="true">${inline(moments[Math.max(now, 0)]?.tell(t.story) ?? '')}</p>` : nothing}`;
 }
 
 function item(frame: Frame, model: RunModel, moment: StoryMoment, index: number, now: number): TemplateResult {

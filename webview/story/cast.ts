@@ -1,20 +1,20 @@
 /** Whom a story is about: the lanes and rows that show it. */
 import type { RunModel } from '../model.ts';
-import type { ClientLane, KeyLane } from '../shapes.ts';
+import type { ClientLane, KeyLane, ServiceLane } from '../shapes.ts';
 import { remembered } from '../told.ts';
 import { storyOf } from './story.ts';
 
 export interface Cast {
   readonly clients: ReadonlySet<ClientLane>;
   readonly rows: ReadonlySet<KeyLane>;
-  /** Servers have lanes, whether or not anything is in them. */
-  readonly hasServers: boolean;
+  /** These have lanes, whether or not anything is in them. */
+  readonly servers: ReadonlySet<ServiceLane>;
 }
 
 /** So many clients of a lock are all shown. */
 const fewClients = 5;
-/** So many rows of services are shown, and of one service. */
-const most = { rows: 5, each: 2 } as const;
+/** So many rows of services are shown, of one service, and of those that a scene names. */
+const most = { rows: 5, each: 2, asked: 4 } as const;
 /** More of those who did the same say no more, as where many are woken. */
 const mostAlike = 2;
 
@@ -28,8 +28,21 @@ export const castOf = remembered((model): Cast | undefined => {
   const all = model.services.flatMap(({ keys }) => keys);
   const rows = model.header.parts ? rowsOf(model) : all;
   const isWhole = clients.length === model.clients.length && rows.length === all.length;
-  return isWhole ? undefined : { clients: new Set(clients), rows: new Set(rows), hasServers: true };
+  return isWhole ? undefined : { clients: new Set(clients), rows: new Set(rows), servers: new Set(model.services) };
 });
+
+/** The lanes that a scene asks to look at, as its `look` names them. */
+export function lookedAt(model: RunModel, look: readonly string[]): Cast {
+  const named = look.map((name) => name.split(/:(.*)/));
+  const rows = named.flatMap(([service = '', word = '']) =>
+    (model.service(service)?.keys ?? []).filter(({ key }) => key.includes(word)).slice(0, most.asked),
+  );
+  return {
+    clients: new Set(model.clients.filter(({ process }) => look.includes(process))),
+    rows: new Set(rows),
+    servers: new Set(named.flatMap(([service = '']) => model.service(service) ?? [])),
+  };
+}
 
 /** Rows of what the story is about, then those that changed while it went on. */
 function rowsOf(model: RunModel): KeyLane[] {

@@ -1,5 +1,6 @@
 /** What was done to the processes, links and servers of a run. */
 
+import { verbOf } from '../../src/protocol/commands.ts';
 import { blowOf } from '../../src/protocol/faults.ts';
 import { serviceName } from '../../src/protocol/servers.ts';
 import type { RunModel } from '../model.ts';
@@ -58,6 +59,26 @@ function isAlike(model: RunModel, a: Stretch, b: Stretch): boolean {
   return a.kind === b.kind && a.target !== b.target && b.from - a.from < together && alike;
 }
 
+/** A database tells of a prepared transaction when it is asked the next time, within this, ns. */
+const asked = 100e6;
+
+/** When databases told of what they had prepared just before `time`: until then the picture has nothing in doubt. */
+function preparedBefore({ moments }: RunModel, time: number): number[] {
+  const isPrepared = (service: string): boolean =>
+    moments.some(
+      (sent) =>
+        sent.type === 'invoke' &&
+        sent.service === service &&
+        sent.time < time &&
+        /PREPARE\b/.test(verbOf(String(sent.value))),
+    );
+  return moments.flatMap((told) =>
+    told.type === 'state' && told.cause === 'prepared' && told.time < time + asked && isPrepared(told.service)
+      ? told.time
+      : [],
+  );
+}
+
 function beatOf(model: RunModel, group: readonly Stretch[]): Beat {
   const [{ kind, target, from }] = group as readonly [Stretch, ...Stretch[]];
   const targets = [...new Set(group.map((fault) => fault.target))];
@@ -74,7 +95,7 @@ function beatOf(model: RunModel, group: readonly Stretch[]): Beat {
   const weight = mild ? weights.next : victim === 'client' ? weights.fault + 0.5 : weights.fault;
   return {
     time: from,
-    seen: Math.max(...group.map((fault) => fault.from)),
+    seen: Math.max(...group.map((fault) => fault.from), ...preparedBefore(model, from)),
     weight,
     who: [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,

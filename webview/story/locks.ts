@@ -9,7 +9,22 @@ import { type Beat, issuedBy, weights } from './beat.ts';
 const together = 300e6;
 
 export function lockBeats(model: RunModel): Beat[] {
-  return [...model.clients.flatMap((lane) => clientBeats(model, lane)), ...endBeats(model), ...wakeBeats(model)];
+  const beats = [...model.clients.flatMap((lane) => clientBeats(model, lane)), ...endBeats(model), ...wakeBeats(model)];
+  const crowd = crowdBeat(model);
+  return crowd ? [crowd, ...beats.filter(({ time }) => time > crowd.time)] : beats;
+}
+
+/** Where nothing befalls a queue and its lock is only handed on, the story begins when all stand in it. */
+function crowdBeat({ clients, faults, verdict }: RunModel): Beat | undefined {
+  if (faults.length > 0 || (verdict?.outcome !== 'holds' && verdict?.name !== 'thundering-herd')) return undefined;
+  const time = Math.min(...clients.flatMap(({ releases }) => releases[0]?.from ?? [])) - 1;
+  const isWatch = ({ args, to = time }: Operation): boolean =>
+    Array.isArray(args) && args.includes('watch') && to < time;
+  const watches = clients.flatMap(({ commands }) => commands.findLast(isWatch) ?? []);
+  if (watches.length < 3 || !Number.isFinite(time)) return undefined;
+  const nodes = new Set(watches.map(({ key }) => key)).size;
+  const [who, ops] = [watches.map(({ process }) => process), watches.map(({ op }) => op)];
+  return { time, weight: weights.follows, who, ops, tell: (t) => t.watch(watches.length, nodes) };
 }
 
 function clientBeats(model: RunModel, lane: ClientLane): Beat[] {

@@ -20,9 +20,9 @@ export function layoutOfServices(model: RunModel, width: number, cast: Cast | un
     y += clientRow.height;
     const bar = top + clientRow.above;
     const strip = bar + clientRow.bar + 2;
-    return { lane, top, bottom: y, bar, barHeight: clientRow.bar, strip, labels: y - 5 };
+    return { lane, top, bottom: y, bar, barHeight: clientRow.bar, strip, labels: y - 2 };
   });
-  const servers = cast?.hasServers === false ? [] : model.services;
+  const servers = model.services.filter((service) => cast?.servers.has(service) ?? true);
   const shownKeys = new Set([...(cast?.rows ?? [])].map(({ key }) => key));
   const services = servers.flatMap((service): ServiceGroup[] => {
     const keys = service.keys.map((lane, index) => ({ lane, index }));

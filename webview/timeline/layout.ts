@@ -84,12 +84,12 @@ export function layoutOfClients(model: RunModel, width: number, cast: Cast | und
     const top = y;
     y += size.row;
     const bar = top + size.above;
-    const labels = size.row >= 42 ? top + size.row - 5 : undefined;
+    const labels = size.row >= 42 ? top + size.row - 1 : undefined;
     return { lane, top, bottom: y, bar, barHeight: size.bar, strip: bar + size.bar + 3, labels };
   });
   y += 4;
   const flat = model.services.length > mostServers;
-  const servers = cast?.hasServers === false ? [] : model.services;
+  const servers = model.services.filter((service) => cast?.servers.has(service) ?? true);
   const services = servers.map((service, i): ServiceGroup => {
     if (flat) {
       const caption = i === 0 ? y + 13 : undefined;
@@ -102,15 +102,16 @@ export function layoutOfClients(model: RunModel, width: number, cast: Cast | und
     }
     const caption = y + 13;
     y += captionHeight + 2;
-    const keys: (KeyLane | undefined)[] = service.keys.length > 0 ? service.keys.slice(0, mostKeys) : [undefined];
-    const rows = keys.map((lane, index): KeyRow => {
+    const keys = service.keys.filter((lane) => cast?.rows.has(lane) ?? true).slice(0, mostKeys);
+    const rows = (keys.length > 0 ? keys : [undefined]).map((lane, place): KeyRow => {
+      const index = lane ? service.keys.indexOf(lane) : 0;
       // What a lock is called has room beside the server's name; other names stand above their rows.
-      const beside = index === 0;
+      const beside = place === 0;
       const bar = y + (beside ? 6 : keyRow.name);
       const below = bar + keyRow.bar;
       y = below + keyRow.labels;
-      const place = { caption: beside ? caption : bar - 4, beside, bar, barHeight: keyRow.bar, labels: below + 13 };
-      return { service, index, lane, ...place, shared: false };
+      const where = { caption: beside ? caption : bar - 4, beside, bar, barHeight: keyRow.bar, labels: below + 13 };
+      return { service, index, lane, ...where, shared: false };
     });
     return { service, caption, shared: false, rows };
   });

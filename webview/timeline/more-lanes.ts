@@ -2,18 +2,27 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import type { Frame } from '../frame.ts';
 import type { RunModel } from '../model.ts';
-import { type Cast, castOf } from '../story/cast.ts';
+import { type Cast, castOf, lookedAt } from '../story/cast.ts';
 
 /** What the person has opened goes by this name. */
 export const fold = 'lanes';
 
-/** Whose lanes are drawn: as many of the story's as there is room for. undefined: all that there are. */
-export function shownLanes({ folds, lanes }: Frame, model: RunModel): Cast | undefined {
-  if (folds.isOpen(fold)) return undefined;
-  const cast = castOf(model);
-  if (lanes === 'story') return cast;
-  const clients = lanes === 'none' ? [] : (cast?.clients ?? model.clients);
-  return { clients: new Set(clients), rows: new Set(), hasServers: false };
+/** The lanes that the scene of a run asks to look at; undefined: it names none. */
+export function lookOf({ view }: Frame, { header }: RunModel): readonly string[] | undefined {
+  return view.lab?.scenes.find(({ id }) => id === header.scene)?.look;
+}
+
+/** Whose lanes are drawn: those that the scene asks for, and as many of the story's as there is room for. undefined: all. */
+export function shownLanes(frame: Frame, model: RunModel): Cast | undefined {
+  const { folds, lanes } = frame;
+  const told = castOf(model);
+  if (folds.isOpen(fold) || (lanes === 'story' && !told)) return undefined;
+  const asked = lookedAt(model, lookOf(frame, model) ?? []);
+  if (lanes !== 'story' && lanes !== 'clients') return asked;
+  const clients = new Set([...asked.clients, ...(told?.clients ?? model.clients)]);
+  return lanes === 'story' && told
+    ? { ...told, clients, rows: new Set([...asked.rows, ...told.rows]) }
+    : { ...asked, clients };
 }
 
 /** Stands in the corner under the lanes' names. */

@@ -22,7 +22,7 @@ export function answersView(frame: Frame, model: RunModel): Card[] {
   const shown =
     isMixed(model) && frame.lanes !== 'story'
       ? answers.slice(-new Set(answers.map(({ process }) => process)).size)
-      : around(answers, frame.at, frame.lanes !== 'story');
+      : around(answers, frame.at, frame.lanes);
   const now = members.map(({ service, role }) => `${service} ${words.roles[role] ?? role}`).join(' · ');
   const body = (): TemplateResult => html`<ul class="ensemble">${members.map((one) => member(frame, one))}</ul>
     ${

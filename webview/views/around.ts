@@ -1,15 +1,16 @@
 /** Of a long list in order of time, the part that the playhead stands in. */
+import type { Lanes } from '../fit.ts';
 
 /** So many of a list are shown where it has all the room that it wants, and where the run is to fit the window. */
-const most = { roomy: 14, tight: 5 } as const;
+const most: Readonly<Record<Lanes, number>> = { story: 14, clients: 5, none: 5, cramped: 3 };
 
-/** @param at where the playhead is, ns; @param isTight it shares the window with all else that there is to see */
+/** @param at where the playhead is, ns */
 export function around<T extends { readonly time: number }>(
   items: readonly T[],
   at: number,
-  isTight: boolean,
+  lanes: Lanes,
 ): readonly T[] {
-  const count = isTight ? most.tight : most.roomy;
+  const count = most[lanes];
   const last = items.findLastIndex(({ time }) => time <= at);
   // What was last, with one that came before it and those that follow.
   const begin = Math.min(Math.max(0, last - 1), Math.max(0, items.length - count));

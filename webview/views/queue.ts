@@ -12,7 +12,7 @@ import { type Node, type QueueMoment, queuesAt, type SessionMoment, sessionsAt, 
 const slot = { width: 46, height: 62 } as const;
 const box = { width: 26, height: 22 } as const;
 /** What the card has beside the picture, px. */
-const padding = 52;
+const padding = 40;
 
 /** One that stands in the picture: a znode, or a client that watches without a znode of its own. */
 interface Standing {

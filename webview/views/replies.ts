@@ -14,7 +14,7 @@ export function repliesView(frame: Frame, model: RunModel): Card[] {
   const last = requests.at(-1);
   if (!last) return [];
   const all = requests.flatMap(({ handlings }) => handlings).sort((a, b) => a.time - b.time);
-  const shown = new Set(around(all, frame.at, frame.lanes !== 'story'));
+  const shown = new Set(around(all, frame.at, frame.lanes));
   const told = requests.filter(({ handlings }) => handlings.some((one) => shown.has(one)));
   const more = all.length - shown.size;
   const { alike, unlike, title } = frame.t.replies;

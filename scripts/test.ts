@@ -2,6 +2,7 @@
  * What `npm test` does once the dependencies are there: puts on the machine what the suites need, runs each stage as soon as
  * that is there, several side by side, and adds up.
  */
+import { availableParallelism } from 'node:os';
 import { end, endOnSignals, interrupted } from './setup/ending.ts';
 import { sweepWhenInterrupted } from './tests/interruption.ts';
 import { provide } from './tests/provide.ts';
@@ -23,8 +24,8 @@ sweepWhenInterrupted();
 
 const times: Time[] = [];
 const takeTurn = turns((text) => process.stdout.write(text));
-// Tests with servers wait for them, for leases and for limits a good part of the time.
-const laneOf = lanes(3);
+// No more than there are processors: each lane plays runs side by side until they come late, and servers do not tell when they do.
+const laneOf = lanes(availableParallelism() > 2 ? 3 : 2);
 
 async function setUp(needs: ReadonlyMap<string, Promise<unknown>>): Promise<void> {
   const turn = takeTurn();

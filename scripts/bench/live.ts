@@ -2,17 +2,20 @@
  * How soon what a client does is on the screen, the whole way: ten client processes, a real Redis, the lab process, the
  * host's end of it in this process, and the panel in a real browser, at about 1,000 events a second. Told of the first run in
  * a page, which has yet to be compiled, and of the next.
- * usage: node scripts/bench/live.ts
+ * usage: [CHROMIUM=/usr/bin/chromium] node scripts/bench/live.ts
  *
  * A client stamps its events; the page tells when the frame that has them is painted. The clocks are the machine's. Messages
  * reach the page as JSON over a connection, as those of VS Code's extension host do.
  */
+
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { setTimeout as delay } from 'node:timers/promises';
 import { LabProcess } from '../../src/host/lab-process.ts';
 import { Session } from '../../src/host/session.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
@@ -73,12 +76,24 @@ try {
   await lab.ask({ method: 'snapshot' });
   await lab.ask({ method: 'open', lab: 'busy' });
   await panel.page.evaluate('host.watch()');
+  await atRest();
   await measure('first');
   await measure('next');
 } finally {
   await lab.dispose();
   await browser.close();
   server.close();
+}
+
+/** A full Chromium goes on loading its own windows for seconds. An editor is long done with that when a scene is run. */
+async function atRest(): Promise<void> {
+  const idle = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
+  for (let second = 0; second < 60; second++) {
+    const before = idle();
+    await delay(1000);
+    if (idle() - before > 900) return;
+  }
+  throw new Error('The machine does not come to rest.');
 }
 
 async function measure(which: string): Promise<void> {

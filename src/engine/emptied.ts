@@ -5,6 +5,8 @@ import type { RunningService } from './run-options.ts';
 
 /** A server of ours that does not let itself be emptied for so long is started anew, ms. */
 const patience = 3000;
+/** One that has just been started may have been slow for no other reason than a busy machine, ms. */
+const afresh = 20_000;
 
 /**
  * Empties a server. One that cannot be (its password was changed, it is busy with an endless script, it was told to pause)
@@ -18,7 +20,7 @@ export async function emptied({ node, service }: RunningService, log: (line: str
     log(`${node.id} could not be emptied, and is started anew: ${error}`);
     await node.kill();
     await node.restart({ empty: true });
-    await within(patience, service.reset(node.endpoint));
+    await within(afresh, service.reset(node.endpoint));
   }
 }
 

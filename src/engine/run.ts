@@ -1,29 +1,27 @@
 /** One execution of a scene: clients are forked, the scene is played, the history is judged, everything is ended. */
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Judgement } from '../checkers/judgement.ts';
 import { placesOf } from '../checkers/places.ts';
 import { Link } from '../network/link.ts';
-import { HumanError, reportOf } from '../protocol/errors.ts';
+import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
-import type { HistoryEvent, Verdict } from '../protocol/history.ts';
+import type { Verdict } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import type { Endpoint, Observation, Seen } from '../servers/service.ts';
 import { Turns } from '../turns.ts';
 import { Cast } from './cast.ts';
 import { emptied } from './emptied.ts';
 import { Faults } from './faults.ts';
-import { isExpected, type Scene } from './lab.ts';
+import { isExpected } from './lab.ts';
 import { Leaders } from './leaders.ts';
 import { Logins } from './logins.ts';
-import { tolerable } from './pace.ts';
+import { outcomeOf } from './outcome.ts';
 import { connectionsOf, namesOf, partsOf } from './participants.ts';
 import { Recorder } from './recorder.ts';
 import type { RunningService, RunOptions } from './run-options.ts';
 import type { Ended } from './side-by-side.ts';
 import { Stage } from './stage.ts';
 import { stateOf } from './state.ts';
-import { TroubleError } from './trouble.ts';
 
 /** Longest that a scene may take, ms; no scene of ours takes 10 s. */
 const limit = 60_000;
@@ -271,53 +269,13 @@ export class Run {
     // A run that failed before it began has a history too: one that says why.
     const recorder = this.#recorder ?? (await this.#begin(undefined));
     const events = recorder.sorted();
-    const judgement = this.#outcome(failure, events);
+    const judgement = outcomeOf(scene, events, failure, this.#late);
     const expected = isExpected(scene, { client: client.id, faultless }, judgement.outcome);
     const places = placesOf(events, judgement.operations);
     recorder.record({ type: 'verdict', time: recorder.now(), expected, ...judgement, places });
     this.#verdict = recorder.sorted().findLast((event) => event.type === 'verdict');
     return this.#verdict as Verdict;
   }
-
-  #outcome(failure: unknown, events: readonly HistoryEvent[]): Outcome {
-    const isDisturbed = failure === undefined || disturbances.includes(reportOf(failure).code);
-    if (isDisturbed && this.#late > tolerable) return starved(this.#late);
-    return failure === undefined ? this.#options.scene.judge(events) : unjudged(failure, this.#options.scene, events);
-  }
-}
-
-type Outcome = Omit<Judgement, 'outcome' | 'name'> & Pick<Verdict, 'outcome' | 'name' | 'reason'>;
-
-/** What may come of a violation that was proven before: the violation is the verdict then. */
-const consequences = ['scene-stuck', 'operation-failed', 'hung', 'threw'];
-
-/** What may come of it that somebody got his turn too late. */
-const disturbances = ['scene-stuck', 'operation-failed', 'threw'];
-
-/** The verdict of a run that did not come to its end. */
-function unjudged(failure: unknown, scene: Scene, events: readonly HistoryEvent[]): Outcome {
-  const { code: reason, text: sentence, next: cause } = reportOf(failure);
-  if (consequences.includes(reason)) {
-    const judgement = scene.judge(events);
-    if (judgement.outcome === 'violated') return judgement;
-  }
-  const line = failure instanceof TroubleError ? failure.line : undefined;
-  return { outcome: 'aborted', reason, sentence, cause, operations: [], line };
-}
-
-/** Leases and limits went on while somebody waited for a processor: what came of that is nobody's doing. */
-function starved(late: number): Outcome {
-  const seconds = (late / 1000).toFixed(2);
-  return {
-    outcome: 'aborted',
-    reason: 'starved',
-    sentence: text(
-      `This machine was too busy: a process of this run waited ${seconds} s for its turn, so it says nothing about the code.`,
-      `这台机器太忙：有进程等了 ${seconds} 秒才轮到执行，这次运行不能说明代码的对错。`,
-    ),
-    cause: text('Run the scene again when less is going on.', '请在机器空闲一些时重新运行场景。'),
-    operations: [],
-  };
 }
 
 function timeout(): HumanError {

@@ -166,14 +166,14 @@ export async function acquireFencedLock(
 ): Promise<FencedLock> {
   const { ttl, retry = 50, signal } = options;
   signal?.throwIfAborted();
-  const token = randomBytes(20).toString('hex');
+  const token = newToken();
   try {
     for (;;) {
       const sent = performance.now();
       const asked = redis.eval(acquireScript, 2, key, fenceKey(key), token, String(ttl));
       // An answer that takes as long as the lease is worth nothing.
       const answer = await within(ttl, asked, signal).catch(unlessPassing);
-      const [fence = 0, left = fence && ttl] = [answer ?? 0].flat() as number[];
+      const [fence, left = fence && ttl] = (Array.isArray(answer) ? answer : [answer ?? 0]) as [number, number?];
       const validUntil = sent + left;
       if (performance.now() < validUntil) return new FencedLock(redis, key, token, fence, validUntil - ttl, options);
       await pause(retry * (0.5 + Math.random() / 2), undefined, signal ? { signal } : {});
@@ -191,6 +191,16 @@ export async function acquireFencedLock(
  */
 export function fenceKey(key: string): string {
   return /^[^{]*\{[^}]+\}/.test(key) ? `${key}:fence` : `{${key}}:fence`;
+}
+
+let unused = '';
+
+/** Asking the system for random bytes takes longer than all else that is done here, so it is asked for many at once. */
+function newToken(): string {
+  unused ||= randomBytes(20 * 100).toString('hex');
+  const token = unused.slice(0, 40);
+  unused = unused.slice(40);
+  return token;
 }
 
 /** What may be otherwise at the next try is let pass: no answer, or one of a Redis that will be well. @throws every other error */

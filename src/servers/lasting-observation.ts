@@ -1,6 +1,6 @@
 /** An observation that outlives its connection: a server that steps down, or loses sight of the others, hangs up on everybody. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { within } from './limit.ts';
+import { NoAnswer, within } from './limit.ts';
 import type { Observation, Seen } from './service.ts';
 
 /** Begins an observation and, if it was begun, calls `onBroken` once when its connection breaks, also by its being closed. */
@@ -31,7 +31,7 @@ class LastingObservation implements Observation {
   }
 
   async look(): Promise<void> {
-    await (await within(patience, this.#current, () => new Error('no answer'))).look();
+    await (await within(patience, this.#current, () => new NoAnswer())).look();
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,15 @@
 /** Waits that end: a limit on a promise, and trying again until something answers. */
 import { setTimeout as delay } from 'node:timers/promises';
 
+/** A server has not answered the lab in time. By the name that `AbortSignal.timeout` has for it. */
+export class NoAnswer extends Error {
+  override readonly name = 'TimeoutError';
+
+  constructor(message = 'no answer') {
+    super(message);
+  }
+}
+
 /**
  * The promise's outcome, or a rejection with `late()` after `ms` milliseconds, or with the signal's reason when it aborts.
  * The promise itself is not stopped; what it rejects with later is ignored.

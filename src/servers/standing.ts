@@ -38,8 +38,12 @@ export async function observeStanding(
   };
 }
 
-/** Both of them as one. */
-export function together(one: Observation, other: Observation): Observation {
+/** Both of them as one. @throws what keeps the second from beginning; the first is closed then */
+export async function together(one: Observation, second: Promise<Observation>): Promise<Observation> {
+  const other = await second.catch(async (error) => {
+    await one.close();
+    throw error;
+  });
   return {
     look: async () => void (await Promise.all([one.look(), other.look()])),
     close: async () => void (await Promise.all([one.close(), other.close()])),

@@ -34,7 +34,7 @@ describe('Break My Code in a real VS Code', function () {
     await window.openExercise();
     await window.command('Distributed Lab: Break My Code');
     const input = window.page.locator('.quick-input-widget input[type="text"]');
-    await input.fill('80');
+    await input.fill('180');
     await window.screenshot('break-asked');
     await window.page.keyboard.press('Enter');
     const message = window.message('Found after');

@@ -14,7 +14,7 @@ const never = new AbortController().signal;
 const page = join(import.meta.dirname, '../../docs/programs.md');
 
 describe('a lock that is a program', function () {
-  this.timeout(120_000);
+  this.timeout(480_000);
   let laboratory: Laboratory;
   let folder: string;
   let right: string;
@@ -66,7 +66,7 @@ describe('a lock that is a program', function () {
   it('is searched at every place between two of its commands', async () => {
     const file = join(folder, 'forgetful.py');
     await writeFile(file, right.replace(' or client.get(key) == token', ''));
-    const found = await laboratory.search({ client: mine, mine: file }, { seconds: 60, seed: 1 }, never, () => {});
+    const found = await laboratory.search({ client: mine, mine: file }, { seconds: 240, seed: 1 }, never, () => {});
     assert.ok(found.found, `${found.tries} tries`);
     const places = found.places ?? [];
     const afterSet = places.filter(

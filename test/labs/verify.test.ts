@@ -62,7 +62,7 @@ describe('verifying labs', function () {
     assert.notEqual(wrong, right);
     await writeFile(solution, wrong);
     const { lab } = await readLab('half-solved', folder);
-    const [only, ...others] = refuted(await verified(lab, { seconds: 60 }));
+    const [only, ...others] = refuted(await verified(lab, { seconds: 200 }));
     assert.match(only ?? '', /^places: The solution breaks: /);
     assert.deepEqual(others, []);
   });

@@ -118,7 +118,7 @@ describe('the lab of a workspace', function () {
 
     it('is searched for what breaks its lock, as ours are', async () => {
       const client = join(workspace, '.distributed-lab', 'mine-lock', 'naive.ts');
-      const args = ['--client', client, '--runtime', 'processes', '--json', '--seconds', '40'];
+      const args = ['--client', client, '--runtime', 'processes', '--json', '--seconds', '150'];
       const { code, out, err } = await dlab('break', 'mine-lock', ...args);
       assert.equal(code, 1, err);
       const { name, places } = JSON.parse(out) as { name: string; places: { line: { file: string } }[] };

@@ -117,5 +117,8 @@ export async function observeConsul(
 ): Promise<Observation> {
   const catalog = await new CatalogObserver(endpoint, prefixes, saw).start();
   if (!prefixes.includes(standingKey)) return catalog;
-  return together(catalog, await observeStanding(() => standingOf(endpoint), askEvery, saw));
+  return together(
+    catalog,
+    observeStanding(() => standingOf(endpoint), askEvery, saw),
+  );
 }

@@ -1,6 +1,6 @@
 /** One connection to a MariaDB, for the lab's own use: every wait is limited. */
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { within } from '../limit.ts';
+import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 
 const limit = 5000;
@@ -37,7 +37,7 @@ export async function rowsOf<Row>(
   values: readonly (string | number)[] = [],
 ): Promise<Row[]> {
   const answer = client.query<RowDataPacket[]>(statement, [...values]);
-  const [rows] = await within(limit, answer, () => new Error('no answer'));
+  const [rows] = await within(limit, answer, () => new NoAnswer());
   return rows as Row[];
 }
 
@@ -53,5 +53,5 @@ export async function withMariaDb<T>(endpoint: Endpoint, use: (client: Connectio
 
 /** Says goodbye, but does not wait for a server that is frozen. */
 export async function disconnect(client: Connection): Promise<void> {
-  await within(500, client.end(), () => new Error('no answer')).catch(() => client.destroy());
+  await within(500, client.end(), () => new NoAnswer()).catch(() => client.destroy());
 }

@@ -1,7 +1,7 @@
 /** One connection to a Postgres, for the lab's own use: every wait is limited. */
 import type { Client } from 'pg';
 import { claimMark } from '../claims.ts';
-import { within } from '../limit.ts';
+import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 
 const limit = 5000;
@@ -40,5 +40,5 @@ export async function withPostgres<T>(endpoint: Endpoint, use: (client: Client) 
 
 /** Says goodbye, but does not wait for a server that is frozen. */
 export async function disconnect(client: Client): Promise<void> {
-  await within(500, client.end(), () => new Error('no answer')).catch(() => client.connection.stream.destroy());
+  await within(500, client.end(), () => new NoAnswer()).catch(() => client.connection.stream.destroy());
 }

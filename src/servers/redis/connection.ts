@@ -1,6 +1,6 @@
 /** One connection to a Redis, for the lab's own use: no queue, no resending, every wait limited. */
 import type { Redis } from 'ioredis';
-import { within } from '../limit.ts';
+import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 
 /** How long one command of ours may take before it counts as not answered, ms. */
@@ -38,7 +38,7 @@ export async function connectRedis(endpoint: Endpoint, patient = false): Promise
   });
   try {
     const answered = redis.connect().then(() => redis.ping());
-    await within(2 * commandLimit, answered, () => new Error('no answer'));
+    await within(2 * commandLimit, answered, () => new NoAnswer());
     return redis;
   } catch (error) {
     redis.disconnect();

@@ -3,7 +3,7 @@
  * Source: node-zookeeper-client 1.1.3, which has no types and tries to connect for ever.
  */
 import type { Socket } from 'node:net';
-import { within } from '../limit.ts';
+import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 
 export interface NodeStat {
@@ -64,7 +64,7 @@ export class ZooKeeperSession {
     const connected = new Promise<void>((resolve) => client.once('connected', resolve));
     client.connect();
     try {
-      await within(limit, connected, () => new Error('no session'));
+      await within(limit, connected, () => new NoAnswer('no session'));
       return session;
     } catch (error) {
       session.#destroy();
@@ -101,14 +101,14 @@ export class ZooKeeperSession {
     this.#client.getData(path, watcher, (error, data, stat) =>
       error ? reject(error) : resolve({ data: data?.toString('utf8') ?? '', stat }),
     );
-    return within(this.#limit, promise, () => new Error('no answer'));
+    return within(this.#limit, promise, () => new NoAnswer());
   }
 
   /** Ends the session at the server, within 500 ms; whatever happens, nothing of it remains here. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#client.once('disconnected', resolve));
     this.#client.close();
-    await within(500, closed, () => new Error('no answer')).catch(() => {});
+    await within(500, closed, () => new NoAnswer()).catch(() => {});
     this.#destroy();
   }
 
@@ -123,7 +123,7 @@ export class ZooKeeperSession {
   #ask<T>(call: (done: (error: Exception | null, result?: T) => void) => void): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     call((error, result) => (error ? reject(error) : resolve(result as T)));
-    return within(this.#limit, promise, () => new Error('no answer'));
+    return within(this.#limit, promise, () => new NoAnswer());
   }
 }
 

@@ -1,5 +1,7 @@
 /** ZooKeeper's four-letter words: one question, one answer, one connection. Source: ZooKeeper Administrator's Guide. */
+
 import { createConnection } from 'node:net';
+import { NoAnswer } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 
 /**
@@ -11,7 +13,7 @@ import type { Endpoint } from '../service.ts';
 export function fourLetterWord(endpoint: Endpoint, word: string, limit = 500): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const socket = createConnection({ host: endpoint.host, port: endpoint.port });
-  const timer = setTimeout(() => socket.destroy(new Error('no answer')), limit);
+  const timer = setTimeout(() => socket.destroy(new NoAnswer()), limit);
   let answer = '';
   socket.setEncoding('utf8');
   socket.on('connect', () => socket.write(word));
@@ -21,7 +23,7 @@ export function fourLetterWord(endpoint: Endpoint, word: string, limit = 500): P
   socket.on('error', reject);
   socket.on('close', () => {
     clearTimeout(timer);
-    if (answer === '') reject(new Error('no answer'));
+    if (answer === '') reject(new NoAnswer());
     else resolve(answer);
   });
   return promise;

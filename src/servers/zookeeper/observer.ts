@@ -254,7 +254,10 @@ export async function observeZooKeeper(
 ): Promise<Observation> {
   const nodes = await observeLastingly((told, onBroken) => observeSession(endpoint, prefixes, told, onBroken), saw);
   if (!prefixes.includes(standingKey)) return nodes;
-  return together(nodes, await observeStanding(() => standingOf(endpoint), askEvery, saw));
+  return together(
+    nodes,
+    observeStanding(() => standingOf(endpoint, serveLimit), askEvery, saw),
+  );
 }
 
 async function observeSession(

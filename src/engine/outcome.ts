@@ -1,0 +1,58 @@
+/** What is said of a run: its scene's judgement, or why there is none. */
+import type { Judgement } from '../checkers/judgement.ts';
+import { reportOf } from '../protocol/errors.ts';
+import type { HistoryEvent, Verdict } from '../protocol/history.ts';
+import { type Text, text } from '../protocol/text.ts';
+import type { Scene } from './lab.ts';
+import { tolerable } from './pace.ts';
+import { TroubleError } from './trouble.ts';
+
+type Outcome = Omit<Judgement, 'outcome' | 'name'> & Pick<Verdict, 'outcome' | 'name' | 'reason'>;
+
+/** What may come of a violation that was proven before: the violation is the verdict then. */
+const consequences = ['scene-stuck', 'operation-failed', 'hung', 'threw'];
+
+/** What may come of it that somebody got his turn too late. */
+const disturbances = ['scene-stuck', 'operation-failed', 'threw'];
+
+/**
+ * @param failure what ended it before its time
+ * @param late the latest turn in it came so much too late, ms
+ */
+export function outcomeOf(scene: Scene, events: readonly HistoryEvent[], failure: unknown, late: number): Outcome {
+  if (failure instanceof Error && failure.name === 'TimeoutError') return starved(slowServer);
+  const isDisturbed = failure === undefined || disturbances.includes(reportOf(failure).code);
+  if (isDisturbed && late > tolerable) return starved(waited(late));
+  return failure === undefined ? scene.judge(events) : unjudged(failure, scene, events);
+}
+
+/** The verdict of a run that did not come to its end. */
+function unjudged(failure: unknown, scene: Scene, events: readonly HistoryEvent[]): Outcome {
+  const { code: reason, text: sentence, next: cause } = reportOf(failure);
+  if (consequences.includes(reason)) {
+    const judgement = scene.judge(events);
+    if (judgement.outcome === 'violated') return judgement;
+  }
+  const line = failure instanceof TroubleError ? failure.line : undefined;
+  return { outcome: 'aborted', reason, sentence, cause, operations: [], line };
+}
+
+/** Leases and limits went on while somebody waited for a processor: what came of that is nobody's doing. */
+function starved(sentence: Text): Outcome {
+  const cause = text('Run the scene again when less is going on.', '请在机器空闲一些时重新运行场景。');
+  return { outcome: 'aborted', reason: 'starved', sentence, cause, operations: [] };
+}
+
+function waited(late: number): Text {
+  const seconds = (late / 1000).toFixed(2);
+  return text(
+    `This machine was too busy: a process of this run waited ${seconds} s for its turn, so it says nothing about the code.`,
+    `这台机器太忙：有进程等了 ${seconds} 秒才轮到执行，这次运行不能说明代码的对错。`,
+  );
+}
+
+/** A server does not tell how long it waits for its turns. */
+const slowServer = text(
+  'A server did not answer the lab in time, so this run says nothing about the code.',
+  '有台服务器没能及时应答，这次运行不能说明代码的对错。',
+);

@@ -36,7 +36,7 @@ export function rowText(key: string, value: string): string {
   }
 }
 
-const stateNames: readonly string[] = ['state', 'status', 'groups', 'checks'];
+const stateNames: readonly string[] = ['state', 'status', 'groups', 'checks', 'order_id'];
 
 /** As Postgres writes a moment in JSON, by the wall clock. */
 const timestamp = /^\d{4}-\d\d-\d\dT(\d\d:\d\d:\d\d(?:\.\d{1,3})?)\d*(?:[+-]\d\d:\d\d|Z)?$/;

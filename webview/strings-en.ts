@@ -22,7 +22,7 @@ export const en = {
   notAsExpected: 'not what the lab says',
   serviceStates: { stopped: 'stopped', starting: 'starting', ready: 'ready', failed: 'failed' },
   clientCount: (n: number) => (n === 1 ? '1 client' : `${n} clients`),
-  spokenBy: (library: string) => `by ${library}`,
+  spokenBy: (library: string) => `client library ${library}`,
   run: 'Run scene',
   stop: 'Stop',
   stopping: 'Stopping',
@@ -264,7 +264,7 @@ export const en = {
   answers: {
     title: 'Who answered',
     /** Over the table: when, who, at which server, what, and whether that was right. */
-    columns: ['at', 'asked by', 'of', 'answer', ''],
+    columns: ['asked at', 'by', 'of', 'answer', ''],
     /** By what a server takes itself for. */
     roles: byName({ leader: 'leads', follower: 'follows', undecided: 'has no leader' }),
     right: 'right',
@@ -385,7 +385,7 @@ export const en = {
   /** What the read-out says of the lab's operations as they begin and end. */
   does: {
     acquire: { invoke: 'asks for', ok: 'now holds' },
-    release: { invoke: 'gives up', ok: 'has given up' },
+    release: { invoke: 'gives back', ok: 'has given back' },
     work: { invoke: 'begins to work on', ok: 'has done its work on' },
   },
   /** After the beginning of a list. */

@@ -27,6 +27,8 @@ export const storyEn = {
   storeRefuses: (who: string) => `The store refuses ${who}’s write`,
   watch: (n: number, nodes: number) =>
     `${n} waiters watch ${nodes === 1 ? 'the same node' : `${nodes} different nodes`}`,
+  rejoins: (server: string) => `${server} reaches the other servers again`,
+  looksAgain: (who: string) => `${who} is woken, looks at the queue again, and waits on`,
   wakes: (n: number) => (n === 1 ? 'One waiter is woken' : `${n} waiters are woken`),
   say: (words: Text) => words.en,
   /** It was started again. */

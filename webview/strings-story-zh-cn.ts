@@ -21,6 +21,8 @@ export const storyZhCn: StoryWords = {
   isWithheld: (who) => `${who} 知道自己晚了，没有写入`,
   storeRefuses: (who) => `数据库拒绝了 ${who} 的写入`,
   watch: (n, nodes) => `${n} 个等待者${nodes === 1 ? '监听的都是同一个节点' : `分别监听 ${nodes} 个节点`}`,
+  rejoins: (server) => `${server} 和其他节点恢复了连接`,
+  looksAgain: (who) => `${who} 被唤醒，重新看了一遍队列，继续等`,
   wakes: (n) => `${n} 个等待者被唤醒`,
   say: (words) => words['zh-cn'],
   isBack: (who) => `${who} 重新上线`,

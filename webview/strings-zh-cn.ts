@@ -235,7 +235,7 @@ export const zhCn: Strings = {
   },
   answers: {
     title: '谁回答了',
-    columns: ['时刻', '谁问', '问谁', '回答', ''],
+    columns: ['何时问', '谁问', '问谁', '回答', ''],
     roles: { leader: 'Leader', follower: 'Follower', undecided: '没有 Leader' },
     right: '正确',
     outdated: (age) => `已过期 ${age}`,

@@ -24,7 +24,11 @@ export function judgeCost(events: readonly HistoryEvent[], key: string, { most, 
   }
   const figures = { commands, handoverP50: p50, handoverP99: p99, fairness };
   if (commands <= most) {
-    return { outcome: 'holds', name: 'no-polling', sentence: quiet(cost, p50, p99), operations: [], figures };
+    const cause = text(
+      'Nobody asked again and again: a waiter is told when it is its turn.',
+      '没有人反复去问：轮到谁，就通知谁。',
+    );
+    return { outcome: 'holds', name: 'no-polling', sentence: quiet(cost, p50, p99), cause, operations: [], figures };
   }
   const { op, time } = dearest.acquire.invoke;
   const line = placesOf(events, [op])[0]?.line;

@@ -61,8 +61,16 @@ function numberOf(option: string, raw: string | undefined, least: number, most: 
 }
 
 function jsonLine(about: object, result: SearchResult): string {
-  const { found, seed, tries, ms } = result;
-  const common = { ...about, found, seed, tries, ms, ...(result.places ? { places: placesOf(result.places) } : {}) };
+  const { found, seed, tries, ms, orders } = result;
+  const common = {
+    ...about,
+    found,
+    seed,
+    tries,
+    ms,
+    orders,
+    ...(result.places ? { places: placesOf(result.places) } : {}),
+  };
   if (!result.found) return `${JSON.stringify(common)}\n`;
   const { verdict, shrunk, faults, playbacks, file } = result;
   const line = {

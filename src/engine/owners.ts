@@ -35,10 +35,9 @@ export class Owners {
 
   /** A hash names its owner in a field or in a field's value; what a script has put together, in one of its parts ('<token>:7'). */
   #ofParts(value: string): string | null {
-    const parts = value.startsWith('{')
-      ? partsOf(value)
-      : value.split(/[:|,;/\s]/).filter((part) => !/^\d*$/.test(part));
-    const owners = new Set(parts.flatMap((part) => this.#named(part) ?? []));
+    const parts = value.startsWith('{') ? partsOf(value) : value.split(/[:|,;/\s]/);
+    // A number counts something: anybody may have sent the same.
+    const owners = new Set(parts.flatMap((part) => (/^\d*$/.test(part) ? [] : (this.#named(part) ?? []))));
     const [owner, another] = owners;
     return owner !== undefined && another === undefined ? owner : null;
   }

@@ -35,11 +35,10 @@ function wrong(miscount: Miscount): Text {
       );
     }
     case 'never': {
-      const { id, time } = miscount.wanted;
-      const at = formatDuration(time);
+      const { id } = miscount.wanted;
       return text(
-        `${id} was committed at ${at}, but no book ever left the stock for it.`,
-        `${id} 在 ${at} 就下单成功了，库存却始终没有出库。`,
+        `${id} was committed, but no book ever left the stock for it.`,
+        `${id} 下单成功了，库存却始终没有出库。`,
       );
     }
   }

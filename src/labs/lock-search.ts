@@ -1,10 +1,12 @@
 /** The workload on which a lock is searched for what breaks it: all clients take turns under one key. */
+
 import { judgeLockUnderFaults } from '../checkers/judge-lock-under-faults.ts';
 import { judgeQuorumUnderFaults } from '../checkers/judge-quorum.ts';
 import { judgeWrites, type WritesOptions } from '../checkers/judge-writes.ts';
 import type { Judgement } from '../checkers/judgement.ts';
 import { byLeader } from '../checkers/leader.ts';
 import { clients } from '../engine/participants.ts';
+import type { Race } from '../engine/search/race.ts';
 import type { Random } from '../engine/search/random.ts';
 import type { FaultRange, MomentRange } from '../engine/search/schedule.ts';
 import type { Trials } from '../engine/search/trial.ts';
@@ -66,6 +68,10 @@ export function lockSearch(search: LockSearch): Workload {
       ...(follower ? failovers(follower, kept) : []),
     ],
     trials: trialsOn(services, kept, sessionTimeout !== undefined),
+    // Of several servers each gets a command at once, and the bound would be over before anything is decided.
+    ...(services.length === 1
+      ? { race: raceFor(key, { ms: work.least, lease: 2 * asked }, writes, kept + slack) }
+      : {}),
     async play(stage, random, calm) {
       const tasksFor = (name: string): Task[] => {
         const tasks = tasksOf(random).map((ms) => ({ ms, lease: asked }));
@@ -95,6 +101,28 @@ export function lockSearch(search: LockSearch): Workload {
       }
     },
     judge: (events) => judge(events, search, kept + slack - 100),
+  };
+}
+
+/** A and B come for the lock at once. @param quiet it ends when nothing has happened for so long, ms */
+function raceFor(key: string, task: Task, writes: boolean, quiet: number): Race {
+  return {
+    rivals: [{ process: 'A' }, { process: 'B' }],
+    // A queue takes more commands than a lease does.
+    commands: task.lease === 0 ? 5 : 3,
+    alike: true,
+    async play(stage) {
+      const standstill = watchForStandstill(stage, quiet);
+      const take = (name: string): Promise<void> =>
+        Promise.race([
+          new Turns(stage, key, { client: stage.client(name), tasks: [task], writes }).takeOnce(),
+          standstill.reached,
+        ]);
+      // What is done only the first time, as a script that is loaded, is done by then.
+      await take('C');
+      await Promise.all(['A', 'B'].map(take));
+      standstill.end();
+    },
   };
 }
 
@@ -269,6 +297,8 @@ function trialsOn(services: readonly string[], kept: number, hasSession: boolean
     visited: [{ process: 'A' }, { process: 'B', during: ['acquire'] }],
     each: [
       { name: 'answer-lost', links, until: { reply: true, most: kept } },
+      // No lease ends what a lost request leaves behind.
+      ...(hasSession ? [{ name: 'requests-lost', links, until: { most: kept / 10 } } as const] : []),
       { name: 'clock-ahead' },
       { name: 'clock-behind' },
       { name: 'stands-still', until: { moment: othersGot, most: 2 * kept } },

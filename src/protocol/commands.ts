@@ -21,3 +21,15 @@ const verb = /^\s*((?:commit|rollback)\s+prepared|prepare\s+transaction|xa\s+[a-
 export function verbOf(statement: string): string {
   return (verb.exec(statement)?.[1] ?? '').toUpperCase().replace(/\s+/g, ' ');
 }
+
+const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper\.(get|exists|children))$/;
+
+/**
+ * What a command does to what others see. In doubt it writes: a SELECT may lock, or call a function that does.
+ * @param words what is sent, in a line
+ */
+export function effectOf(operation: string, words: string): 'none' | 'reads' | 'writes' {
+  if (!operation.endsWith('.query')) return reading.test(operation) ? 'reads' : 'writes';
+  if (/^\s*begin\s*$/i.test(words)) return 'none';
+  return verbOf(words) === 'SELECT' && !/[(;…]|\b(for|into|lock)\b/i.test(words) ? 'reads' : 'writes';
+}

@@ -17,6 +17,11 @@ export const searchSeconds = { most: 3600, usual: 60 } as const;
 const common = {
   /** What was tried at each place; absent where the lab or an earlier find leaves no room for that. */
   places: v.optional(v.array(triedPlace)),
+  /**
+   * The orders of the first `commands` of each of two rivals; absent where a lab has none. Those that are neither `played` nor
+   * `untried` come to the same as one that was played.
+   */
+  orders: v.optional(v.object({ commands: count, all: count, played: count, untried: count })),
   /** With it, the search tries the same schedules in the same order. */
   seed: count,
   /** Schedules that were run until the code broke, or until the time was over. */
@@ -48,7 +53,7 @@ export type SearchResult = v.InferOutput<typeof searchResult>;
 export function searchSummary(result: SearchResult): Text {
   const { tries } = result;
   const seconds = Math.round(result.ms / 1000);
-  if (!result.found) return result.places ? heldAt(result.places, tries, seconds) : heldAgainst(tries, seconds);
+  if (!result.found) return result.places ? heldAt(result.places, result, seconds) : heldAgainst(tries, seconds);
   const { verdict, shrunk, playbacks } = result;
   const en = shrunk.length === 0 ? 'It breaks without any fault.' : `This is enough: ${join(shrunk, 'en')}`;
   const zh = shrunk.length === 0 ? '不加任何故障就会出错。' : `只需：${join(shrunk, 'zh-cn')}`;
@@ -71,7 +76,7 @@ function heldAgainst(tries: number, seconds: number): Text {
 }
 
 /** What was tried, and what not: whoever reads 'it holds' is to know how far. */
-function heldAt(places: readonly TriedPlace[], tries: number, seconds: number): Text {
+function heldAt(places: readonly TriedPlace[], { tries, orders }: SearchResult, seconds: number): Text {
   const { trials, unknown, untried } = tallyOf(places);
   const count = places.length;
   const where = `${count} ${count === 1 ? 'place' : 'places'} between two commands`;
@@ -84,10 +89,20 @@ function heldAt(places: readonly TriedPlace[], tries: number, seconds: number): 
   }
   // One run had no fault.
   const others = Math.max(0, tries - trials - 1);
+  const ordered = orders ? ordersTried(orders) : text('', '');
   const open = unknown > 0 ? text(` ${unknown} proved nothing.`, `其中 ${unknown} 项没有得出结论。`) : text('', '');
   return text(
-    `It holds: ${trials} trials at ${where}, and ${others} more runs, none broke it.${open.en}`,
-    `守住了：两条命令之间共 ${count} 处、${trials} 项试验，另外又跑了 ${others} 次，都没有攻破。${open['zh-cn']}`,
+    `It holds: ${trials} trials at ${where}, and ${others} more runs, none broke it.${open.en}${ordered.en}`,
+    `守住了：两条命令之间共 ${count} 处、${trials} 项试验，另外又跑了 ${others} 次，都没有攻破。${open['zh-cn']}${ordered['zh-cn']}`,
+  );
+}
+
+function ordersTried({ commands, all, untried }: NonNullable<SearchResult['orders']>): Text {
+  const some =
+    untried > 0 ? text(`${all - untried} of the`, `试了其中 ${all - untried} 种`) : text('all', '全都试过了');
+  return text(
+    ` That covers ${some.en} ${all} orders in which two can send their first ${commands} commands.`,
+    `两边同时开工，各自的前 ${commands} 条命令有 ${all} 种先后顺序，${some['zh-cn']}。`,
   );
 }
 

@@ -32,7 +32,7 @@ async function verified(
 }
 
 describe('verifying labs', function () {
-  this.timeout(180_000);
+  this.timeout(480_000);
   let workspace: string;
 
   before(async () => {

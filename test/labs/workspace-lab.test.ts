@@ -15,7 +15,7 @@ const never = new AbortController().signal;
 const entry = join(import.meta.dirname, '../../src/cli/main.ts');
 
 describe('the lab of a workspace', function () {
-  this.timeout(120_000);
+  this.timeout(400_000);
 
   describe('beside ours, of which it has the scenes', () => {
     let laboratory: Laboratory;

@@ -96,7 +96,11 @@ function runFacts(frame: Frame, run: RunModel | undefined): string {
   if (run) {
     const client = view.lab && codeChoices(view.lab).find((c) => c.id === run.header.client);
     facts.push(client ? say(frame, client.title) : fileName(run.header.client));
-    const libraries = new Set(run.header.services.flatMap(({ library }) => (library ? [t.spokenBy(library)] : [])));
+    const libraries = new Set(
+      run.header.services.flatMap(({ id, library }) =>
+        library && run.service(id)?.keys.length ? [t.spokenBy(library)] : [],
+      ),
+    );
     facts.push(...libraries, formatDuration(live ? clock : now));
   }
   return facts.join(' · ');

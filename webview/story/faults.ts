@@ -30,7 +30,16 @@ export function faultBeats(model: RunModel): Beat[] {
       }),
     ),
   );
-  return [...groups.map((group) => beatOf(model, group)), ...back];
+  return [...groups.map((group) => beatOf(model, group)), ...back, ...rejoinBeats(model)];
+}
+
+/** A server that was cut off, and is asked again when that is over. */
+function rejoinBeats({ faults, operations }: RunModel): Beat[] {
+  return faults.flatMap(({ kind, target, to }): Beat[] => {
+    if (kind !== 'cut' || to === undefined) return [];
+    const isAsked = [...operations.values()].some(({ service, from, line }) => service === target && from > to && line);
+    return isAsked ? [{ time: to, weight: weights.next, who: [target], tell: (t) => t.rejoins(target) }] : [];
+  });
 }
 
 /** How soon after its leader's end another leads a group, ns. */
@@ -63,7 +72,7 @@ function isAlike(model: RunModel, a: Stretch, b: Stretch): boolean {
 const asked = 100e6;
 
 /** When databases told of what they had prepared just before `time`: until then the picture has nothing in doubt. */
-function preparedBefore({ moments }: RunModel, time: number): number[] {
+export function preparedBefore({ moments }: RunModel, time: number): number[] {
   const isPrepared = (service: string): boolean =>
     moments.some(
       (sent) =>
@@ -91,11 +100,13 @@ function beatOf(model: RunModel, group: readonly Stretch[]): Beat {
     to: named(targets.map((link) => link.split('>')[1] ?? '')),
     many: targets.length > 1,
   });
+  const { deaths = [], exit } = (kind === 'kill' && model.client(target)) || {};
+  const death = deaths.find(({ time }) => time >= from) ?? exit;
   // Whoever stands still or is dead comes late: without that there is nothing to tell.
   const weight = mild ? weights.next : victim === 'client' ? weights.fault + 0.5 : weights.fault;
   return {
     time: from,
-    seen: Math.max(...group.map((fault) => fault.from), ...preparedBefore(model, from)),
+    seen: Math.max(...group.map((fault) => fault.from), ...preparedBefore(model, from), death?.time ?? 0),
     weight,
     who: [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,

@@ -14,18 +14,20 @@ export function lockBeats(model: RunModel): Beat[] {
   return crowd ? [crowd, ...beats.filter(({ time }) => time > crowd.time)] : beats;
 }
 
-/** Where nothing befalls a queue and its lock is only handed on, the story begins when all stand in it. */
+/** The story of a queue begins when all stand in it: before the first gives the lock back, or is struck. */
 function crowdBeat({ clients, faults, verdict }: RunModel): Beat | undefined {
-  if (faults.length > 0 || (verdict?.outcome !== 'holds' && verdict?.name !== 'thundering-herd')) return undefined;
-  const time = Math.min(...clients.flatMap(({ releases }) => releases[0]?.from ?? [])) - 1;
-  const isWatch = ({ args, to = time }: Operation): boolean =>
-    Array.isArray(args) && args.includes('watch') && to < time;
+  const time =
+    Math.min(...clients.flatMap(({ releases }) => releases[0]?.from ?? []), ...faults.map(({ from }) => from)) - 1;
+  if (verdict?.name !== 'thundering-herd' && (verdict?.interval?.from ?? time) < time) return undefined;
+  const isWatch = (sent: Operation): boolean => setsWatch(sent) && (sent.to ?? time) < time;
   const watches = clients.flatMap(({ commands }) => commands.findLast(isWatch) ?? []);
-  if (watches.length < 3 || !Number.isFinite(time)) return undefined;
+  if (watches.length < 2 || !Number.isFinite(time)) return undefined;
   const nodes = new Set(watches.map(({ key }) => key)).size;
   const [who, ops] = [watches.map(({ process }) => process), watches.map(({ op }) => op)];
-  return { time, weight: weights.follows, who, ops, tell: (t) => t.watch(watches.length, nodes) };
+  return { time, weight: weights.follows + 0.5, who, ops, tell: (t) => t.watch(watches.length, nodes) };
 }
+
+const setsWatch = ({ args }: Operation): boolean => Array.isArray(args) && args.includes('watch');
 
 function clientBeats(model: RunModel, lane: ClientLane): Beat[] {
   const who = [lane.process];
@@ -37,6 +39,15 @@ function clientBeats(model: RunModel, lane: ClientLane): Beat[] {
     if (outcome === 'fail' && to !== undefined) {
       beats.push({ time: to, weight: weights.next, who, ops: [op], tell: (t) => t.isRefused(name) });
     }
+  }
+  for (const acquire of lane.acquires) {
+    const woken = model.moments.find((event) => event.type === 'watch' && event.parent === acquire.op);
+    const again =
+      woken &&
+      model.faults.length > 0 &&
+      issuedBy(model, acquire.op).find((sent) => sent.from > woken.time && setsWatch(sent));
+    if (again)
+      beats.push({ time: again.to ?? again.from, weight: weights.follows + 0.5, who, tell: (t) => t.looksAgain(name) });
   }
   for (const hold of lane.holds) beats.push(holdBeat(model, hold));
   // What became of a late write says more than how its client heard of the loss.

@@ -7,6 +7,7 @@ import type { Operation } from '../shapes.ts';
 import { rowIn } from '../views/row.ts';
 import { aboutOf, type Beat, fieldOf, issuedBy, rootOf, weights } from './beat.ts';
 import { brokerBeats } from './broker.ts';
+import { preparedBefore } from './faults.ts';
 
 /** Changes of a row that say something of the run. */
 const few = 2;
@@ -41,7 +42,7 @@ function grouped(operations: readonly Operation[], by: (operation: Operation) =>
 function callBeat(model: RunModel, calls: readonly Operation[]): Beat {
   const call = calls.at(-1) as Operation;
   const { process, service = '', to = call.from, outcome, reply } = call;
-  const task = `\`${taskText(call)}\``;
+  const task = taskOf(call);
   const about = aboutOf(model, call);
   const common = { time: to, who: [process, service], ops: calls.map(({ op }) => op), about };
   if (outcome === 'info') {
@@ -59,11 +60,22 @@ function callBeat(model: RunModel, calls: readonly Operation[]): Beat {
     ({ service: other = '', outcome: came }) =>
       came === 'info' && other !== service && kindOf(other) === kindOf(service),
   );
+  // What it does after it had refused, or was not heard, is what the run is about.
+  const isAfterTrouble = issuedBy(model, call.parent ?? -1).some(
+    (other) =>
+      other.service === service && other.from < call.from && (other.outcome !== 'ok' || stateOf(other) === 'refused'),
+  );
   return {
     ...common,
-    weight: isInstead ? weights.follows : weights.helps,
+    weight: isInstead ? weights.follows : isAfterTrouble ? weights.next : weights.helps,
     tell: (t) => t.does(service, task, about, calls.length),
   };
+}
+
+/** '`write` #2': changes of the same thing differ by their versions. */
+function taskOf(operation: Operation): string {
+  const version = fieldOf(operation.args, 'version');
+  return `\`${taskText(operation)}\`${version && ` #${version}`}`;
 }
 
 const kindOf = (instance: string): string => instance.replace(/-\d+$/, '');
@@ -98,7 +110,8 @@ function stepBeat(model: RunModel, steps: readonly Operation[]): Beat {
   const databases = steps.map(({ service = '' }) => service).join(', ');
   const about = aboutOf(model, first);
   const common = { time: to, who: [process], ops: steps.map(({ op }) => op), about, weight: weights.helps + 1 };
-  return { ...common, tell: (t) => t.sends(process, `\`${stepOf(first)}\``, databases) };
+  const seen = Math.max(to, ...preparedBefore(model, to));
+  return { ...common, seen, tell: (t) => t.sends(process, `\`${stepOf(first)}\``, databases) };
 }
 
 /** That something was asked for, and what whoever asked was told. */
@@ -106,7 +119,7 @@ function rootBeats(model: RunModel, root: Operation): Beat[] {
   const { process, op, from, to, reply, outcome } = root;
   const about = aboutOf(model, root);
   const common = { who: [process], ops: [op], about };
-  const task = `\`${taskText(root)}\``;
+  const task = taskOf(root);
   const asked: Beat = {
     ...{ ...common, time: from, weight: weights.fills - 1, isBeginning: true },
     tell: (t) => t.isAsked(process, task, about),
@@ -147,7 +160,8 @@ function changeBeats(model: RunModel): Beat[] {
     const isProof = proved !== undefined;
     const weight = isProof ? weights.proof : event.cause === 'insert' ? weights.helps - 0.5 : weights.fills;
     const common = { time, seen, weight, who: [by ?? service, service] };
-    const row = `\`${key}\``;
+    const order = fieldOf(rowIn(value ?? undefined), 'order_id');
+    const row = `\`${key}\`${key.includes(order) ? '' : ` (${order})`}`;
     if (by && isGivenUp(value)) return [{ ...common, weight: weights.follows, tell: (t) => t.stopsTrying(by, row) }];
     // What is written again and again is how the services go about their work, and not what it is.
     if (by && !isProof && (changes.get(key) ?? 0) > few) return [];

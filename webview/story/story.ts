@@ -124,7 +124,7 @@ function ofViolation(model: RunModel, verdict: Verdict, beats: readonly Beat[]):
     return beat.time <= end && isNear && (!beat.about || topics.size === 0 || topics.has(beat.about));
   };
   const about = once(beats.filter(isTold), guilty?.from ?? end).sort((a, b) => b.time - a.time);
-  const blamed = guilty && blamedBeat(verdict, guilty, about);
+  const blamed = guilty && blamedBeat(model, guilty, about);
   const weighed = about.map((beat): Beat => {
     if (beat === blamed) return { ...beat, weight: weights.guilty };
     // That it began says something only of what came to nothing in time.
@@ -151,17 +151,25 @@ function endOf({ interval, time }: Verdict, proof: readonly Operation[]): number
   return isPair ? interval.from : interval.to;
 }
 
+/** A database tells of a change within this, ns. */
+const told = 100e6;
+
 /** The moment that tells of what is to blame: of the command itself, of its effect, or of what it was sent for. */
 function blamedBeat(
-  { interval }: Verdict,
+  { verdict, operations }: RunModel,
   { op, parent = -1, process, outcome }: Operation,
   beats: readonly Beat[],
 ): Beat | undefined {
   const own = beats.find(({ ops, isBeginning }) => ops?.includes(op) && !isBeginning);
   if (own || outcome !== 'ok') return own;
   const effect = beats.find(
-    ({ seen, time, who }) => who[0] === process && seen !== undefined && [time, seen].includes(interval?.to ?? -1),
+    ({ seen, time, who }) =>
+      who[0] === process && seen !== undefined && [time, seen].includes(verdict?.interval?.to ?? -1),
   );
+  // What came to light after a call was answered is not the moment in which it went wrong.
+  const asker = operations.get(parent)?.parent ?? -1;
+  const call = beats.find(({ ops }) => ops?.includes(asker));
+  if (call && effect && effect.time > call.time + told) return call;
   return effect ?? beats.find(({ ops, isBeginning }) => ops?.includes(parent) && !isBeginning);
 }
 

@@ -48,6 +48,14 @@ function fitKey(key: string, font: string, width: number): string {
   return fitText(`${fitText(table, font, width - textWidth(rest, font))}${rest}`, font, width);
 }
 
+/** The names of columns go before their values do: 'balance 75.00' is '75.00', not 'bala…'. */
+function fitRow(text: string, font: string, width: number): string {
+  const fields = text.split(' · ');
+  const isFigures = fields.every((field) => /^\w+ -?[\d.]+$/.test(field));
+  const fits = textWidth(isFigures ? text : `${fields[0]}…`, font) <= width;
+  return fitText(fits ? text : fields.map((field) => field.replace(/^\w+ (?=\S+$)/, '')).join(' · '), font, width);
+}
+
 /** Words in a bar, and where they stand, px. */
 interface Words {
   readonly text: string;
@@ -78,7 +86,7 @@ function spans(picture: Picture, row: KeyRow, all: readonly Span[]): Spans {
     edges.add(colour, from, vertical(from, y, y + height));
     const whole = spanText(picture, row, span);
     // Of a row, as much as there is room for; half a name would be another's.
-    const text = model.holdsRows(row.service.service) ? fitText(whole, mono, to - from - 10) : whole;
+    const text = model.holdsRows(row.service.service) ? fitRow(whole, mono, to - from - 10) : whole;
     const end = from + 6 + textWidth(text, mono);
     if (text.length > 1 && end + 3 < to) words.push({ text, x: from + 6, end });
     const label = to - from > 10 ? endLabel(picture, span) : undefined;

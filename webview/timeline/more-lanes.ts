@@ -31,7 +31,9 @@ export function moreLanes(frame: Frame, model: RunModel): TemplateResult | typeo
   const all = frame.folds.isOpen(fold) === true;
   if (!cast && !all) return nothing;
   const rows = model.services.reduce((sum, { keys }) => sum + keys.length, 0) - (cast?.rows.size ?? 0);
-  const words = frame.t.moreLanes(model.clients.length - (cast?.clients.size ?? 0) + rows);
+  const hidden = model.clients.length - (cast?.clients.size ?? 0) + rows;
+  if (hidden === 0 && !all) return nothing;
+  const words = frame.t.moreLanes(hidden);
   const name = all ? frame.t.fewerLanes : words.whole;
   return html`<button class="more-lanes" title=${name} aria-label=${name} aria-expanded=${all}
     @click=${() => frame.act.fold(fold, !all)}>${all ? '−' : words.short}</button>`;

@@ -12,7 +12,7 @@ export function replicationView(frame: Frame, model: RunModel): Card[] {
   const members = membersAt(model, frame.at);
   if (members.length === 0) return [];
   const words = frame.t.replication;
-  const states = members.map(({ service, role, isDown }) => `${service} ${isDown ? words.down : words.roles[role]}`);
+  const states = members.map(({ service, role, isDown }) => `${service}: ${isDown ? words.down : words.roles[role]}`);
   const body = (): TemplateResult => html`<ul class="members">${members.map((member) => line(frame, member))}</ul>`;
   return [{ id: 'replication', title: words.title, now: states.join(' · '), body }];
 }

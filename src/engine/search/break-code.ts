@@ -5,11 +5,13 @@ import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts
 import type { SearchResult } from '../../protocol/search.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Scene } from '../lab.ts';
+import { OrderMap } from './order-map.ts';
+import { stepsOf } from './ordering.ts';
 import type { PlaceMap } from './place-map.ts';
 import type { Schedule } from './schedule.ts';
 import { scheduledScene } from './scheduled-scene.ts';
-import { type Found, isBroken, search } from './search.ts';
-import { inWords } from './words.ts';
+import { isBroken, search } from './search.ts';
+import { inWords, orderInWords } from './words.ts';
 import type { Workload } from './workload.ts';
 
 /** A run that nobody has watched. */
@@ -57,9 +59,11 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
   const { workload, seed, seconds, most, signal, progress, map } = options;
   /** The runs that broke the code, by their verdicts. */
   const broke = new Map<Verdict, Evidence>();
+  const orders = workload.race && new OrderMap(workload.race);
   const outcome = await search({
     faults: workload.faults,
     first: () => map.schedules(seed),
+    orders: () => orders?.schedules(seed) ?? [],
     second: () => map.pairs(seed),
     seed,
     budget: seconds * 1000,
@@ -71,24 +75,26 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
       const tried = await options.tryOut(scheduledScene(workload, schedule), ends);
       if (isBroken(tried.verdict)) broke.set(tried.verdict, tried);
       map.hear(schedule, tried);
+      orders?.hear(schedule, tried);
       return tried.verdict;
     },
   });
   const ms = Math.round(outcome.ms);
   const evidence = outcome.found ? broke.get(outcome.verdict) : undefined;
-  const common = { seed, ms, ...map.told };
+  const common = { seed, ms, ...map.told, ...orders?.told };
   if (!outcome.found || !evidence) return { found: false, tries: outcome.tries, ...common };
-  return { ...inProtocol(outcome), ...common, ...(await playBack(options, outcome.shrunk, evidence)) };
+  const { tries, schedule, shrunk } = outcome;
+  return {
+    ...{ found: true, tries, ...common },
+    schedule: wordsOf(schedule, workload, evidence),
+    shrunk: wordsOf(shrunk, workload, evidence),
+    faults: shrunk.faults.map((fault) => ({ ...fault })),
+    ...(await playBack(options, shrunk, evidence)),
+  };
 }
 
-function inProtocol({ tries, schedule, shrunk }: Found) {
-  return {
-    found: true as const,
-    tries,
-    schedule: schedule.faults.map(inWords),
-    shrunk: shrunk.faults.map(inWords),
-    faults: shrunk.faults.map((fault) => ({ ...fault })),
-  };
+function wordsOf({ faults, order }: Schedule, { race }: Workload, { events }: Evidence): Text[] {
+  return race && order ? [orderInWords(race, stepsOf(events, race))] : faults.map(inWords);
 }
 
 async function playBack(
@@ -98,7 +104,7 @@ async function playBack(
 ): Promise<Pick<Extract<SearchResult, { found: true }>, 'playbacks' | 'verdict' | 'file'>> {
   const { workload, signal, progress } = options;
   const scene = scheduledScene(workload, shrunk);
-  options.found(scene, shrunk.faults.map(inWords));
+  options.found(scene, wordsOf(shrunk, workload, evidence));
   for (let of = 1; of <= playbacks; of++) {
     progress(text(`Playback ${of}.`, `第 ${of} 次重放。`), 1);
     const { verdict, file } = await options.play(scene, isBroken);

@@ -1,6 +1,8 @@
 /** Schedules of faults: which fault strikes whom, when it begins and when it ends. Pure, and made from a seed. */
+
 import type { FaultKind } from '../../protocol/faults.ts';
 import type { Moment, MomentKind } from './moment.ts';
+import type { Order } from './race.ts';
 import { pick, type Random, randomFrom } from './random.ts';
 
 /** Faults at whose end the connection is severed, so that what they have kept back never comes: the replies, or all that is sent. */
@@ -39,6 +41,8 @@ export interface Schedule {
   /** What it was made from; what else is random in a run follows from it too. */
   readonly seed: number;
   readonly faults: readonly PlannedFault[];
+  /** The workload's race is played in this order, in the place of its usual work. */
+  readonly order?: Order;
 }
 
 /** A moment without its process and its number. */

@@ -1,10 +1,12 @@
 /** A scene made of a lab's workload and a schedule of faults. */
+
 import { faults as entries } from '../../protocol/faults.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
 import { brokenScene } from '../../protocol/search.ts';
 import type { Scene } from '../lab.ts';
 import type { Stage } from '../stage.ts';
 import { placeOf, watchFor } from './moment.ts';
+import { playInOrder } from './ordering.ts';
 import { boundaryOf } from './place.ts';
 import { randomFrom } from './random.ts';
 import { faultOf, isLoss, type PlannedFault, type Schedule } from './schedule.ts';
@@ -21,6 +23,7 @@ export function scheduledScene(workload: Workload, schedule: Schedule): Scene {
     // The lab claims that right code holds, whoever's it is.
     expect: {},
     async play(stage) {
+      if (workload.race && schedule.order) return playInOrder(stage, workload.race, schedule.order);
       const placing = await Placing.begin(stage, schedule.faults);
       try {
         await workload.play(stage, randomFrom(schedule.seed), schedule.faults.length === 0);

@@ -14,6 +14,8 @@ export interface SearchOptions {
    * What is tried before chance comes in, all of it as far as the time goes: asked once the code has held without any fault.
    */
   first?(): readonly Schedule[];
+  /** Then these, each asked for when its turn has come. */
+  orders?(): Iterable<Schedule>;
   /** What is tried after that, in turn with the schedules of the seed. */
   second?(): Iterable<Schedule>;
   /** The same seed: the same schedules in the same order. */
@@ -103,13 +105,17 @@ async function searchBy(tries: Tries, options: SearchOptions): Promise<SearchOut
   return rare ?? { found: false, tries: tries.count, ms: tries.ms };
 }
 
-async function* breaking(tries: Tries, { seed, faults, first, second }: SearchOptions): AsyncGenerator<Broke, void> {
+async function* breaking(
+  tries: Tries,
+  { seed, faults, first, orders, second }: SearchOptions,
+): AsyncGenerator<Broke, void> {
   const schedules = schedulesOf(seed, faults);
   yield* tries.breaking([schedules.next().value]);
   // All of them before any is looked at, since each tells something of the code.
   const broke: Broke[] = [];
   for await (const one of tries.breaking(first?.() ?? [])) broke.push(one);
   yield* broke;
+  yield* tries.breaking(orders?.() ?? []);
   yield* tries.breaking(inTurn(second?.() ?? [], schedules));
 }
 
@@ -154,12 +160,11 @@ class Tries {
   async *breaking(schedules: Iterable<Schedule>): AsyncGenerator<Broke, void> {
     const { budget, most = Number.POSITIVE_INFINITY, width } = this.#options;
     const left = schedules[Symbol.iterator]();
-    let next = left.next();
     for (;;) {
       const isTime = this.#begun === 0 || (this.#begun < most && this.ms < budget);
-      if (!next.done && isTime && this.#underWay.size < width()) {
+      const next = isTime && this.#underWay.size < width() ? left.next() : undefined;
+      if (next && !next.done) {
         this.#begin(next.value);
-        next = left.next();
         continue;
       }
       if (this.#underWay.size === 0) return;
@@ -256,8 +261,10 @@ export function isBroken({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 're
   return outcome === 'violated' || (outcome === 'aborted' && ownDoing.has(reason));
 }
 
-function trying(tries: number, { faults }: Schedule): Text {
-  const words = faults.map(inWords);
+function trying(tries: number, { faults, order }: Schedule): Text {
+  const words = order
+    ? [text('The commands of two, in another order.', '把两边的命令换一种顺序。')]
+    : faults.map(inWords);
   const now = {
     en: words.length > 0 ? words.map(({ en }) => en).join(' ') : 'No fault at all.',
     zh: words.length > 0 ? words.map((word) => word['zh-cn']).join('') : '不加任何故障。',

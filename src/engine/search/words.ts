@@ -1,8 +1,12 @@
 /** A schedule in words, for people. */
+
+import { commandName } from '../../checkers/sentences.ts';
+import { verbOf } from '../../protocol/commands.ts';
 import { faults } from '../../protocol/faults.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Moment } from './moment.ts';
 import type { Place } from './place.ts';
+import type { Race, Step } from './race.ts';
 import { faultOf, type PlannedFault } from './schedule.ts';
 
 /** What a fault does, when it begins and when it ends, in a sentence. */
@@ -25,6 +29,15 @@ export function inWords(fault: PlannedFault): Text {
     `${what.en} from when ${from.en} until ${until.en} (${most} s at most)${en}.`,
     spaced(`${from['zh-cn']}时，${what['zh-cn']}，直到${until['zh-cn']}（最长${most}秒）${zh}。`),
   );
+}
+
+/** 'The commands go in this order: A GET, B GET, A SET, B SET.' */
+export function orderInWords({ rivals }: Race, steps: readonly Step[]): Text {
+  const told = steps.map(({ rival, operation, words }) => {
+    const command = operation.endsWith('.query') ? verbOf(words) : commandName(operation);
+    return `${rivals[rival].process} ${command}`;
+  });
+  return text(`The commands go in this order: ${told.join(', ')}.`, `命令按这个顺序发出：${told.join('、')}。`);
 }
 
 /** A fault that strikes at a place between two commands. */

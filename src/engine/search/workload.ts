@@ -2,6 +2,7 @@ import type { Judgement } from '../../checkers/judgement.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import type { Scene } from '../lab.ts';
 import type { Stage } from '../stage.ts';
+import type { Race } from './race.ts';
 import type { Random } from './random.ts';
 import type { FaultRange } from './schedule.ts';
 import type { Trials } from './trial.ts';
@@ -12,6 +13,8 @@ export interface Workload extends Pick<Scene, 'processes' | 'perProcess' | 'watc
   readonly faults: readonly FaultRange[];
   /** What is tried first, at each place between two commands. */
   readonly trials?: Trials;
+  /** What is tried next, in every order of its commands. */
+  readonly race?: Race;
   /**
    * Has all clients do their part. It goes on when an operation fails, when its outcome is unknown and when a client dies,
    * and it comes to its end whatever the clients do.

@@ -10,7 +10,7 @@ import { balancerName, instances } from './instances.ts';
 import { judge } from './judge.ts';
 import { askedOf } from './reading.ts';
 
-const [struck] = instances;
+const [struck, other] = instances;
 /** More often than a schedule has faults: so often a payment is asked for in the end, until it is answered. */
 const tries = 5;
 /** As many boundaries as an instance has with one payment. */
@@ -23,6 +23,22 @@ export function paymentSearch(
   payments: readonly Payment[],
   pay: (stage: Stage, payment: Payment) => Operation,
 ): Workload {
+  const twice = payments.map((payment) => [payment, payment]);
+  // The balancer goes round, so each instance is asked for all of these at once.
+  const crowd = payments
+    .map((payment) => ({ ...payment, key: `${payment.key}0`, order: `${payment.order}0`, amount: 1 }))
+    .flatMap((payment) => instances.map(() => payment));
+  /** @param rounds what is asked for at once */
+  const play = async (stage: Stage, rounds: readonly (readonly Payment[])[]): Promise<void> => {
+    const attendance = new Attendance(stage);
+    for (const round of rounds) await Promise.all(round.map((one) => attendance.carryOut(() => pay(stage, one))));
+    for (const payment of new Set(rounds.flat())) {
+      for (let i = 0; i < tries; i += 1) {
+        await attendance.back();
+        if (await isAnswered(pay(stage, payment))) break;
+      }
+    }
+  };
   return {
     ...base,
     faults: faultsOn(struck, { boundaries, links: ['accounts'] }),
@@ -32,18 +48,13 @@ export function paymentSearch(
       answers: [...stores, `${balancerName}>${struck}`],
     }),
     judge: judgeUnderFaults,
-    async play(stage) {
-      const attendance = new Attendance(stage);
-      for (const payment of payments) {
-        await Promise.all([payment, payment].map((one) => attendance.carryOut(() => pay(stage, one))));
-      }
-      for (const payment of payments) {
-        for (let i = 0; i < tries; i += 1) {
-          await attendance.back();
-          if (await isAnswered(pay(stage, payment))) break;
-        }
-      }
+    race: {
+      rivals: [{ process: struck }, { process: other }],
+      commands: 4,
+      alike: true,
+      play: (stage) => play(stage, twice.slice(0, 1)),
     },
+    play: (stage, _, calm) => play(stage, calm ? [...twice, crowd] : twice),
   };
 }
 

@@ -50,7 +50,7 @@ class Lock {
                     default -> client.ping();
                 }
             } catch (RuntimeException error) {
-                answer.put("error", error.toString());
+                if (!asked.getString("op").equals("init")) answer.put("error", error.toString());
             }
             System.out.println(answer);
         }

@@ -43,11 +43,12 @@ export function sagaSearch(base: Pick<Workload, 'processes' | 'watch'>, requests
     faults,
     trials: trialsOn({ processes: ['coordinator'], answers: links, silent: links, most: silence }),
     judge,
-    async play(stage) {
+    async play(stage, _, calm) {
       const orders = stage.client('coordinator');
       const attendance = new Attendance(stage, { coordinator: () => over(orders.ask('recover', {})) });
-      for (const request of requests) {
-        await attendance.carryOut(() => orders.ask('order', request));
+      // One process that is asked for all at once has to keep them apart.
+      for (const round of calm ? [requests] : requests.map((request) => [request])) {
+        await Promise.all(round.map((request) => attendance.carryOut(() => orders.ask('order', request))));
       }
       await attendance.back();
       await attendance.quiet('coordinator', ...services);

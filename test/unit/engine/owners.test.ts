@@ -23,3 +23,12 @@ describe('the owner of a value', () => {
     assert.equal(owners.of('12:1500'), null, 'a number names nobody');
   });
 });
+
+describe('the owner of a hash that counts how often it is held', () => {
+  it('is not whoever has sent that number', () => {
+    const owners = new Owners(['A', 'B']);
+    owners.note('A', ['UPDATE orders SET fence = $1', '1']);
+    owners.note('B', ['b7334d81:1']);
+    assert.equal(owners.of('{"b7334d81:1":"1"}'), 'B');
+  });
+});

@@ -59,7 +59,7 @@ describe('the story of a run', () => {
     const last = (name: string): string | undefined => told(recorded(name)).at(-1);
     assert.equal(
       last('request-order/reference/sent-again'),
-      'service-1 ignores `write` for book: nothing is new in it',
+      'service-1 ignores `write` #1 for book: nothing is new in it',
     );
     assert.equal(last('local-message-table/reference/poison'), 'stock-service gives up on `inbox_trouble/ann,1`');
     assert.ok(told(recorded('cap/reference/cut-leader')).includes('client-3 says that it does not know'));

@@ -6,7 +6,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, pause }) => {
   const nodes = new Map<string, string>();
 
   function acquire(key: string): Promise<LockLease> {
-    const id = randomUUID();
+    const mark = randomUUID();
     return new Promise((resolve) => {
       let over = false;
       let stepping = false;
@@ -18,6 +18,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, pause }) => {
           return [];
         });
         const number = (name: string): number => Number(name.slice(-10));
+        const id = `${mark}${zookeeper.session}`;
         const own = names.find((name) => name.startsWith(id));
         if (own === undefined) {
           await zookeeper.create(`${key}/${id}-`, '', 'ephemeral-sequential');
@@ -60,14 +61,20 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, pause }) => {
 
   return {
     acquire,
-    async release(key) {
-      const node = nodes.get(key);
-      nodes.delete(key);
-      if (!node || !(await zookeeper.exists(node))) return false;
-      await zookeeper.delete(node);
-      return true;
-    },
+    release: (key) => leave({ zookeeper, pause }, nodes.get(key) ?? ''),
   };
 };
+
+/** Asks until there is an answer: nobody gets past the node while its session lives. */
+async function leave(
+  { zookeeper, pause }: Pick<ZooKeeperTools, 'zookeeper' | 'pause'>,
+  node: string,
+): Promise<boolean> {
+  for (let tries = 1; ; tries++) {
+    const code = await zookeeper.delete(node).catch((error) => error.code);
+    if (code !== 'ConnectionLoss') return code === undefined || (code === 'NoNode' && tries > 1);
+    await pause(40);
+  }
+}
 
 export default lock;

@@ -15,9 +15,10 @@ class Place {
 
   async take(): Promise<void> {
     const line = await this.#line();
-    this.node = line.find((name) => name.startsWith(this.#id));
+    const id = `${this.#id}${this.#zookeeper.session}-`;
+    this.node = line.find((name) => name.startsWith(id));
     if (this.node !== undefined) return;
-    const path = await this.#zookeeper.create(`${this.#queue}/${this.#id}`, '', 'ephemeral-sequential');
+    const path = await this.#zookeeper.create(`${this.#queue}/${id}`, '', 'ephemeral-sequential');
     this.node = path.slice(this.#queue.length + 1);
   }
 
@@ -77,17 +78,22 @@ class QueueLock implements Lock {
   async release(key: string): Promise<boolean> {
     const node = this.#places.get(key)?.node;
     this.#places.delete(key);
-    if (node === undefined) return false;
-    try {
-      await this.#tools.zookeeper.delete(`${key}/${node}`);
-      return true;
-    } catch (error) {
-      if ((error as { code?: string }).code === 'NoNode') return false;
-      throw error;
-    }
+    return node !== undefined && leave(this.#tools, `${key}/${node}`);
   }
 }
 
 const lock: LockFactory<ZooKeeperTools> = (tools) => new QueueLock(tools);
+
+/** Asks until there is an answer: nobody gets past the node while its session lives. */
+async function leave(
+  { zookeeper, pause }: Pick<ZooKeeperTools, 'zookeeper' | 'pause'>,
+  node: string,
+): Promise<boolean> {
+  for (let tries = 1; ; tries++) {
+    const code = await zookeeper.delete(node).catch((error) => error.code);
+    if (code !== 'ConnectionLoss') return code === undefined || (code === 'NoNode' && tries > 1);
+    await pause(40);
+  }
+}
 
 export default lock;

@@ -42,13 +42,20 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
         }
       }
     },
-    async release() {
-      const stat = await zookeeper.exists(mine);
-      if (!stat) return false;
-      await zookeeper.delete(mine);
-      return true;
-    },
+    release: () => leave({ zookeeper, pause }, mine),
   };
 };
+
+/** Asks until there is an answer: nobody gets past the node while its session lives. */
+async function leave(
+  { zookeeper, pause }: Pick<ZooKeeperTools, 'zookeeper' | 'pause'>,
+  node: string,
+): Promise<boolean> {
+  for (let tries = 1; ; tries++) {
+    const code = await zookeeper.delete(node).catch((error) => error.code);
+    if (code !== 'ConnectionLoss') return code === undefined || (code === 'NoNode' && tries > 1);
+    await pause(40);
+  }
+}
 
 export default lock;

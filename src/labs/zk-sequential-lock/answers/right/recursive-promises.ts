@@ -34,20 +34,25 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, pause }) => {
     zookeeper
       .create(queue, '', 'persistent')
       .catch(() => {})
-      .then(() => enter(queue, id))
+      .then(() => enter(queue, `${id}${zookeeper.session}`))
       .catch(() => pause(50).then(() => attempt(queue, id)));
 
   return {
     acquire: (key) => attempt(key, randomUUID()),
-    release: (key) => {
-      const mine = held.get(key) ?? '';
-      held.delete(key);
-      return zookeeper.delete(mine).then(
-        () => true,
-        () => false,
-      );
-    },
+    release: (key) => leave({ zookeeper, pause }, held.get(key) ?? ''),
   };
 };
+
+/** Asks until there is an answer: nobody gets past the node while its session lives. */
+async function leave(
+  { zookeeper, pause }: Pick<ZooKeeperTools, 'zookeeper' | 'pause'>,
+  node: string,
+): Promise<boolean> {
+  for (let tries = 1; ; tries++) {
+    const code = await zookeeper.delete(node).catch((error) => error.code);
+    if (code !== 'ConnectionLoss') return code === undefined || (code === 'NoNode' && tries > 1);
+    await pause(40);
+  }
+}
 
 export default lock;

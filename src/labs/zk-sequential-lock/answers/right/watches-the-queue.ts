@@ -6,7 +6,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
   let own = '';
   return {
     async acquire(key) {
-      const id = `${name}-${randomUUID()}-`;
+      const mark = `${name}-${randomUUID()}-`;
       for (;;) {
         try {
           await zookeeper.create(key, '', 'persistent').catch(() => {});
@@ -17,6 +17,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
               wake = Promise.withResolvers();
               const names = await zookeeper.children(key, () => wake.resolve());
               const line = names.map((node) => ({ node, number: Number.parseInt(node.slice(-10), 10) }));
+              const id = `${mark}${zookeeper.session}-`;
               const mine = line.find(({ node }) => node.startsWith(id));
               if (!mine) {
                 await zookeeper.create(`${key}/${id}`, '', 'ephemeral-sequential');
@@ -36,15 +37,20 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
         }
       }
     },
-    release: async () => {
-      try {
-        await zookeeper.delete(own, 0);
-        return true;
-      } catch {
-        return false;
-      }
-    },
+    release: () => leave({ zookeeper, pause }, own),
   };
 };
+
+/** Asks until there is an answer: nobody gets past the node while its session lives. */
+async function leave(
+  { zookeeper, pause }: Pick<ZooKeeperTools, 'zookeeper' | 'pause'>,
+  node: string,
+): Promise<boolean> {
+  for (let tries = 1; ; tries++) {
+    const code = await zookeeper.delete(node).catch((error) => error.code);
+    if (code !== 'ConnectionLoss') return code === undefined || (code === 'NoNode' && tries > 1);
+    await pause(40);
+  }
+}
 
 export default lock;

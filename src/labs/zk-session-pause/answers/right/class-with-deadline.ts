@@ -23,7 +23,7 @@ class SessionLock implements WritingLock {
     for (;;) {
       try {
         if (!(await zookeeper.exists(key))) await zookeeper.create(key, '', 'persistent').catch(() => {});
-        this.#node = await this.#wait(key, mark);
+        this.#node = await this.#wait(key, `${mark}${zookeeper.session}_`);
         const { stat } = await zookeeper.get(this.#node);
         this.#session = stat.ephemeralOwner;
         this.#fence = stat.czxid.toString();
@@ -68,16 +68,23 @@ class SessionLock implements WritingLock {
     return written.rows.length > 0;
   }
 
-  async release(): Promise<boolean> {
-    try {
-      await this.#tools.zookeeper.delete(this.#node);
-      return true;
-    } catch {
-      return false;
-    }
+  release(): Promise<boolean> {
+    return leave(this.#tools, this.#node);
   }
 }
 
 const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = (tools) => new SessionLock(tools);
+
+/** Asks until there is an answer: nobody gets past the node while its session lives. */
+async function leave(
+  { zookeeper, pause }: Pick<ZooKeeperTools, 'zookeeper' | 'pause'>,
+  node: string,
+): Promise<boolean> {
+  for (let tries = 1; ; tries++) {
+    const code = await zookeeper.delete(node).catch((error) => error.code);
+    if (code !== 'ConnectionLoss') return code === undefined || (code === 'NoNode' && tries > 1);
+    await pause(40);
+  }
+}
 
 export default lock;

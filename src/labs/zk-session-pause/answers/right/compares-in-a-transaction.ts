@@ -26,6 +26,7 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
         return;
       }
       await new Promise<void>((resolve, reject) => {
+        zookeeper.onState(reject);
         const look = zookeeper.exists(`${queue}/${line[place - 1]}`, () => resolve());
         look.then((stat) => stat ?? resolve(), reject);
       });
@@ -37,7 +38,7 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
       const id = randomUUID();
       for (;;) {
         try {
-          await turn(key, id);
+          await turn(key, `${id}${zookeeper.session}`);
           session = zookeeper.session;
           // Not to be heard is not to hold: the work stops at the first doubt.
           const stop = new AbortController();
@@ -70,13 +71,20 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
       return !isLate;
     },
 
-    async release() {
-      return zookeeper.delete(mine).then(
-        () => true,
-        () => false,
-      );
-    },
+    release: () => leave({ zookeeper, pause }, mine),
   };
 };
+
+/** Asks until there is an answer: nobody gets past the node while its session lives. */
+async function leave(
+  { zookeeper, pause }: Pick<ZooKeeperTools, 'zookeeper' | 'pause'>,
+  node: string,
+): Promise<boolean> {
+  for (let tries = 1; ; tries++) {
+    const code = await zookeeper.delete(node).catch((error) => error.code);
+    if (code !== 'ConnectionLoss') return code === undefined || (code === 'NoNode' && tries > 1);
+    await pause(40);
+  }
+}
 
 export default lock;

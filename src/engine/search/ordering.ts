@@ -1,0 +1,62 @@
+/** Plays a race in one order: each command stands before it is sent, and is let go in its turn. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import type { CrashPoint } from '../crash-point.ts';
+import { isCompletion, type Stage } from '../stage.ts';
+import type { Order, Race, Rival, Step } from './race.ts';
+
+/** Who has no command to send after so long, or no reply to one, waits for the other; no event tells that. ms */
+const patience = 200;
+/** So many commands past the bound stand as well, or one that is sent without waiting would overtake those that stand. */
+const beyond = 4;
+
+export async function playInOrder(stage: Stage, race: Race, order: Order): Promise<void> {
+  const pointsOf = ({ process, ...where }: Rival): Promise<CrashPoint[]> =>
+    Promise.all(
+      Array.from({ length: race.commands + beyond }, (_, i) =>
+        stage.crashPoint(process, { ...where, side: 'before', nth: i + 1 }),
+      ),
+    );
+  const left = await Promise.all([pointsOf(race.rivals[0]), pointsOf(race.rivals[1])]);
+  const playing = race.play(stage);
+  await Promise.race([playing, ...left.map(([first]) => first?.there)]);
+  const turns = [...order];
+  const stands = (rival: 0 | 1): Promise<unknown> => Promise.race([playing, left[rival][0]?.there, delay(patience)]);
+  for (let [wanted] = turns; wanted !== undefined; [wanted] = turns) {
+    // Who cannot go keeps its turn, and the other goes before it.
+    const rival = (await stands(wanted)) ? wanted : turns.find((other) => other !== wanted);
+    if (rival === undefined || !(await stands(rival))) break;
+    turns.splice(turns.indexOf(rival), 1);
+    const answered = nextReply(stage, race.rivals[rival].process);
+    left[rival].shift()?.letGo();
+    await answered;
+  }
+  for (const point of left.flat()) point.letGo();
+  await playing;
+}
+
+async function nextReply(stage: Stage, process: string): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let sent: number | undefined;
+  const unlisten = stage.listen((event) => {
+    if (event.type === 'invoke' && event.process === process && event.service !== undefined) sent ??= event.op;
+    if (isCompletion(event) && event.op === sent) resolve();
+  });
+  await Promise.race([promise, delay(patience)]);
+  unlisten();
+}
+
+/** The commands of a race within its bound, in the order in which they were really sent. */
+export function stepsOf(events: readonly HistoryEvent[], { rivals, commands }: Race): Step[] {
+  const invokes = events.filter((event) => event.type === 'invoke');
+  const names = new Map(invokes.map(({ op, operation }) => [op, operation]));
+  const steps: Step[] = [];
+  for (const { process, operation, service, value, parent = -1 } of invokes) {
+    const asked = names.get(parent);
+    const rival = ([0, 1] as const).find((i) => rivals[i].process === process && (rivals[i].during ?? asked) === asked);
+    if (service === undefined || rival === undefined) continue;
+    if (steps.filter((step) => step.rival === rival).length < commands)
+      steps.push({ rival, operation, service, words: String(value) });
+  }
+  return steps;
+}

@@ -1,0 +1,58 @@
+/** Two who are at work at the same time, and the orders in which their commands can reach the servers. Pure. */
+import { effectOf } from '../../protocol/commands.ts';
+import type { Passed } from '../../protocol/history.ts';
+import type { Stage } from '../stage.ts';
+
+export interface Rival {
+  readonly process: string;
+  /** Only the commands of this operation are its own. */
+  readonly during?: string;
+}
+
+export interface Race {
+  readonly rivals: readonly [Rival, Rival];
+  /** The bound: so many commands of each are put in order. Those after them go as they come. */
+  readonly commands: number;
+  /** Both are asked for the same, so it does not matter who begins. */
+  readonly alike?: boolean;
+  /** Has both begin, and comes to its end whatever they do. */
+  play(stage: Stage): Promise<void>;
+}
+
+/** Whose turn it is, one after the other, by their places in `rivals`. */
+export type Order = readonly (0 | 1)[];
+
+/** A command that was let go in its turn. */
+export interface Step extends Pick<Passed, 'operation' | 'service' | 'words'> {
+  readonly rival: 0 | 1;
+}
+
+/** All orders of a race; first those in which the turn changes least often, as they are the easiest to understand. */
+export function ordersOf({ commands, alike }: Pick<Race, 'commands' | 'alike'>): Order[] {
+  const from = (first: number, second: number): Order[] =>
+    first + second === 0
+      ? [[]]
+      : [
+          ...(first > 0 ? from(first - 1, second) : []).map((rest): Order => [0, ...rest]),
+          ...(second > 0 ? from(first, second - 1) : []).map((rest): Order => [1, ...rest]),
+        ];
+  const changes = (order: Order): number => order.filter((rival, i) => rival !== order[i - 1]).length;
+  return from(commands, commands)
+    .filter(([first]) => !alike || first === 0)
+    .sort((a, b) => changes(a) - changes(b));
+}
+
+/**
+ * Whether an order comes to the same as these steps did: it swaps only commands that cannot see each other.
+ * Source: P. Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems", LNCS 1032, chapter 3.
+ */
+export function isCovered(order: Order, steps: readonly Step[]): boolean {
+  const turns = [0, 1].map((rival) => order.flatMap((one, turn) => (one === rival ? turn : [])));
+  const placed = steps.map((step) => ({ ...step, turn: turns[step.rival]?.shift() ?? 0 }));
+  return placed.every((a, i) => placed.slice(i + 1).every((b) => a.turn < b.turn || !seeEachOther(a, b)));
+}
+
+function seeEachOther(a: Step, b: Step): boolean {
+  const effects = [a, b].map(({ operation, words }) => effectOf(operation, words));
+  return a.service === b.service && effects.includes('writes') && !effects.includes('none');
+}

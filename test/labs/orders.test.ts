@@ -1,0 +1,39 @@
+/** The orders of a search by themselves, on a real Redis: no place is struck, and nobody else is at work. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { labsFolder } from '../../src/paths.ts';
+import { mine } from '../../src/protocol/catalogue.ts';
+import type { SearchResult } from '../../src/protocol/search.ts';
+import { testLaboratory } from '../support/laboratory.ts';
+
+const never = new AbortController().signal;
+
+async function searched(file: string): Promise<SearchResult> {
+  assert.ok(redisLock.search);
+  const search = { ...redisLock.search, faults: [], trials: { visited: [], each: [] }, play: async () => {} };
+  const laboratory = await testLaboratory([{ ...redisLock, search }], { runtime: 'processes' });
+  try {
+    await laboratory.open(redisLock.id, never, () => {});
+    const code = { client: mine, mine: join(labsFolder, redisLock.id, file) };
+    return await laboratory.search(code, { seconds: 200, seed: 1, most: 11 }, never, () => {});
+  } finally {
+    await laboratory.close();
+  }
+}
+
+describe('the commands of two clients in every order', function () {
+  this.timeout(400_000);
+
+  it('break a lock that looks before it sets, and say in which', async () => {
+    const result = await searched('answers/wrong/looks-then-sets.ts');
+    assert.ok(result.found);
+    assert.equal(result.verdict.outcome, 'violated');
+    assert.match(result.shrunk[0]?.en ?? '', /in this order: [AB] GET, [AB] GET, [AB] SET/);
+  });
+
+  it('do not break the solution', async () => {
+    const { found, orders } = await searched('solution.ts');
+    assert.deepEqual([found, orders?.all, orders?.untried], [false, 10, 0]);
+  });
+});

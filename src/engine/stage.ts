@@ -105,7 +105,8 @@ export class Stage {
       const isAbout = (event: Unrecorded): event is Unrecorded<ServerState> =>
         event.type === 'state' && event.key === key && event.service === service;
       const last = this.#recorder.last(isAbout) as Unrecorded<ServerState> | undefined;
-      return last !== undefined && last.value !== null && (last.owner ?? process) === process;
+      // What a queue itself holds, before anybody stands in it, is nobody's lock.
+      return last !== undefined && last.value !== null && last.session !== null && (last.owner ?? process) === process;
     };
     const link = this.#faults?.link(target);
     await this.fault('hold', target);

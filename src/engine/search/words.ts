@@ -65,6 +65,11 @@ function atPlace({ kind, target, until }: PlannedFault, { process, during, side,
         `The reply to ${process}'s ${command} in ${during} is lost.`,
         spaced(`${process}在${during}中发出${command}，回复丢失。`),
       );
+    case 'drop':
+      return text(
+        `${process}'s ${command} in ${during} is lost on its way, and so is all that follows it${length.en}.`,
+        spaced(`${process}在${during}中发出的${command}没有送到，随后${length['zh-cn']}内的请求也都丢了。`),
+      );
     default: {
       if (!target.includes('>')) {
         return text(

@@ -32,13 +32,13 @@ class Place {
 
   async untilGone(name: string): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
+    promise.catch(() => {});
     const off = this.#zookeeper.onState((state) => state !== 'connected' && reject(new Error(state)));
     try {
       const stat = await this.#zookeeper.exists(`${this.#queue}/${name}`, () => resolve());
       if (stat) await promise;
     } finally {
       off();
-      promise.catch(() => {});
     }
   }
 

@@ -89,6 +89,10 @@ export class App {
     this.#still.addEventListener('change', () => this.schedule());
   }
 
+  get view(): Frame['view'] {
+    return this.#store.view;
+  }
+
   receive(message: ToPanel): void {
     if (message.type === 'reveal') this.#reveal(message.line);
     else this.#store.receive(message, performance.now());

@@ -1,9 +1,11 @@
 /** The panel's entry: messages in and out, both checked. */
+
 import * as v from 'valibot';
 import { type FromPanel, fromPanel, toPanel } from '../src/protocol/panel.ts';
 import { App } from './app.ts';
 import { Folds, type Memory } from './folds.ts';
 import { page } from './page.ts';
+import { rehearse } from './rehearsal.ts';
 import './panel.css';
 import { registerToolkit } from './toolkit.ts';
 
@@ -18,7 +20,9 @@ const app = new App(root, page, post, new Folds(vscode));
 
 window.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
   const message = v.safeParse(toPanel, data);
-  if (message.success) app.receive(message.output);
+  if (!message.success) return;
+  app.receive(message.output);
+  rehearse(app.view);
 });
 app.schedule();
 post({ type: 'ready' });

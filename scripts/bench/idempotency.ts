@@ -210,6 +210,7 @@ try {
   const services: Readonly<Record<string, Pay>> = {
     'without a key': (_, payment) => plain(payment),
     'key in the same Postgres': (key, payment) => inPostgres.answer(key, payment),
+    'the same, optimistically': (key, payment) => inPostgres.answerOptimistically(key, payment),
     'key in a Redis': (key, payment) => inRedis.answer(key, payment),
     'without a key, two empty statements more': (_, payment) => longer(payment),
   };

@@ -106,17 +106,14 @@ export class IdempotencyKeys<Request> {
    *   again with the key finds out
    */
   async answer(key: string | undefined, request: Request, { account }: AnswerOptions = {}): Promise<Answer> {
-    if (typeof key !== 'string' || key === '' || key.length > longest) {
-      return refusal(400, `The request needs an idempotency key of 1 to ${longest} characters.`);
-    }
-    // The two are told apart whatever stands in them.
-    const name = account === undefined ? key : JSON.stringify([account, key]);
+    const name = nameOf(key, account);
+    if (name === undefined) return noKey();
     const fingerprint = fingerprintOf(request);
     let claimed = false;
     try {
       return await this.#database.transaction(async (session) => {
         const { rowCount } = await session.query(claim, [name, fingerprint, String(this.#wait), String(this.#lease)]);
-        if (rowCount === 0) return replay(session, name, fingerprint);
+        if (rowCount === 0) return (await replay(session, name, fingerprint)) ?? inProgress();
         claimed = true;
         const answer = await this.#effect(session, request);
         await session.query('UPDATE idempotency_key SET answer = $2 WHERE key = $1', [name, JSON.stringify(answer)]);
@@ -125,6 +122,38 @@ export class IdempotencyKeys<Request> {
     } catch (error) {
       // A wait of the effect's is its own business.
       if (!claimed && (error as { code?: unknown }).code === lockNotAvailable) return inProgress();
+      throw error;
+    }
+  }
+
+  /**
+   * As {@link answer} with one statement less, where duplicates are rare: the effect comes first, and the key is written with
+   * the answer. The price: a duplicate runs the effect before it is rolled back, and `wait` and `lease` do not apply, so set
+   * `lock_timeout` and `idle_in_transaction_session_timeout` for the service's role. Use one of the two ways for all requests:
+   * they take their locks in opposite orders.
+   */
+  async answerOptimistically(
+    key: string | undefined,
+    request: Request,
+    { account }: AnswerOptions = {},
+  ): Promise<Answer> {
+    const name = nameOf(key, account);
+    if (name === undefined) return noKey();
+    const fingerprint = fingerprintOf(request);
+    try {
+      return await this.#database.transaction(async (session) => {
+        const answer = await this.#effect(session, request);
+        await session.query('INSERT INTO idempotency_key VALUES ($1, $2, $3)', [
+          name,
+          fingerprint,
+          JSON.stringify(answer),
+        ]);
+        return answer;
+      });
+    } catch (error) {
+      // The key was there; or the effect could not be had twice, or the reply to the COMMIT was lost.
+      const first = await replay(this.#database, name, fingerprint).catch(() => undefined);
+      if (first) return first;
       throw error;
     }
   }
@@ -143,17 +172,27 @@ export class IdempotencyKeys<Request> {
   }
 }
 
-/** The first answer. A row that can be seen has one, since they are committed together. */
-async function replay(session: Session, key: string, fingerprint: string): Promise<Answer> {
+/** The first answer. A row that can be seen has one, since they are committed together. undefined: there is none, or no more. */
+async function replay(session: Session, key: string, fingerprint: string): Promise<Answer | undefined> {
   const { rows } = await session.query<{ fingerprint: string; answer: Answer }>(
     'SELECT fingerprint, answer FROM idempotency_key WHERE key = $1',
     [key],
   );
   const [first] = rows;
-  // Forgotten just now: who asks again is the first.
-  if (!first) return inProgress();
+  if (!first) return undefined;
   if (first.fingerprint !== fingerprint) return refusal(422, 'This idempotency key was used for another request.');
   return first.answer;
+}
+
+/** undefined: it is no key. */
+function nameOf(key: string | undefined, account: string | undefined): string | undefined {
+  if (typeof key !== 'string' || key === '' || key.length > longest) return undefined;
+  // The two are told apart whatever stands in them.
+  return account === undefined ? key : JSON.stringify([account, key]);
+}
+
+function noKey(): Answer {
+  return refusal(400, `The request needs an idempotency key of 1 to ${longest} characters.`);
 }
 
 function inProgress(): Answer {

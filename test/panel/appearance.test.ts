@@ -78,7 +78,8 @@ describe('the look of the panel', () => {
     }
     // What is left in Latin letters are names, code and units.
     const latin = words.match(/[A-Za-z]{3,}/g) ?? [];
-    const names = /^(Redis|redis|GC|DEL|SET|EVAL|lock|order|naive|ts|containers)$/;
+    const names =
+      /^(Redis|redis|GC|DEL|SET|EVAL|lock|order|naive|ts|containers|Redisson|redsync|redislock|redlock|semaphore)$/;
     assert.deepEqual(
       latin.filter((word) => !names.test(word)),
       [],

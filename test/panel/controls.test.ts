@@ -248,6 +248,7 @@ describe('the controls of the panel', () => {
       'Show the whole text',
       'Run scene',
       'naive',
+      'How does a real library do?',
     ];
     const then = [
       'Open naive.ts:18',

@@ -33,8 +33,8 @@ describe('earlier runs in the panel', () => {
     assert.equal(await panel.page.locator('.timeline .parts').count(), 2, 'each has its mark');
     const rows = await panel.page.locator('.parting button').allInnerTexts();
     // The naive client thinks that it gave its own lock up; the reference was told that it had none.
-    assert.match(rows[0] ?? '', /✗ naive\s+A: has given up lock:order-42\s/);
-    assert.match(rows[1] ?? '', /✓ reference\s+A: has given up lock:order-42 \(it was no longer its own\)/);
+    assert.match(rows[0] ?? '', /✗ naive\s+A: has given back lock:order-42\s/);
+    assert.match(rows[1] ?? '', /✓ reference\s+A: has given back lock:order-42 \(it was no longer its own\)/);
     const time = (await panel.page.locator('.parting time').first().innerText()).trim();
     await panel.page.locator('.parting button').first().click();
     await panel.playheadAt(time);

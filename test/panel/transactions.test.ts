@@ -139,7 +139,7 @@ describe('a run of services in the panel', () => {
     const { y = 0, height = 0 } = (await shown.page.locator('.verdict').boundingBox()) ?? {};
     assert.ok(y > 0 && y + height < 500, `it is at ${y}`);
     await shown.page.locator('.story button').last().click();
-    await shown.page.locator('.read-out .what', { hasText: /^payment\/3: amount 25\.00/ }).waitFor();
+    await shown.page.locator('.read-out .what', { hasText: /^payment\/3: order-\d · amount 25\.00/ }).waitFor();
   });
 
   it('shows a transaction that turns back, and since when', async () => {

@@ -19,7 +19,7 @@ function crowdBeat({ clients, faults, verdict }: RunModel): Beat | undefined {
   const time =
     Math.min(...clients.flatMap(({ releases }) => releases[0]?.from ?? []), ...faults.map(({ from }) => from)) - 1;
   if (verdict?.name !== 'thundering-herd' && (verdict?.interval?.from ?? time) < time) return undefined;
-  const isWatch = (sent: Operation): boolean => setsWatch(sent) && (sent.to ?? time) < time;
+  const isWatch = (sent: Operation): boolean => setsWatch(sent) && sent.from < time;
   const watches = clients.flatMap(({ commands }) => commands.findLast(isWatch) ?? []);
   if (watches.length < 2 || !Number.isFinite(time)) return undefined;
   const nodes = new Set(watches.map(({ key }) => key)).size;

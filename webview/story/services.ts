@@ -158,9 +158,11 @@ function changeBeats(model: RunModel): Beat[] {
     );
     const time = death ? Math.min(since, death.from - 1) : (proved ?? since);
     const isProof = proved !== undefined;
-    const weight = isProof ? weights.proof : event.cause === 'insert' ? weights.helps - 0.5 : weights.fills;
-    const common = { time, seen, weight, who: [by ?? service, service] };
     const order = fieldOf(rowIn(value ?? undefined), 'order_id');
+    // What is done for an order says more than the books that are kept of it.
+    const inserted = weights.helps - (order ? 0.4 : 0.5);
+    const weight = isProof ? weights.proof : event.cause === 'insert' ? inserted : weights.fills;
+    const common = { time, seen, weight, who: [by ?? service, service], about: isProof ? '' : order };
     const row = `\`${key}\`${key.includes(order) ? '' : ` (${order})`}`;
     if (by && isGivenUp(value)) return [{ ...common, weight: weights.follows, tell: (t) => t.stopsTrying(by, row) }];
     // What is written again and again is how the services go about their work, and not what it is.

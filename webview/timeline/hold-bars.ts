@@ -44,8 +44,11 @@ function drawHold(picture: Picture, row: ClientRow, hold: Hold, from: number, un
     paths.add('beyond', right, box(right, y + 0.5, beyond, height - 1));
     paths.add('lease-end', right, vertical(right, y - 4, y + height + 4));
   }
+  const { fence } = hold.acquire;
+  const fenced = `${frame.t.holdsBar} · ${frame.t.store.token(fence ?? '')}`;
+  const holds = fence && right - from > textWidth(fenced, bold) + 12 ? fenced : frame.t.holdsBar;
   const pieces = [
-    { text: frame.t.holdsBar, style: 'bar-text', x: from + 7, room: right - from },
+    { text: holds, style: 'bar-text', x: from + 7, room: right - from },
     { text: frame.t.believesBar, style: 'beyond-text', x: right + 7, room: beyond },
   ];
   return height < 14 ? [] : pieces.filter(({ text, room }) => room > 30 && room > textWidth(text, bold) + 12);

@@ -37,7 +37,7 @@ export function branchesView(frame: Frame, model: RunModel): Card[] {
 
 /** How the latest transaction stands at each service. */
 function lastOf({ t }: Frame, transactions: readonly TransactionMoment[]): string {
-  const last = transactions.at(-1);
+  const last = transactions.findLast(({ branches }) => branches.size > 0);
   if (!last) return t.branches.nothing;
   const states = [...last.branches].map(([service, { state }]) => `${service} ${t.branches.states[state]}`);
   return t.speaksOf(last.name, states.join(' · '));

@@ -83,12 +83,12 @@ function firstOfNothing(operations: Operations, changes: readonly Change[]): Tak
   return undefined;
 }
 
-function causeOf({ change, by, branch, amount }: Taken): Text {
+function causeOf({ by, branch, amount }: Taken): Text {
   const { process, operation } = by.invoke;
-  const [much, at] = [formatMoney(amount), formatDuration(change.state.time)];
+  const much = formatMoney(amount);
   return text(
-    `${process}'s ${operation} of ${branch} took ${much} out at ${at}, but ${branch} had not reserved that.`,
-    `${at} 时，${process} 为 ${branch} 执行 ${operation}，从预留里拿走了 ${much}，可 ${branch} 并没有预留这笔钱。`,
+    `${process}'s ${operation} of ${branch} took ${much} out, but ${branch} had not reserved that.`,
+    `${process} 为 ${branch} 执行 ${operation}，从预留里拿走了 ${much}，可 ${branch} 并没有预留这笔钱。`,
   );
 }
 

@@ -100,10 +100,24 @@ const noLimit = (name: string, number: string): string =>
 
 const cases: readonly Case[] = [
   {
+    name: 'does once, optimistically, what five instances are asked for at once, and refuses another request with its key',
+    bugs: [[['VALUES ($1, $2, $3)', 'VALUES ($1, $2, $3) ON CONFLICT DO NOTHING']], [['if (first) return first;', '']]],
+    async run(pattern) {
+      const instances = await Promise.all([1, 2, 3, 4, 5].map(() => start()));
+      const all = await Promise.all(
+        instances.map((one) => answered(keysOf(pattern, one).answerOptimistically('k', payment))),
+      );
+      assert.equal(all[0]?.status, 201);
+      assert.equal(new Set(all.map((answer) => JSON.stringify(answer))).size, 1);
+      assert.equal((await keysOf(pattern, own).answerOptimistically('k', { ...payment, amount: 1 })).status, 422);
+      assert.equal(await charges(), 1);
+    },
+  },
+  {
     name: 'does once what 50 ask for at once at five instances; all get the one answer',
     bugs: [
       [['ON CONFLICT (key) DO NOTHING', 'ON CONFLICT (key) DO UPDATE SET fingerprint = EXCLUDED.fingerprint']],
-      [['if (rowCount === 0) return replay(session, name, fingerprint);', '']],
+      [['if (rowCount === 0) return (await replay(session, name, fingerprint)) ?? inProgress();', '']],
     ],
     async run(pattern) {
       const instances = await Promise.all([1, 2, 3, 4, 5].map(() => start()));

@@ -67,8 +67,9 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
           return { status: 201, body: 'charged' };
         });
         assert.deepEqual(await keys.answer('k', 'a charge'), { status: 201, body: 'charged' });
+        assert.deepEqual(await keys.answerOptimistically('l', 'another'), { status: 201, body: 'charged' });
       },
-      check: areDone('a charge'),
+      check: areDone('a charge', 'another'),
       clear,
     },
     {

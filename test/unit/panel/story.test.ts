@@ -61,8 +61,25 @@ describe('the story of a run', () => {
       last('request-order/reference/sent-again'),
       'service-1 ignores `write` #1 for book: nothing is new in it',
     );
-    assert.equal(last('local-message-table/reference/poison'), 'stock-service gives up on `inbox_trouble/ann,1`');
+    assert.ok(
+      told(recorded('local-message-table/reference/poison')).includes(
+        'stock-service gives up on `inbox_trouble/ann,1`',
+      ),
+    );
     assert.ok(told(recorded('cap/reference/cut-leader')).includes('client-3 says that it does not know'));
+  });
+
+  it('has the step that its scene asks about', () => {
+    for (const [name, step] of [
+      ['zk-lock/naive/herd', '* 20 waiters watch the same node'],
+      ['zk-lock/reference/herd', '20 waiters watch 20 different nodes'],
+      ['zk-sequential-lock/reference/middle-waiter', 'D is woken, looks at the queue again, and waits on'],
+      ['tcc/naive/refused', '* account-service does `cancel` for order-2'],
+      ['tcc/reference/refused', 'account-service does `cancel` for order-2'],
+      ['cap/reference/cut-follower', 'zookeeper-1 reaches the other servers again'],
+    ] as const) {
+      assert.ok(told(recorded(name)).includes(step), `${name}: ${told(recorded(name)).join(' · ')}`);
+    }
   });
 
   it('lets nobody write after its death', () => {

@@ -59,9 +59,9 @@ class ZooKeeperObserver implements Observation {
   }
 
   async look(): Promise<void> {
+    // The answer comes after every event that the server has told before: those are told first, with their causes.
+    await this.#serially(async () => void (await this.#session.children('/')));
     await this.#serially(async () => {
-      // The answer comes after every event that the server has told before: those are waited for, too.
-      await this.#session.children('/');
       for (const [path, node] of this.#watched) {
         if (!this.#matches(path)) continue;
         await this.#read(path, node);

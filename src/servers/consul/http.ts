@@ -1,4 +1,5 @@
 /** Questions to a Consul, over its HTTP API. Source: Consul's API documentation, "Consistency Modes" and "Blocking Queries". */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Endpoint } from '../service.ts';
 
 /** A server that serves answers within this, ms. */
@@ -47,6 +48,22 @@ export async function askConsul<Body>(
   const text = await response.text();
   if (!response.ok) throw new ConsulRefusal(response.status, text || response.statusText);
   return { body: JSON.parse(text) as Body, headers: response.headers };
+}
+
+/**
+ * Does something that needs the leader and may be done twice. During an election a server answers 500 or nothing, and so it does
+ * for a moment after one, or after a cut: it knows its leader before it has a connection to it.
+ * @throws the last error, when there was no way for 20 s
+ */
+export async function throughLeader<T>(attempt: () => Promise<T>): Promise<T> {
+  for (const end = performance.now() + 20_000; ; await delay(30)) {
+    try {
+      return await attempt();
+    } catch (error) {
+      const passes = error instanceof ConsulRefusal ? error.status === 500 : (error as Error).name === 'TimeoutError';
+      if (!passes || performance.now() > end) throw error;
+    }
+  }
 }
 
 /** For `catch`: takes the answer that there is no such thing for `value`. */

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { untilAnswered } from '../limit.ts';
 import type { Endpoint, Service } from '../service.ts';
 import { contentOf } from './content.ts';
-import { askConsul } from './http.ts';
+import { askConsul, throughLeader } from './http.ts';
 import { observeConsul } from './observer.ts';
 import { standingOf } from './standing.ts';
 
@@ -29,9 +29,11 @@ async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonl
  * @throws Error when it does not hear of it in time
  */
 async function reset(endpoint: Endpoint): Promise<void> {
+  await throughLeader(async () => {
+    const removals = new Set((await contentOf(endpoint, '')).map(({ removal }) => removal));
+    for (const removal of removals) await askConsul(endpoint, removal.path, removal);
+  });
   const end = performance.now() + patience;
-  const removals = new Set((await contentOf(endpoint, '')).map(({ removal }) => removal));
-  for (const removal of removals) await askConsul(endpoint, removal.path, removal);
   while ((await contentOf(endpoint, '?stale')).length > 0) {
     if (performance.now() > end) throw new Error('It does not follow its leader.');
     await delay(askEvery);

@@ -5,7 +5,7 @@ import { createConnection } from 'node:net';
 import { Redis } from 'ioredis';
 import pg from 'pg';
 import type { CommonKind } from '../../../src/protocol/servers.ts';
-import { askConsul } from '../../../src/servers/consul/http.ts';
+import { askConsul, throughLeader } from '../../../src/servers/consul/http.ts';
 import { rowsOf, withMariaDb } from '../../../src/servers/mariadb/connection.ts';
 import type { Endpoint } from '../../../src/servers/service.ts';
 import { ZooKeeperSession } from '../../../src/servers/zookeeper/client.ts';
@@ -78,11 +78,11 @@ export const hands: Record<CommonKind | 'consul' | 'mariadb', Hands> = {
     prefix: 'order',
     put: async (endpoint, value) => {
       const body = { Node: 'shop', Address: '127.0.0.1', Service: { Service: 'order-42', Address: value } };
-      await askConsul(endpoint, '/v1/catalog/register', { method: 'PUT', body });
+      await throughLeader(() => askConsul(endpoint, '/v1/catalog/register', { method: 'PUT', body }));
     },
     get: async (endpoint) => {
       type Found = readonly { readonly ServiceAddress: string }[];
-      const { body } = await askConsul<Found>(endpoint, '/v1/catalog/service/order-42');
+      const { body } = await throughLeader(() => askConsul<Found>(endpoint, '/v1/catalog/service/order-42'));
       return body[0]?.ServiceAddress ?? null;
     },
   },

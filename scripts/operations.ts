@@ -6,15 +6,14 @@ import { type Language, text } from '../src/protocol/text.ts';
 import { root } from './setup/places.ts';
 
 const head = text(
-  '| lab | part and operations | servers | `--language` |',
-  '| 实验 | 角色和操作 | 服务器 | `--language` |',
+  '| lab | part and operations | servers |',
+  '| 实验 | 角色和操作 | 服务器 |',
 );
-const starters = { go: 'go', java: 'java', python: 'py' };
 
 const isThere = (...path: string[]): boolean => existsSync(join(root, 'src', ...path));
 
 export function operationsTable(labs: readonly Lab[], language: Language): string {
-  return `${head[language]}\n|---|---|---|---|\n${labs.map(rowOf).join('')}`;
+  return `${head[language]}\n|---|---|---|\n${labs.map(rowOf).join('')}`;
 }
 
 /** Nothing, where the learner's code reaches a server whose protocol is not read. */
@@ -26,12 +25,10 @@ function rowOf({ id, scenes, services }: Lab): string {
   const parts = new Set(
     own.map(({ runs }) => ('part' in runs ? `\`${runs.part}\`: ${runs.operations.join(', ')}` : lock)),
   );
-  const given = Object.entries(starters).filter(([, extension]) => isThere('labs', id, `exercise.${extension}`));
   const cells = [
     [`[${id}](../src/labs/${id}/exercise.ts)`],
     [...parts],
     reached.map((one) => one.id),
-    given.map(([name]) => name),
   ];
   return `| ${cells.map((cell) => cell.join(' · ')).join(' | ')} |\n`;
 }

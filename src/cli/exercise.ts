@@ -1,3 +1,4 @@
+import { starterLanguages } from '../exercises/starter.ts';
 import { relative } from 'node:path';
 import { putExercise } from '../exercises/put.ts';
 import { labsFolder, typesFolder } from '../paths.ts';
@@ -28,7 +29,7 @@ export async function exercise(args: string[]): Promise<number> {
 }
 
 /** By the names that people call languages by. */
-const extensions: Readonly<Record<string, string>> = { go: '.go', java: '.java', python: '.py', typescript: '.ts' };
+const extensions: Readonly<Record<string, string>> = { ...starterLanguages, typescript: '.ts' };
 
 function extensionOf(name: string): string {
   const extension = extensions[name.toLowerCase()];

@@ -1,6 +1,7 @@
 /** Puts a lab's exercise into a workspace: the file as it is given, and beside it what makes it TypeScript. */
+import { starterOf } from './starter.ts';
 import { constants, existsSync } from 'node:fs';
-import { copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
@@ -86,7 +87,7 @@ export async function putExercise(workspace: string, lab: LabInfo, given: Given,
   await checkInside(workspace, file);
   try {
     await putTypes(workspace, folder, given.types);
-    const created = !existsSync(file) && (await writeNew(file, await exerciseOf(file, lab, given)));
+    const created = !existsSync(file) && (await writeNew(file, exerciseOf(file, lab, given)));
     if (!(await stat(file)).isFile()) throw notAFile(file);
     return { file, created };
   } catch (error) {
@@ -115,7 +116,7 @@ export async function putTypes(workspace: string, folder: string, types: string)
 export async function beginAgain(workspace: string, lab: LabInfo, given: Given): Promise<string> {
   const { file } = await putExercise(workspace, lab, given);
   try {
-    const anew = await exerciseOf(file, lab, given);
+    const anew = exerciseOf(file, lab, given);
     const kept = await keep(file);
     await writeFile(file, anew);
     return kept;
@@ -125,11 +126,11 @@ export async function beginAgain(workspace: string, lab: LabInfo, given: Given):
 }
 
 /** What the learner's file begins as. @throws HumanError 'no-exercise' when the lab has none in its language */
-async function exerciseOf(file: string, lab: LabInfo, { labs, language }: Given): Promise<string> {
+function exerciseOf(file: string, lab: LabInfo, { labs, language }: Given): string {
   const extension = extname(file);
   const given = resolve(labs, lab.exercise.file.replace(/\.ts$/, extension));
   if (!existsSync(given)) throw noExercise(lab.id, extension);
-  return commentsIn(await readFile(given, 'utf8'), language, given);
+  return commentsIn(starterOf(given, labs), language, given);
 }
 
 async function keep(file: string): Promise<string> {

@@ -1,5 +1,5 @@
 /**
- * A learner's single file in Go or Java that uses its language's usual client of Redis. It is compiled with that library, which
+ * A learner's single file in Go or Java that uses its language's usual clients of our servers. It is compiled with them, which
  * `usual/` pins, once for each text: not by each client of each run.
  */
 import { readdirSync, readFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { savedText } from '../saved-text.ts';
 import { builtOnce } from './build.ts';
-import { builders, compileJava } from './builders.ts';
+import { type Build, builders, compileJava } from './builders.ts';
 
 type Told = (words: Text) => void;
 
@@ -54,22 +54,38 @@ function ofGo(name: string, source: string, told: Told, signal: AbortSignal): Pr
   const libraries = [...source.matchAll(/^\s*(?:import\s+)?(?:\w+\s+)?"(\w+\.\w+\/[^"]+)"\s*$/gm)].map(
     ([, path]) => path,
   );
-  if (libraries.some((path) => path !== 'github.com/redis/go-redis/v9')) return undefined;
+  if (libraries.some((path) => !pinned('go.mod')[1].includes(`${path} v`))) return undefined;
   const files = new Map([pinned('go.mod'), pinned('go.sum'), ['lock.go', source]]);
   return builtOnce({ id: 'own', name, files, build: builders['go.mod'] }, told, signal);
 }
 
+/** What is brought along for a file in Java that names it. */
+const javaLibraries = [
+  { name: 'Jedis', used: /\bredis\.clients\./, pins: 'jedis.json' },
+  { name: 'JDBC', used: /\bjava\.sql\./, pins: 'jdbc.json' },
+  { name: 'Curator', used: /\borg\.apache\.(curator|zookeeper)\./, pins: '../curator/jars.json' },
+];
+
+/** Paths of the jars that it needs. */
+async function jarsFor(source: string, told: Told, signal: AbortSignal): Promise<string[]> {
+  const paths = new Map<string, string>();
+  for (const { name, pins } of javaLibraries.filter(({ used }) => used.test(source))) {
+    const [, jars] = pinned(pins);
+    const build: Build = ({ folder }) => fetchJars(JSON.parse(jars), folder, signal).then(() => '.');
+    const files = new Map([['jars.json', jars]]);
+    const folder = await builtOnce({ id: `jars-${name.toLowerCase()}`, name, files, build }, told, signal);
+    for (const jar of readdirSync(folder)) if (jar.endsWith('.jar')) paths.set(jar, join(folder, jar));
+  }
+  return [...paths.values()];
+}
+
 async function ofJava(name: string, source: string, told: Told, signal: AbortSignal): Promise<string | undefined> {
-  if (!source.includes('redis.clients.jedis')) return undefined;
-  const jars = pinned('jars.json');
-  const fetch = ({ folder }: { folder: string }): Promise<string> =>
-    fetchJars(JSON.parse(jars[1]), folder, signal).then(() => '.');
-  const jedis = await builtOnce({ id: 'jedis', name: 'Jedis', files: new Map([jars]), build: fetch }, told, signal);
-  const classPath = readdirSync(jedis).flatMap((one) => (one.endsWith('.jar') ? join(jedis, one) : []));
+  const classPath = await jarsFor(source, told, signal);
+  if (classPath.length === 0) return undefined;
   // As with `java File.java`: the first class is run, and may be public whatever its file is called.
   const [, inPackage] = /^package\s+([\w.]+)/m.exec(source) ?? [];
   const [, first] = /^(?:\w+ +)*class\s+([^\s{]+)/m.exec(source) ?? [];
-  const files = new Map([jars, ['lock.java', source.replace(/^public +(?=(?:\w+ +)*class\b)/m, '')]]);
+  const files = new Map([['jars.txt', classPath.join('\n')], ['lock.java', source.replace(/^public +(?=(?:\w+ +)*class\b)/m, '')]]);
   const main = [inPackage ?? [], first].flat().join('.');
   return builtOnce(
     { id: 'own', name, files, build: (site) => compileJava(site, 'lock.java', main, classPath) },

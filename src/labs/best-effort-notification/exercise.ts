@@ -10,10 +10,10 @@ import type { ServiceTools } from 'distributed-lab';
 //   orderService    notify       takes a notice in. A book is shipped for one that says 'paid'.
 //                   reconcile    is asked after a long time out of reach: it finds out what was never told.
 //
-// `call(process, operation, request)` resolves once the other has acknowledged. It throws when the other has answered with
+// `call(process, operation, request)` returns once the other has acknowledged. It throws when the other has answered with
 // an error, or not at all: it may have done it all the same.
 //
-// `database` is the service's own Postgres: `query`, `transaction`, `session`. `pause(ms)` waits.
+// Each service has a Postgres of its own:
 //
 //   accounts  payment (order_id, customer, amount, state, version): the money follows the state by itself
 //             notification (key text, version bigint, body jsonb, state text DEFAULT 'pending', tries int DEFAULT 0,
@@ -34,7 +34,7 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn `call(进程, 操作, 请求)` 在对方确认之后返回。对方回答了错误，或者没有回答，就抛异常；
 //zh-cn 即使这样，对方也可能已经做完了。
 //zh-cn
-//zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`pause(ms)` 用来等待。
+//zh-cn 每个服务都有自己的 Postgres：
 //zh-cn
 //zh-cn   accounts  payment (order_id, customer, amount, state, version)：改了 state，钱会自动划转
 //zh-cn             notification (key text, version bigint, body jsonb, state text DEFAULT 'pending', tries int DEFAULT 0,
@@ -43,6 +43,9 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn   orders    orders (id, customer, item, quantity, amount, status)：'placed'、'paid' 或 'refunded'
 //zh-cn             shipment (id, order_id)：`id` 由 Postgres 填
 //zh-cn             received (key text PRIMARY KEY, version bigint NOT NULL)
+
+// `database` is the service's own Postgres: `query`, `transaction`, `session`. `pause(ms)` waits.
+//zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`pause(ms)` 用来等待。
 
 interface Payment {
   readonly order: string;

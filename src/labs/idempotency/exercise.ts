@@ -10,8 +10,7 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 //         409   the same payment is in progress: the balancer asks again 100 ms later, up to 15 times in all
 //         422   the key was another request's: with another amount, it is another request
 //
-// `database` is the service's own Postgres: `query`, `transaction`, `session`. `redis` is an ioredis connection; it is not
-// needed. `pause(ms)` waits.
+// Your database has
 //
 //   account (owner, balance)
 //   charge (id, order_id, customer, amount): leave `id` to Postgres
@@ -25,12 +24,16 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 //zh-cn         409   同一笔付款正在处理：负载均衡 100 ms 后再来问，一共最多 15 次
 //zh-cn         422   这个 key 是另一个请求的：金额变了，就是另一个请求
 //zh-cn
-//zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`redis` 是一个 ioredis 连接，
-//zh-cn 可以不用。`pause(ms)` 用来等待。
+//zh-cn 你的库里有：
 //zh-cn
 //zh-cn   account (owner, balance)
 //zh-cn   charge (id, order_id, customer, amount)：`id` 由 Postgres 填
 //zh-cn   idempotency_key (key text PRIMARY KEY, fingerprint text NOT NULL, answer json, created)
+
+// `database` is the service's own Postgres: `query`, `transaction`, `session`. `redis` is an ioredis connection; it is not
+// needed. `pause(ms)` waits.
+//zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`redis` 是一个 ioredis 连接，
+//zh-cn 可以不用。`pause(ms)` 用来等待。
 
 interface Payment {
   readonly key: string;

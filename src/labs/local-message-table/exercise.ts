@@ -6,7 +6,7 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 //   run    takes messages from the stream for as long as the process lives. One that fails five times is parked: the later
 //          ones of its key wait behind it, those of other keys go on.
 //
-// `database` is the service's own Postgres: `query`, `transaction`, `session`. `broker` is an ioredis connection.
+// Each service has a Postgres of its own; the broker is a Redis.
 // A relay of the lab sends each committed row of `outbox` to the stream `messages`, with the fields key, number, payload,
 // in the order of each key; when it dies it may send some of them again. The key is the customer.
 //
@@ -22,7 +22,7 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 //zh-cn   run    只要进程还在，就不停地从队列里取消息。失败五次的转死信：同一个 key 后面的消息等着它，
 //zh-cn          别的 key 照常处理。
 //zh-cn
-//zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`broker` 是一个 ioredis 连接。
+//zh-cn 每个服务都有自己的 Postgres；broker 是一台 Redis。
 //zh-cn 实验自带的 relay 把 `outbox` 里每一条已提交的行发到 `messages` 这个 Stream，字段是 key、number、payload，
 //zh-cn 同一个 key 按顺序发；它宕机之后可能会重发几条。key 就是客户。
 //zh-cn
@@ -32,6 +32,9 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 //zh-cn   inventory  withdrawal (id, order_id, item, quantity)：出库记录，也就是消息的效果
 //zh-cn              inbox (key text, number bigint, PRIMARY KEY (key, number))：防重表
 //zh-cn              inbox_trouble (key, number, payload, tries, error, parked boolean, PRIMARY KEY (key, number))
+
+// `database` is the service's own Postgres: `query`, `transaction`, `session`. `broker` is an ioredis connection.
+//zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`broker` 是一个 ioredis 连接。
 
 interface Order {
   readonly id: string;

@@ -3,22 +3,27 @@ import type { WritingLockFactory } from 'distributed-lab';
 
 // A lock on a Redis that has a replica, for writes to a store. Keep the store whole when the primary dies.
 //
-//   acquire  waits until the key is yours. It may return { token, fence }.
-//   write    writes `value` to the order `key`. It resolves with false when it was not written.
+//   acquire  waits until the key is yours.
+//   write    writes `value` to the order `key`. It returns false when it was not written.
 //   release  gives up your own lock, and never another's.
 //
-// `redis` leads to whoever is the primary; its commands reject while there is none.
-// `postgres.query(statement, values)` resolves with { rows, rowCount }.
+// Your Redis is whoever is the primary; commands fail while there is none.
 // The store is this table: orders (id text PRIMARY KEY, status text, fence bigint, at first 0).
 //zh-cn 锁在一台有从库的 Redis 上，保护的是对存储的写入。主库宕机时，存储里的数据也不能坏。
 //zh-cn
-//zh-cn   acquire  一直等到 key 归你。可以返回 { token, fence }。
+//zh-cn   acquire  一直等到 key 归你。
 //zh-cn   write    把 `value` 写进订单 `key`。没写成就返回 false。
 //zh-cn   release  只释放自己的锁，绝不碰别人的。
 //zh-cn
-//zh-cn `redis` 总是指向当前的主库；没有主库的时候，命令会抛异常。
-//zh-cn `postgres.query(语句, 参数)` 返回 { rows, rowCount }。
+//zh-cn 你连的 Redis 总是当前的主库；没有主库的时候，命令会失败。
 //zh-cn 存储就是这张表：orders (id text PRIMARY KEY, status text, fence bigint，初始为 0)。
+
+// `redis` is an ioredis connection.
+// `postgres.query(statement, values)` resolves with { rows, rowCount }.
+// `acquire` may return { token, fence }.
+//zh-cn `redis` 是一个 ioredis 连接。
+//zh-cn `postgres.query(语句, 参数)` 返回 { rows, rowCount }。
+//zh-cn `acquire` 可以返回 { token, fence }。
 
 const takeAndCount = `
 if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then

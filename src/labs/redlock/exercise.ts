@@ -4,24 +4,26 @@ import type { LockFactory, Redis, RedisMastersTools } from 'distributed-lab';
 // Write a lock on five independent Redis servers: whoever has a majority of them has the lock.
 //
 //   acquire  waits while others have the lock. A lease of `ttl` ms goes with each vote.
-//            It rejects with refusal('why') when a majority of the masters does not answer,
+//            It refuses when a majority of the masters does not answer,
 //            and then leaves nothing behind on those that do.
 //   release  gives up your own lock, and never another's.
-//            It resolves with false when the lock was not yours any more.
+//            It returns false when the lock was not yours any more.
 //
-// `masters` are five ioredis connections. A command rejects when its master is down, and
-// comes back late, or never, when the master or the way to it is slow.
-// `acquire` may return { token, validUntil }: your value of the key, and until when your
-// majority lasts on the clock of performance.now().
+// A command fails when its master is down. It comes back late, or never,
+// when the master or the way to it is slow.
 //zh-cn 在五台相互独立的 Redis 上写一把锁：谁拿到多数票，锁就归谁。
 //zh-cn
 //zh-cn   acquire  锁在别人手里就等。每一票都带着 `ttl` 毫秒的租约。
-//zh-cn            多数节点不应答时，用 refusal('原因') 拒绝，并且不在应答的节点上留下任何东西。
+//zh-cn            多数节点不应答时，拒绝加锁，并且不在应答的节点上留下任何东西。
 //zh-cn   release  只释放自己的锁，绝不碰别人的。
 //zh-cn            锁早就不是你的了，就返回 false。
 //zh-cn
-//zh-cn `masters` 是五个 ioredis 连接。节点宕机时，命令会抛异常；节点或链路慢的时候，
-//zh-cn 回复来得很晚，甚至永远不来。
+//zh-cn 节点宕机时，命令会失败；节点或链路慢的时候，回复来得很晚，甚至永远不来。
+
+// `masters` are five ioredis connections. To refuse, throw refusal('why').
+// `acquire` may return { token, validUntil }: your value of the key, and until when your
+// majority lasts on the clock of performance.now().
+//zh-cn `masters` 是五个 ioredis 连接。要拒绝加锁，就抛出 refusal('原因')。
 //zh-cn `acquire` 可以返回 { token, validUntil }：你写进 key 的值，以及多数票到什么时候为止，
 //zh-cn 按 performance.now() 的时钟算。
 

@@ -3,21 +3,20 @@ import type { ServiceTools } from 'distributed-lab';
 // Write the producer of a reliable message: an order and its message are both there or neither, whatever dies and whenever.
 //
 //   order  writes the order, and has the stock hear of it.
-//   check  is asked by the broker about a half message of which it has heard nothing: { transaction }. It resolves with
+//   check  is asked by the broker about a half message of which it has heard nothing: { transaction }. It returns
 //          { state: 'committed' }, and the message is delivered; { state: 'rolled-back' }, and it is dropped;
 //          { state: 'unknown' }, and the broker asks again, 15 times in all. An error, or no answer, is 'unknown', too.
 //
 // `call('message-broker', operation, request)`:
 //
 //   send      { key, payload }          delivers a message at once
-//   prepare   { transaction, payload }  keeps a half message, which nobody receives; resolves with { half }, its name
+//   prepare   { transaction, payload }  keeps a half message, which nobody receives; returns { half }, its name
 //   commit    { half }                  delivers it
 //   rollback  { half }                  drops it
 //
 // The key, or the transaction, is the order's id; the payload is the order as JSON. The stock takes each key once.
 //
-// `database` is yours: `query`, `transaction`, `session`.
-//
+// Your database has
 //   orders (id, customer, item, quantity, amount, status)
 //   message_transaction (id text PRIMARY KEY, state text, decided_at): state is 'committed' or 'rolled-back', decided_at
 //   is set by Postgres
@@ -37,11 +36,13 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn
 //zh-cn key 和 transaction 都是订单的 id；payload 是订单的 JSON。同一个 key，库存只处理一次。
 //zh-cn
-//zh-cn `database` 是你的，有 `query`、`transaction`、`session`。
-//zh-cn
+//zh-cn 你的库里有：
 //zh-cn   orders (id, customer, item, quantity, amount, status)
 //zh-cn   message_transaction (id text PRIMARY KEY, state text, decided_at)：state 是 'committed' 或 'rolled-back'，
 //zh-cn   decided_at 由 Postgres 填
+
+// `database` is yours: `query`, `transaction`, `session`.
+//zh-cn `database` 是你的，有 `query`、`transaction`、`session`。
 
 interface Order {
   readonly id: string;

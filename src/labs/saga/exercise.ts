@@ -2,10 +2,10 @@ import type { ServiceTools } from 'distributed-lab';
 
 // Write the coordinator of a saga: an order is carried out whole, or leaves nothing behind, whatever dies and whenever.
 //
-//   order    carries out one order. It resolves with { order, state }, state 'approved' or 'rejected'.
+//   order    carries out one order. It returns { order, state }, state 'approved' or 'rejected'.
 //   recover  is asked after a start: it brings to an end whatever this process, or another, had begun before it died.
 //
-// `call(service, operation, order)` resolves with { state: 'done' }, { state: 'refused', reason } or
+// `call(service, operation, order)` returns { state: 'done' }, { state: 'refused', reason } or
 // { state: 'compensated' }. It throws when there is no such answer: the step may be done then, or be done later.
 //
 //   order-service    open, reject (undoes open), approve
@@ -15,8 +15,7 @@ import type { ServiceTools } from 'distributed-lab';
 // Each service remembers what it did for an order. Asked again, it does nothing and answers the same. Asked to undo what
 // it has not done, it will not do that later either.
 //
-// `database` is yours: saga_log (id text PRIMARY KEY, request jsonb NOT NULL, state text NOT NULL).
-// `database.query(statement, values)` resolves with { rows, rowCount }; `pause(ms)` waits.
+// Your database has saga_log (id text PRIMARY KEY, request jsonb NOT NULL, state text NOT NULL).
 //zh-cn 写 Saga 的协调者：不管谁、什么时候宕机，一笔订单要么全部做完，要么什么都不留下。
 //zh-cn
 //zh-cn   order    执行一笔订单。返回 { order, state }，state 是 'approved' 或 'rejected'。
@@ -32,7 +31,9 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn 每个服务都记得自己为一笔订单做过什么。再调用一次，什么也不做，回答不变。要它撤销没做过的，
 //zh-cn 它以后也不会再做。
 //zh-cn
-//zh-cn `database` 是你的：saga_log (id text PRIMARY KEY, request jsonb NOT NULL, state text NOT NULL)。
+//zh-cn 你的库里有 saga_log (id text PRIMARY KEY, request jsonb NOT NULL, state text NOT NULL)。
+
+// `database.query(statement, values)` resolves with { rows, rowCount }; `pause(ms)` waits.
 //zh-cn `database.query(语句, 参数)` 返回 { rows, rowCount }；`pause(ms)` 用来等待。
 
 interface Order {

@@ -6,7 +6,7 @@ import type { ServiceTools } from 'distributed-lab';
 //   roundOne    report   after the first split: the orders own `orders`, `order_line`, `cart` and `price`.
 //   roundTwo    report   after the second: `cart` and `price` have owners of their own.
 //
-// `call(process, operation, request)` asks another owner. Each of these takes { ids: [1, 2, …] } and resolves with a list
+// `call(process, operation, request)` asks another owner. Each of these takes { ids: [1, 2, …] } and returns a list
 // of what it knows, in no order; what it does not know is left out:
 //
 //   users       customers   { id, name, city }     ids of customers
@@ -17,8 +17,6 @@ import type { ServiceTools } from 'distributed-lab';
 //
 // A call throws when the other answers with an error, or not within 2 s. An owner that does not answer is no reason for
 // no report: the fields that only it knows are null then. `inStock` and `arriving` are 0 where the owner knows of none.
-//
-// `database` is the orders' way into Postgres: `query`, `transaction`, `session`.
 //zh-cn 订单报表：所有订单的每一行，加上别的服务知道的客户和商品信息。现在这份是按一个 schema 写的。
 //zh-cn
 //zh-cn   roundOne    report   第一轮拆分之后：订单服务有 `orders`、`order_line`、`cart` 和 `price`。
@@ -35,7 +33,8 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn
 //zh-cn 对方返回错误，或者 2 秒内没有应答，call 就抛异常。有个服务不应答，不能成为不出报表的理由：
 //zh-cn 只有它知道的字段填 null。`inStock` 和 `arriving` 在对方确实没有的时候是 0。
-//zh-cn
+
+// `database` is the orders' way into Postgres: `query`, `transaction`, `session`.
 //zh-cn `database` 是订单服务访问 Postgres 的入口，有 `query`、`transaction`、`session`。
 
 /** A line of an order. */

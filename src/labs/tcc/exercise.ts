@@ -2,15 +2,14 @@ import type { ServiceTools, Session } from 'distributed-lab';
 
 // Write the account service of a TCC transaction: whatever comes, and however often, it has its effect once.
 //
-//   try      sets an order's money aside. Resolves with { state: 'tried' }, or { state: 'refused', reason }.
+//   try      sets an order's money aside. Returns { state: 'tried' }, or { state: 'refused', reason }.
 //   confirm  pays with it, and writes a payment. { state: 'confirmed' }
 //   cancel   gives it back. { state: 'cancelled' }
 //
 // All three are asked for with { branch, request }: the branch's name, and the order. Any of them may come twice, late, or
 // without the one before it. An error says that it may be asked for again; after 'refused' a cancel comes all the same.
 //
-// `database.transaction(async (session) => …)` commits what `session.query(statement, values)` did, or rolls it back when
-// it throws; `database.query` is a transaction of its own. Both queries resolve with { rows, rowCount }. Yours are
+// Yours are
 //   account   (owner text PRIMARY KEY, balance bigint CHECK (balance >= 0), reserved bigint)
 //   payment   (id bigint GENERATED ALWAYS AS IDENTITY, order_id text, customer text, amount bigint)
 //   tcc_fence (branch text PRIMARY KEY, state text CHECK (state IN ('tried', 'confirmed', 'cancelled')), request jsonb)
@@ -24,12 +23,16 @@ import type { ServiceTools, Session } from 'distributed-lab';
 //zh-cn 三个操作的参数都是 { branch, request }：分支的名字和订单。每一个都可能来两次、迟到，或者前一个还没来它先来。
 //zh-cn 抛异常表示可以重试；即使回答了 'refused'，cancel 照样会来。
 //zh-cn
-//zh-cn `database.transaction(async (session) => …)` 提交 `session.query(语句, 参数)` 做的改动，抛异常就回滚；
-//zh-cn `database.query` 自己就是一个事务。两种 query 都返回 { rows, rowCount }。你的表有：
+//zh-cn 你的表有：
 //zh-cn   account   (owner text PRIMARY KEY, balance bigint CHECK (balance >= 0), reserved bigint)
 //zh-cn   payment   (id bigint GENERATED ALWAYS AS IDENTITY, order_id text, customer text, amount bigint)
 //zh-cn   tcc_fence (branch text PRIMARY KEY, state text CHECK (state IN ('tried', 'confirmed', 'cancelled')), request jsonb)
 //zh-cn 最后一张一开始是空的。
+
+// `database.transaction(async (session) => …)` commits what `session.query(statement, values)` did, or rolls it back when
+// it throws; `database.query` is a transaction of its own. Both queries resolve with { rows, rowCount }.
+//zh-cn `database.transaction(async (session) => …)` 提交 `session.query(语句, 参数)` 做的改动，抛异常就回滚；
+//zh-cn `database.query` 自己就是一个事务。两种 query 都返回 { rows, rowCount }。
 
 interface Order {
   readonly id: string;

@@ -2,12 +2,11 @@ import type { DatabasesTools } from 'distributed-lab';
 
 // Two-phase commit over three databases, with the decision in memory. Let it outlive its coordinator.
 //
-//   order    does an order in all databases, or in none. Resolves with { outcome: 'committed' }, or 'aborted';
+//   order    does an order in all databases, or in none. Returns { outcome: 'committed' }, or 'aborted';
 //            an error says that nobody knows.
 //   recover  ends what is left prepared, all of it, and the same way everywhere. Another process of this code runs it,
 //            while the coordinator that began an order may be dead, or only slow.
 //
-// `databases.orders.query(sql, values)` resolves with { rows, rowCount }. An error's `code` is the SQLSTATE.
 // For what is decided there is a table in `orders`, empty at first:
 //   decisions (id text PRIMARY KEY, outcome text CHECK (outcome IN ('commit', 'abort')), decided timestamptz DEFAULT …)
 //zh-cn 跨三个库的两阶段提交，决定只记在内存里。让这个决定活得比协调者久。
@@ -17,9 +16,11 @@ import type { DatabasesTools } from 'distributed-lab';
 //zh-cn   recover  了结所有遗留的预备事务，一个不剩，而且各个库的结局要一致。它由另一个进程执行，
 //zh-cn            跑的是同一份代码；开始那笔订单的协调者可能宕机了，也可能只是慢。
 //zh-cn
-//zh-cn `databases.orders.query(sql, 参数)` 返回 { rows, rowCount }。错误的 `code` 是 SQLSTATE。
 //zh-cn 决定可以写进 `orders` 库里的这张表，一开始是空的：
 //zh-cn   decisions (id text PRIMARY KEY, outcome text CHECK (outcome IN ('commit', 'abort')), decided timestamptz DEFAULT …)
+
+// `databases.orders.query(sql, values)` resolves with { rows, rowCount }. An error's `code` is the SQLSTATE.
+//zh-cn `databases.orders.query(sql, 参数)` 返回 { rows, rowCount }。错误的 `code` 是 SQLSTATE。
 
 type Name = 'orders' | 'inventory' | 'accounts';
 type Statement = readonly [sql: string, values: readonly unknown[]];

@@ -2,7 +2,11 @@ module lock
 
 go 1.18
 
-require github.com/redis/go-redis/v9 v9.17.2
+require (
+	github.com/go-zookeeper/zk v1.0.4
+	github.com/lib/pq v1.10.9
+	github.com/redis/go-redis/v9 v9.17.2
+)
 
 require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect

@@ -1,0 +1,38 @@
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.json.JSONObject;
+import redis.clients.jedis.RedisClient;
+
+class Exercise {
+    static final RedisClient broker = connectRedis("BROKER");
+    static final Database database = new Database("POSTGRES");
+    static final AtomicInteger turn = new AtomicInteger();
+
+    // A change has the `key` of a line, its `quantity` from now on (null: none), and a `version`: 1, 2, 3…
+    //zh-cn 一次变更包括：哪一行（`key`）、从现在起的数量（`quantity`，null 表示没有了）、第几次变更（`version`）。
+    static Object send(JSONObject change) throws Exception {
+        return call(turn.incrementAndGet() % 2 == 1 ? "service-1" : "service-2", "write", change);
+    }
+
+    static Object write(JSONObject change) throws Exception {
+        if (change.isNull("quantity")) {
+            database.update("DELETE FROM entry WHERE key = ?", change.get("key"));
+        } else {
+            var put = "INSERT INTO entry (key, value) VALUES (?, ?) ON CONFLICT (key) DO UPDATE SET value = EXCLUDED.value";
+            database.update(put, change.get("key"), change.get("quantity").toString());
+        }
+        return null;
+    }
+
+    static Object run(JSONObject nothing) throws Exception {
+        return null;
+    }
+
+    public static void main(String[] args) {
+        serve(Map.of(
+            "shop", Map.of("send", Exercise::send),
+            "cartService", Map.of("write", Exercise::write, "run", Exercise::run)));
+    }
+
+    //use redis postgres call service
+}

@@ -94,6 +94,21 @@ describe('an observer of transactions in Postgres', () => {
     assert.deepEqual([[...ids], seen.all.map(balance)], [['seen'], [100, 50]]);
   });
 
+  it('follows two transactions that are prepared with none ending between them', async () => {
+    await fill();
+    await observe('prepared/');
+    const accounts = await session('accounts');
+    for (const id of ['alice', 'bob']) {
+      await accounts.query('BEGIN');
+      await add(accounts, id, 1);
+      await accounts.query(`PREPARE TRANSACTION '${id}'`);
+    }
+    await observation?.look();
+    const { transaction } = await seen.next(({ key }) => key === 'prepared/bob');
+    const { rows } = await accounts.query(`SELECT transaction FROM pg_prepared_xacts WHERE gid = 'bob'`);
+    assert.deepEqual([{ transaction }], rows);
+  });
+
   it('tells each change once, in the order of each row, and before the rows of a look', async () => {
     await fill();
     await observe('accounts');

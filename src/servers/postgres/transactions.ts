@@ -157,6 +157,7 @@ function ended(was: Seen, became: Answer['ended']): Seen {
 
 /** A transaction's number with the rounds that it has gone: views tell the last 32 bits only. */
 function fullNumber(short: string, next: string): string {
-  const behind = BigInt.asUintN(32, BigInt(next) - BigInt(short));
+  // `next` follows the last that has ended, so one that is prepared may be ahead of it.
+  const behind = BigInt.asIntN(32, BigInt(next) - BigInt(short));
   return String(BigInt(next) - behind);
 }

@@ -1,9 +1,11 @@
 /** The clients of a run: forked together, begun together, ended together; what they say goes to the recorder. */
+
 import { randomBytes } from 'node:crypto';
 import { isModule } from '../languages.ts';
 import type { Address, Link } from '../network/link.ts';
 import type { FromClient } from '../protocol/client.ts';
 import { HumanError } from '../protocol/errors.ts';
+import type { SourceLine } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { ClientProcess, type Excess } from './client-process.ts';
 import { isStrange, loadOf } from './loads.ts';
@@ -301,17 +303,19 @@ export class Cast {
     if (!paused || this.#options.debug || this.#options.scene.standstill) return;
     const pid = this.clients.get(name)?.pid;
     const [began, kept] = [performance.now(), keptWaiting(pid)];
+    let asked: Promise<SourceLine | undefined> | undefined;
     const look = (): void => {
+      // At the first suspicion: on a busy machine the answer takes seconds, too.
+      asked ??= this.clients.get(name)?.standsAt();
       const passed = performance.now() - began;
       const left = Math.min(hanging - passed + (keptWaiting(pid) - kept), longest - passed);
-      if (left <= 0) void this.#hung(name);
+      if (left <= 0) void this.#hung(name, asked);
       else this.#hanging.set(name, setTimeout(look, left));
     };
-    look();
+    this.#hanging.set(name, setTimeout(look, hanging));
   }
 
-  async #hung(process: string): Promise<void> {
-    const asked = this.clients.get(process)?.standsAt();
+  async #hung(process: string, asked: Promise<SourceLine | undefined> | undefined): Promise<void> {
     // It may be ended while it is asked.
     const line = await Promise.race([asked, this.clients.get(process)?.exited.then(() => undefined)]);
     if (this.#recorder || this.#waiting.has(process)) {

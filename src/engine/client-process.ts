@@ -53,7 +53,8 @@ export class ClientProcess {
   readonly #frozen = new Set<() => void>();
   readonly exited: Promise<void>;
   #thawed: (() => void) | undefined;
-  #inspector: (address: string) => void = () => {};
+  /** Its address, which it tells once. */
+  readonly #inspector = Promise.withResolvers<string>();
   #isFrozen = false;
   /** Its main thread has said that it stands still now, as it was told to. */
   #stands = false;
@@ -116,7 +117,7 @@ export class ClientProcess {
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       readLines(stream, (line) => {
         const inspector = /^Debugger listening on (ws:\/\/127\.0\.0\.1:\S+)/.exec(line)?.[1];
-        if (inspector) this.#inspector(inspector);
+        if (inspector) this.#inspector.resolve(inspector);
         if (inspectorsTalk.test(line)) return;
         // V8's last words before it aborts.
         if (/^FATAL ERROR: .*out of memory/i.test(line)) this.#excess = 'memory';
@@ -187,11 +188,9 @@ export class ClientProcess {
 
   /** The line of its code that its main thread is in, even in an endless loop; undefined where that cannot be told. */
   async standsAt(): Promise<SourceLine | undefined> {
-    const { promise, resolve } = Promise.withResolvers<string>();
-    this.#inspector = resolve;
     // Starts the inspector from outside. Source: https://nodejs.org/api/process.html#signal-events
     if (process.platform === 'win32' || !this.#child.kill('SIGUSR1')) return undefined;
-    return standsAt(await promise);
+    return standsAt(await this.#inspector.promise);
   }
 
   /** Lets it run again; resolves when it does. */

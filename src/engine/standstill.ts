@@ -5,7 +5,7 @@ import type { SourceLine } from '../protocol/history.ts';
 import { ownFile } from '../source-line.ts';
 
 /** Longest that the answer may take, ms. */
-const limit = 5000;
+const limit = 9000;
 
 /** Source: https://chromedevtools.github.io/devtools-protocol/v8/Debugger/ */
 const told = v.variant('method', [
@@ -20,7 +20,7 @@ const told = v.variant('method', [
 
 /**
  * The line of the client's own code that a process is in, from the address of its inspector ('ws://127.0.0.1:…'); it is
- * stopped for an instant. undefined when it is in none, or does not say within 5 s.
+ * stopped for an instant. undefined when it is in none, or does not say in time.
  */
 export async function standsAt(inspector: string): Promise<SourceLine | undefined> {
   const { promise, resolve } = Promise.withResolvers<SourceLine | undefined>();

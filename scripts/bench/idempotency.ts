@@ -1,6 +1,6 @@
 /**
  * What an idempotency key costs: `npm run bench:idempotency -- [--payments 5000] [--workers 8]`. New payments, each of a key
- * of its own, in one run: without the key, with it in the same Postgres, and with it in a Redis; first as the service's code
+ * of its own, in one run: without the key, with it in a table or a column of the same Postgres, and with it in a Redis; first as the service's code
  * alone, then as requests over HTTP on the loopback, as they come to a service. In short goes, in turn, so that a machine
  * whose speed changes does so to all. Each payment has to be charged once, and the balances have to fit to the cent; else it
  * fails. The figure that counts is the throughput as a share of the same work without the key; the goal is for requests. A key
@@ -11,7 +11,14 @@ import { createServer, request as open } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { parseArgs } from 'node:util';
 import { Redis } from 'ioredis';
-import { type Answer, IdempotencyKeys, idempotencyKeys, type Session } from '../../src/patterns/idempotency-key.ts';
+import {
+  type Answer,
+  answerByRow,
+  IdempotencyKeys,
+  idempotencyKeys,
+  type KeyedTable,
+  type Session,
+} from '../../src/patterns/idempotency-key.ts';
 import { RedisIdempotencyKeys } from '../../src/patterns/idempotency-key-redis.ts';
 import { ProcessRuntime } from '../../src/runtimes/processes.ts';
 import { TestDatabase } from '../../test/support/databases.ts';
@@ -37,10 +44,27 @@ INSERT INTO account SELECT id, ${wealth} FROM generate_series(1, ${customers}) A
 CREATE TABLE charge (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, customer int NOT NULL REFERENCES account, amount bigint NOT NULL
 );
+CREATE TABLE keyed_charge (
+  LIKE charge INCLUDING ALL, key text UNIQUE, fingerprint text, FOREIGN KEY (customer) REFERENCES account
+);
 ${idempotencyKeys}`;
 
+const take = 'UPDATE account SET balance = balance - $2 WHERE customer = $1';
+
+const keyedCharges: KeyedTable<Payment> = {
+  async write(session, { customer, amount }, key, fingerprint) {
+    await session.query(take, [customer, amount]);
+    const { rows } = await session.query<{ id: string }>(
+      'INSERT INTO keyed_charge (customer, amount, key, fingerprint) VALUES ($1, $2, $3, $4) RETURNING id',
+      [customer, amount, key, fingerprint],
+    );
+    return { status: 201, body: { charge: rows[0]?.id, amount } };
+  },
+  read: () => Promise.reject(new Error('each payment is a new one')),
+};
+
 async function charge(session: Session, { customer, amount }: Payment): Promise<Answer> {
-  await session.query('UPDATE account SET balance = balance - $2 WHERE customer = $1', [customer, amount]);
+  await session.query(take, [customer, amount]);
   const { rows } = await session.query<{ id: string }>(
     'INSERT INTO charge (customer, amount) VALUES ($1, $2) RETURNING id',
     [customer, amount],
@@ -123,7 +147,7 @@ async function compare(
     name,
     `${digits(median(speed), 0)}/s`,
     digits(median(speed.map((one, n) => one / (all[0]?.speed[n] ?? Number.NaN))), 3),
-    i === 1 && least !== undefined ? `≥ ${least}` : '',
+    [1, 2].includes(i) && least !== undefined ? `≥ ${least}` : '',
     `${digits(median(latency), 2)} ms`,
     `${digits(quantile(latency, 0.99), 2)} ms`,
   ]);
@@ -162,7 +186,7 @@ async function count(
 /** @throws Error when a payment was not charged once, or a cent is lost */
 async function audit(database: TestDatabase): Promise<void> {
   const { rows } = await database.query<{ charges: string; charged: string; left: string }>(
-    'SELECT count(*) AS charges, sum(amount) AS charged, (SELECT sum(balance) FROM account) AS left FROM charge',
+    'SELECT count(*) AS charges, sum(amount) AS charged, (SELECT sum(balance) FROM account) AS left FROM (SELECT amount FROM charge UNION ALL SELECT amount FROM keyed_charge) AS c',
   );
   const [{ charges, charged, left }] = rows as [(typeof rows)[number]];
   const wrong = Number(charges) !== keys || Number(charged) !== taken || Number(left) !== customers * wealth - taken;
@@ -210,7 +234,7 @@ try {
   const services: Readonly<Record<string, Pay>> = {
     'without a key': (_, payment) => plain(payment),
     'key in the same Postgres': (key, payment) => inPostgres.answer(key, payment),
-    'the same, optimistically': (key, payment) => inPostgres.answerOptimistically(key, payment),
+    'key in the row of the charge': (key, payment) => answerByRow(database, keyedCharges, { key }, payment),
     'key in a Redis': (key, payment) => inRedis.answer(key, payment),
     'without a key, two empty statements more': (_, payment) => longer(payment),
   };

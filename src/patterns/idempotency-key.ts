@@ -127,38 +127,6 @@ export class IdempotencyKeys<Request> {
   }
 
   /**
-   * As {@link answer} with one statement less, where duplicates are rare: the effect comes first, and the key is written with
-   * the answer. The price: a duplicate runs the effect before it is rolled back, and `wait` and `lease` do not apply, so set
-   * `lock_timeout` and `idle_in_transaction_session_timeout` for the service's role. Use one of the two ways for all requests:
-   * they take their locks in opposite orders.
-   */
-  async answerOptimistically(
-    key: string | undefined,
-    request: Request,
-    { account }: AnswerOptions = {},
-  ): Promise<Answer> {
-    const name = nameOf(key, account);
-    if (name === undefined) return noKey();
-    const fingerprint = fingerprintOf(request);
-    try {
-      return await this.#database.transaction(async (session) => {
-        const answer = await this.#effect(session, request);
-        await session.query('INSERT INTO idempotency_key VALUES ($1, $2, $3)', [
-          name,
-          fingerprint,
-          JSON.stringify(answer),
-        ]);
-        return answer;
-      });
-    } catch (error) {
-      // The key was there; or the effect could not be had twice, or the reply to the COMMIT was lost.
-      const first = await replay(this.#database, name, fingerprint).catch(() => undefined);
-      if (first) return first;
-      throw error;
-    }
-  }
-
-  /**
    * Removes keys that are old. A request that comes again after that is taken for a new one.
    * @param olderThan ms; longer than anybody asks again
    * @returns how many
@@ -172,13 +140,57 @@ export class IdempotencyKeys<Request> {
   }
 }
 
+/** What is known of a key that was answered. */
+export interface Answered {
+  readonly fingerprint: string;
+  readonly answer: Answer;
+}
+
+/** A table of the service's own, with two columns more: `key text UNIQUE, fingerprint text`. */
+export interface KeyedTable<Request> {
+  /** As an {@link Effect}. Unless it refuses, with a status of 400 or more and nothing changed, it inserts a row with these two. */
+  write(session: Session, request: Request, key: string, fingerprint: string): Promise<Answer>;
+  /** The answer again, made of the row with this key. */
+  read(session: Session, key: string): Promise<Answered | undefined>;
+}
+
+/**
+ * The same without a statement of its own, where a request writes a row anyway: the key is a unique column of that row, and
+ * fails the transaction of a duplicate.
+ *
+ * The price: a duplicate does its work before it is rolled back. A refusal has no row, so the same request may succeed later.
+ * And nothing limits a wait: set `lock_timeout` and `idle_in_transaction_session_timeout` for the service's role.
+ * @throws as {@link IdempotencyKeys.answer}
+ */
+export async function answerByRow<Request>(
+  database: Database,
+  table: KeyedTable<Request>,
+  { key, account }: AnswerOptions & { readonly key: string | undefined },
+  request: Request,
+): Promise<Answer> {
+  const name = nameOf(key, account);
+  if (name === undefined) return noKey();
+  const fingerprint = fingerprintOf(request);
+  const before = async (): Promise<Answer | undefined> => again(await table.read(database, name), fingerprint);
+  return database
+    .transaction((session) => table.write(session, request, name, fingerprint))
+    .then(
+      // A duplicate may be refused for what the first has done: the money is spent.
+      async (answer) => (answer.status < 400 ? answer : ((await before()) ?? answer)),
+      // The key was there, or the reply to the COMMIT was lost.
+      async (error) => (await before().catch(() => undefined)) ?? Promise.reject(error),
+    );
+}
+
 /** The first answer. A row that can be seen has one, since they are committed together. undefined: there is none, or no more. */
 async function replay(session: Session, key: string, fingerprint: string): Promise<Answer | undefined> {
-  const { rows } = await session.query<{ fingerprint: string; answer: Answer }>(
-    'SELECT fingerprint, answer FROM idempotency_key WHERE key = $1',
-    [key],
-  );
-  const [first] = rows;
+  const { rows } = await session.query<Answered>('SELECT fingerprint, answer FROM idempotency_key WHERE key = $1', [
+    key,
+  ]);
+  return again(rows[0], fingerprint);
+}
+
+function again(first: Answered | undefined, fingerprint: string): Answer | undefined {
   if (!first) return undefined;
   if (first.fingerprint !== fingerprint) return refusal(422, 'This idempotency key was used for another request.');
   return first.answer;

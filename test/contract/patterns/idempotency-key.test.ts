@@ -1,4 +1,5 @@
 /** The cases that idempotency keys in a Postgres have to handle, each on the pattern and on twins that do not. */
+
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -14,6 +15,7 @@ import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { serviceOf } from '../../../src/servers/servers.ts';
 import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
 import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { keyed } from './keyed.ts';
 import { type Fate, Mortal } from './mortal.ts';
 
 type Pattern = typeof import('../../../src/patterns/idempotency-key.ts');
@@ -100,16 +102,20 @@ const noLimit = (name: string, number: string): string =>
 
 const cases: readonly Case[] = [
   {
-    name: 'does once, optimistically, what five instances are asked for at once, and refuses another request with its key',
-    bugs: [[['VALUES ($1, $2, $3)', 'VALUES ($1, $2, $3) ON CONFLICT DO NOTHING']], [['if (first) return first;', '']]],
-    async run(pattern) {
+    name: 'does once, by its row, what five instances are asked for at once, and answers the same when the money is spent',
+    bugs: [[['(await before().catch(() => undefined)) ?? ', '']], [['answer.status < 400', 'true']]],
+    async run({ answerByRow }) {
       const instances = await Promise.all([1, 2, 3, 4, 5].map(() => start()));
+      const table = keyed(charge);
       const all = await Promise.all(
-        instances.map((one) => answered(keysOf(pattern, one).answerOptimistically('k', payment))),
+        instances.map(({ database }) => answered(answerByRow(database, table, { key: 'k' }, payment))),
       );
+      const spent = { ...table, write: async () => ({ status: 402, body: null }) };
+      all.push(await answerByRow(own.database, spent, { key: 'k' }, payment));
       assert.equal(all[0]?.status, 201);
       assert.equal(new Set(all.map((answer) => JSON.stringify(answer))).size, 1);
-      assert.equal((await keysOf(pattern, own).answerOptimistically('k', { ...payment, amount: 1 })).status, 422);
+      assert.equal((await answerByRow(own.database, spent, { key: 'k', account: 'bob' }, payment)).status, 402);
+      assert.equal((await answerByRow(own.database, table, { key: 'k' }, { ...payment, amount: 1 })).status, 422);
       assert.equal(await charges(), 1);
     },
   },

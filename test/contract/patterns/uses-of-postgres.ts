@@ -1,4 +1,5 @@
 /** The patterns on Postgres, as a caller uses them, all services in one database; what they do in Redis is undisturbed here. */
+
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
 import {
@@ -9,7 +10,7 @@ import {
   sendDue,
 } from '../../../src/patterns/best-effort-notification.ts';
 import { writeFenced } from '../../../src/patterns/fenced-write.ts';
-import { IdempotencyKeys, idempotencyKeys } from '../../../src/patterns/idempotency-key.ts';
+import { answerByRow, type Effect, IdempotencyKeys, idempotencyKeys } from '../../../src/patterns/idempotency-key.ts';
 import { KeyedQueueWorker, queueTables, send } from '../../../src/patterns/keyed-queue.ts';
 import { enqueue, outboxTables, relay } from '../../../src/patterns/local-message-table.ts';
 import { Inbox, inboxTables } from '../../../src/patterns/message-inbox.ts';
@@ -28,6 +29,7 @@ import { TccParticipant, tccFence } from '../../../src/patterns/tcc-participant.
 import { decisionLog, TwoPhaseCommit } from '../../../src/patterns/two-phase-commit.ts';
 import { entryTable, readEntry, writeNext } from '../../../src/patterns/versioned-write.ts';
 import { type Beside, effect, vouchesFor } from './beside.ts';
+import { keyed } from './keyed.ts';
 import { type Use, workUntil } from './uses.ts';
 
 /** All that the patterns need, and the rows that they change. */
@@ -62,12 +64,17 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
     {
       patterns: ['idempotency-key'],
       async use(open, signal) {
-        const keys = new IdempotencyKeys<string>(open(signal), async (session, what) => {
+        const database = open(signal);
+        const charge: Effect<string> = async (session, what) => {
           await effect(session, what);
           return { status: 201, body: 'charged' };
-        });
+        };
+        const keys = new IdempotencyKeys(database, charge);
         assert.deepEqual(await keys.answer('k', 'a charge'), { status: 201, body: 'charged' });
-        assert.deepEqual(await keys.answerOptimistically('l', 'another'), { status: 201, body: 'charged' });
+        assert.deepEqual(await answerByRow(database, keyed(charge), { key: 'l' }, 'another'), {
+          status: 201,
+          body: 'charged',
+        });
       },
       check: areDone('a charge', 'another'),
       clear,

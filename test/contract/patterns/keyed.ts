@@ -1,0 +1,18 @@
+import type { Answered, Effect, KeyedTable } from '../../../src/patterns/idempotency-key.ts';
+
+/** An effect that writes a row with a unique key; `idempotency_key` has the columns for it. */
+export function keyed<Request>(effect: Effect<Request>): KeyedTable<Request> {
+  return {
+    async write(session, request, key, fingerprint) {
+      const answer = await effect(session, request);
+      await session.query('INSERT INTO idempotency_key VALUES ($1, $2, $3)', [
+        key,
+        fingerprint,
+        JSON.stringify(answer),
+      ]);
+      return answer;
+    },
+    read: async (session, key) =>
+      (await session.query<Answered>('SELECT * FROM idempotency_key WHERE key = $1', [key])).rows[0],
+  };
+}

@@ -1,12 +1,13 @@
 /** Programs in labs of ZooKeeper, of a database and of several services: the exercises in Python, as given and mended. */
+
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { labs } from '../../src/labs/index.ts';
-import { labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import { testLaboratory } from '../support/laboratory.ts';
+import { starter, withDebiansPython } from '../support/starters.ts';
 
 const never = new AbortController().signal;
 
@@ -15,9 +16,8 @@ const cases = [
     lab: 'zk-sequential-lock',
     scene: 'middle-waiter',
     breaks: /A and D both held/,
-    wrong: '        gone.wait()',
-    right: `        gone.wait()
-    while f"{key}/{min(zookeeper.get_children(key))}" != mine:
+    wrong: '    return {"token": mine}',
+    right: `    while f"{key}/{min(zookeeper.get_children(key))}" != mine:
         time.sleep(0.05)`,
   },
   {
@@ -28,7 +28,7 @@ const cases = [
     right: `        key = payment["key"]
         if session.execute("INSERT INTO idempotency_key VALUES (%s, '') ON CONFLICT DO NOTHING", [key]).rowcount:
             session.execute("UPDATE idempotency_key SET answer = %s WHERE key = %s", [json.dumps(charge(session, payment)), key])
-        return session.execute("SELECT answer FROM idempotency_key WHERE key = %s", [key]).fetchone()[0]`,
+        return session.execute("SELECT answer FROM idempotency_key WHERE key = %s", [key]).fetchone()["answer"]`,
   },
   {
     lab: 'saga',
@@ -36,30 +36,28 @@ const cases = [
     breaks: /half done/,
     wrong: '!= "done":',
     right: `!= "done":
-            call("account-service", "refund", request)
-            call("order-service", "reject", request)`,
+            call("account-service", "refund", order)
+            call("order-service", "reject", order)`,
   },
 ];
 
 describe('an exercise in Python', function () {
   this.timeout(180_000);
-  const { PATH = '' } = process.env;
+  withDebiansPython();
   let folder: string;
 
   before(async () => {
-    // Where Debian has its Python, to which its packages belong.
-    process.env.PATH = `/usr/bin:${PATH}`;
     folder = await mkdtemp(join(tmpdir(), 'dlab-python-'));
   });
   after(async () => {
-    process.env.PATH = PATH;
     await rm(folder, { recursive: true });
   });
 
   for (const { lab, scene, breaks, wrong, right } of cases) {
     it(`of ${lab} breaks as it is given, and holds when it is mended`, async () => {
-      const [given, mended] = [join(labsFolder, lab, 'exercise.py'), join(folder, `${lab}.py`)];
-      await writeFile(mended, (await readFile(given, 'utf8')).replace(wrong, right));
+      const [given, mended] = [join(folder, 'given.py'), join(folder, `${lab}.py`)];
+      await writeFile(given, starter(lab, '.py'));
+      await writeFile(mended, starter(lab, '.py').replace(wrong, right));
       const laboratory = await testLaboratory(labs, { runtime: 'processes', historyFolder: folder });
       try {
         await laboratory.open(lab, never, () => {});

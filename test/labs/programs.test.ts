@@ -1,14 +1,15 @@
 /** A lock in another language, played and judged as ours are: the program that docs/programs.md shows. */
+
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { testLaboratory } from '../support/laboratory.ts';
+import { starter, withDebiansPython } from '../support/starters.ts';
 
 const never = new AbortController().signal;
 const page = join(import.meta.dirname, '../../docs/programs.md');
@@ -19,11 +20,9 @@ describe('a lock that is a program', function () {
   let folder: string;
   let right: string;
 
-  const { PATH = '' } = process.env;
+  withDebiansPython();
 
   before(async () => {
-    // Where Debian has its Python, to which its package of redis-py belongs.
-    process.env.PATH = `/usr/bin:${PATH}`;
     folder = await mkdtemp(join(tmpdir(), 'dlab-程序 '));
     [, right = ''] = /^```python file=\S+\n(.*?)^```$/ms.exec(await readFile(page, 'utf8')) ?? [];
     laboratory = await testLaboratory([redisLock], { runtime: 'processes', historyFolder: folder });
@@ -31,7 +30,6 @@ describe('a lock that is a program', function () {
   });
 
   after(async () => {
-    process.env.PATH = PATH;
     await laboratory.close();
     await rm(folder, { recursive: true });
   });
@@ -50,7 +48,7 @@ describe('a lock that is a program', function () {
   }
 
   it('begins as an exercise that does not hold', async () => {
-    const given = await readFile(join(labsFolder, redisLock.exercise.file.replace(/ts$/, 'py')), 'utf8');
+    const given = starter(redisLock.id, '.py');
     assert.equal((await play('one-at-a-time', given)).outcome, 'holds');
     assert.equal((await play('wrong-release', given)).outcome, 'violated');
   });

@@ -31,12 +31,12 @@ class Exercise {
     }
 
     static boolean release(String key) {
-        return client.eval(compareAndDelete, 1, key, token).equals(1L);
+        return triedTwice(() -> client.eval(compareAndDelete, 1, key, token)).equals(1L);
     }
 
     public static void main(String[] args) {
         serve(Exercise::write);
     }
 
-    //use redis postgres lock
+    //use again redis postgres lock
 }

@@ -21,7 +21,7 @@ class Exercise {
             int failed = 0;
             for (var master : masters) {
                 try {
-                    if (master.set(key, token, new SetParams().nx().px(ttl)) != null) granted.add(master);
+                    if (triedTwice(() -> master.set(key, token, new SetParams().nx().px(ttl))) != null) granted.add(master);
                 } catch (JedisConnectionException error) {
                     failed++;
                 }
@@ -48,5 +48,5 @@ class Exercise {
         serve(null);
     }
 
-    //use redis lock
+    //use again redis lock
 }

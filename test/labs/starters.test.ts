@@ -1,0 +1,68 @@
+/** The exercises in Go, Java and Python, as they are given. Each frame is built here; the long proof plays all labs. */
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { takesPrograms } from '../../scripts/operations.ts';
+import { isToBeSolved } from '../../src/engine/lab.ts';
+import { isBroken } from '../../src/engine/search/search.ts';
+import { starterLanguages } from '../../src/exercises/starter.ts';
+import { labs } from '../../src/labs/index.ts';
+import { programOf } from '../../src/libraries/own-program.ts';
+import { mine } from '../../src/protocol/catalogue.ts';
+import { testLaboratory } from '../support/laboratory.ts';
+import { proving } from '../support/proving.ts';
+import { starter, withDebiansPython } from '../support/starters.ts';
+
+const never = new AbortController().signal;
+
+describe('the exercise as it is given', function () {
+  this.timeout(600_000);
+  withDebiansPython();
+  let folder: string;
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'dlab-starters-'));
+  });
+  after(() => rm(folder, { recursive: true }));
+
+  async function built(lab: string, extension: string): Promise<string> {
+    const file = join(folder, `${lab}${extension}`);
+    await writeFile(file, starter(lab, extension, 'zh-cn'));
+    return programOf(file, () => {}, never);
+  }
+
+  it('is compiled with the clients of ZooKeeper and Postgres', async () => {
+    for (const extension of ['.go', '.java'])
+      assert.ok(!(await built('zk-session-pause', extension)).startsWith(folder));
+  });
+
+  for (const lab of labs.filter((one) => (proving ? takesPrograms(one) : one.id === 'reliable-message'))) {
+    it(`of ${lab.id} is judged in each language, and is not solved`, async () => {
+      const scenes = lab.scenes.filter((scene) =>
+        proving ? isToBeSolved(scene) : scene.id === 'dies-after-committing',
+      );
+      const laboratory = await testLaboratory([lab], { runtime: 'processes', historyFolder: folder });
+      try {
+        await laboratory.open(lab.id, never, () => {});
+        for (const extension of Object.values(starterLanguages)) {
+          const program = await built(lab.id, extension);
+          const runs = await Promise.all(
+            scenes.map(({ id }) => laboratory.runAside({ scene: id, client: mine, program }, never)),
+          );
+          const said = `${extension}: ${runs.map(({ verdict }) => verdict.sentence.en).join(' ')}`;
+          assert.ok(
+            runs.every(({ verdict }) => verdict.outcome === 'holds' || isBroken(verdict)),
+            said,
+          );
+          assert.ok(
+            runs.some(({ verdict }) => verdict.outcome === 'violated'),
+            said,
+          );
+        }
+      } finally {
+        await laboratory.close();
+      }
+    });
+  }
+});

@@ -1,14 +1,14 @@
 /**
  * Searches the answers of a lab for what breaks them, as a learner's code is searched, and says at which places it does:
  * `npm run test:places -- <lab> [--seconds 60] [file…]`, on processes. Exit code 1 when a right one broke, or a wrong one held.
- * Of other files those are wrong that lie in a folder of that name.
+ * Of other files those are wrong that lie in a folder `wrong` or `searched`.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { answersOf, asFile } from '../src/authoring/answers.ts';
+import { answersOf, asFile, searchedAnswersOf } from '../src/authoring/answers.ts';
 import { labs } from '../src/labs/index.ts';
 import { labsFolder } from '../src/paths.ts';
 import { mine } from '../src/protocol/catalogue.ts';
@@ -27,7 +27,10 @@ if (!lab || !(seconds > 0)) {
   process.stderr.write(`usage: npm run test:places -- <${ids}> [--seconds 60] [file…]\n`);
   process.exit(2);
 }
-const answers = [...answersOf(lab).map(({ file }) => file), join(labsFolder, lab.exercise.solution)];
+const answers = [
+  ...[...answersOf(lab), ...searchedAnswersOf(lab)].map(({ file }) => file),
+  join(labsFolder, lab.exercise.solution),
+];
 const files = named.length > 0 ? named.map((file) => resolve(file)) : answers;
 
 function linesOf(file: string, result: SearchResult, isWrong: boolean): string {
@@ -59,7 +62,7 @@ try {
     const result = await asFile(lab, file, (own) =>
       laboratory.search({ client: mine, mine: own }, { seconds, seed: 1 }, never, () => {}),
     );
-    const isWrong = /[/\\]wrong[/\\]/.test(file);
+    const isWrong = /[/\\](wrong|searched)[/\\]/.test(file);
     if (isWrong !== result.found) amiss += 1;
     process.stdout.write(linesOf(file, result, isWrong));
   }

@@ -1,5 +1,5 @@
 /**
- * What learners might hand in, kept in a lab's `answers/right` and `answers/wrong`: whole files (`.ts`), or changes of the
+ * What learners might hand in, kept in a lab's `answers/right`, `wrong` and `searched`: whole files (`.ts`), or changes of the
  * solution (`.diff`, as `diff -u` writes them).
  */
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,13 +20,20 @@ export interface Answer {
 }
 
 export function answersOf(lab: Lab): Answer[] {
-  return (['right', 'wrong'] as const).flatMap((kind) => {
-    const folder = join(lab.folder ?? join(labsFolder, lab.id), 'answers', kind);
-    const names = existsSync(folder) ? readdirSync(folder).filter((name) => /^[^.].*\.(ts|diff)$/.test(name)) : [];
-    return names
-      .sort()
-      .map((name) => ({ id: `${kind}/${basename(name, extname(name))}`, kind, file: join(folder, name) }));
-  });
+  return (['right', 'wrong'] as const).flatMap((kind) => answersIn(lab, kind, kind));
+}
+
+/** Wrong ones that a search has to find; no scene need. */
+export function searchedAnswersOf(lab: Lab): Answer[] {
+  return answersIn(lab, 'searched', 'wrong');
+}
+
+function answersIn(lab: Lab, group: string, kind: Answer['kind']): Answer[] {
+  const folder = join(lab.folder ?? join(labsFolder, lab.id), 'answers', group);
+  const names = existsSync(folder) ? readdirSync(folder).filter((name) => /^[^.].*\.(ts|diff)$/.test(name)) : [];
+  return names
+    .sort()
+    .map((name) => ({ id: `${group}/${basename(name, extname(name))}`, kind, file: join(folder, name) }));
 }
 
 /** The code of a file, or that of the solution with this change. @throws HumanError 'unfit-answer' */

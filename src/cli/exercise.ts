@@ -1,6 +1,6 @@
-import { starterLanguages } from '../exercises/starter.ts';
 import { relative } from 'node:path';
 import { putExercise } from '../exercises/put.ts';
+import { starterLanguages } from '../exercises/starter.ts';
 import { labsFolder, typesFolder } from '../paths.ts';
 import { text } from '../protocol/text.ts';
 import { parse } from './arguments.ts';

@@ -1,5 +1,5 @@
 /** Puts a lab's exercise into a workspace: the file as it is given, and beside it what makes it TypeScript. */
-import { starterOf } from './starter.ts';
+
 import { constants, existsSync } from 'node:fs';
 import { copyFile, mkdir, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, extname, join, resolve } from 'node:path';
@@ -10,6 +10,7 @@ import { text } from '../protocol/text.ts';
 import { commentsIn } from './comments.ts';
 import { checkInside } from './inside.ts';
 import { exerciseFile, exerciseFolder } from './places.ts';
+import { starterOf } from './starter.ts';
 import { refreshTypes } from './types.ts';
 
 /** Where the package has what is put. */

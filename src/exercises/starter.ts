@@ -46,7 +46,10 @@ export function starterOf(file: string, labs: string): string {
   if (!syntax || line === undefined) return own;
   const frames = names.split(' ').map((name) => read(join(labs, 'frames', `${name}${extension}`)));
   const imports = new Set([own, ...frames].flatMap((source) => source.match(importLine) ?? []));
-  const framed = frames.map(codeOf).join(syntax.gap).replace(/^(?=.)/gm, indent);
+  const framed = frames
+    .map(codeOf)
+    .join(syntax.gap)
+    .replace(/^(?=.)/gm, indent);
   const [task = ''] = /(?:^\/\/.*\n)+/m.exec(read(file.replace(/\w+$/, 'ts'))) ?? [];
   const head = syntax.head([...imports].map((one) => one.trim()).sort());
   return `${task.replace(/^\/\//gm, syntax.comment)}\n${head}${syntax.gap}${codeOf(own).replace(line, () => framed)}\n`;

@@ -1,5 +1,6 @@
 /** The workload on which a lock is searched for what breaks it: all clients take turns under one key. */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import { judgeLockUnderFaults } from '../checkers/judge-lock-under-faults.ts';
 import { judgeQuorumUnderFaults } from '../checkers/judge-quorum.ts';
 import { judgeWrites, type WritesOptions } from '../checkers/judge-writes.ts';
@@ -9,10 +10,12 @@ import { clients } from '../engine/participants.ts';
 import type { Race } from '../engine/search/race.ts';
 import type { Random } from '../engine/search/random.ts';
 import type { FaultRange, MomentRange } from '../engine/search/schedule.ts';
+import type { Situation } from '../engine/search/situation.ts';
 import type { Trials } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import type { Actor, Stage } from '../engine/stage.ts';
 import type { Completion, HistoryEvent } from '../protocol/history.ts';
+import { text } from '../protocol/text.ts';
 
 export interface LockSearch {
   readonly key: string;
@@ -71,7 +74,7 @@ export function lockSearch(search: LockSearch): Workload {
     // Of several servers each gets a command at once, and the bound would be over before anything is decided.
     ...(services.length === 1
       ? { race: raceFor(key, { ms: work.least, lease: 2 * asked }, writes, kept + slack) }
-      : {}),
+      : { situations: [partition(key, services)] }),
     async play(stage, random, calm) {
       const tasksFor = (name: string): Task[] => {
         const tasks = tasksOf(random).map((ms) => ({ ms, lease: asked }));
@@ -101,6 +104,30 @@ export function lockSearch(search: LockSearch): Workload {
       }
     },
     judge: (events) => judge(events, search, kept + slack - 100),
+  };
+}
+
+/** A reaches a minority of the servers, and B the others. */
+function partition(key: string, services: readonly string[]): Situation {
+  const minority = Math.floor(services.length / 2);
+  const links = services.map((service, i) => `${i < minority ? 'B' : 'A'}>${service}`);
+  return {
+    words: text(
+      `A reaches ${minority} masters, and B the others.`,
+      `A 只连得上 ${minority} 个节点，B 只连得上其余的。`,
+    ),
+    async play(stage) {
+      for (const link of links) await stage.fault('cut', link);
+      const tasks = [{ ms: lease / 2, lease }];
+      const taken = Promise.all(
+        ['A', 'B'].map((name) =>
+          new Turns(stage, key, { client: stage.client(name), tasks, writes: false }).takeOnce(),
+        ),
+      );
+      await Promise.race([taken, delay(2 * lease)]);
+      for (const link of links) await stage.heal('cut', link);
+      await taken;
+    },
   };
 }
 

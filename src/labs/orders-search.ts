@@ -1,10 +1,13 @@
 /** The workload on which a coordinator is searched for what breaks it: it orders, and a standby recovers beside it and after it. */
+
+import type { Where } from '../engine/crash-point.ts';
 import type { FaultRange } from '../engine/search/schedule.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import type { Operation, Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
+import { text } from '../protocol/text.ts';
 import type { OrdersJudge } from './orders-judge.ts';
-import { Attendance, openKeys, trialsOn } from './service-search.ts';
+import { Attendance, openKeys, over, trialsOn } from './service-search.ts';
 
 /** As many boundaries between commands as one order has, asked one after the other; two orders have twice as many. */
 const boundaries = 36;
@@ -28,6 +31,7 @@ export interface Ordering extends Pick<Workload, 'processes' | 'watch'> {
 
 export function ordersSearch({ databases, judge, order, ...base }: Ordering): Workload {
   const links = databases.map((database) => `coordinator>${database}`);
+  const lastPromise: Where = { side: 'after', words: 'PREPARE', nth: databases.length };
   /** Nothing that delays a promise: one that comes after the last recovery is for the next to end. */
   const faults: readonly FaultRange[] = [
     { kind: 'kill', targets: coordinator, from, until, weight: 4 },
@@ -38,14 +42,48 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
     ...base,
     faults,
     trials: trialsOn({ processes, answers: links }),
+    situations: [
+      {
+        words: text('A second order comes before the first is decided.', '第一笔订单还没拍板，第二笔就来了。'),
+        async play(stage) {
+          const left = preparedIn(stage);
+          // The first has all its rows by then, so that none waits for the other in a circle.
+          const promised = await stage.crashPoint('coordinator', lastPromise);
+          const first = order(stage, 'order-1');
+          await promised.reached(first);
+          const second = order(stage, 'order-2');
+          promised.letGo();
+          await Promise.all([first, second].map(over));
+          await settled(stage, left);
+        },
+      },
+    ],
+    race: {
+      rivals: [{ process: 'coordinator' }, { process: 'standby' }],
+      commands: 4,
+      start: lastPromise,
+      async play(stage, started) {
+        const left = preparedIn(stage);
+        const ordering = over(order(stage, 'order-1'));
+        await Promise.race([started, ordering]);
+        await Promise.all([recovered(stage), ordering]);
+        await settled(stage, left);
+      },
+    },
     async play(stage, random) {
       const attendance = new Attendance(stage);
       const left = preparedIn(stage);
+      // Who stands still is taken for dead.
+      stage.listen((event) => {
+        if (event.type === 'fault' && event.fault === 'freeze' && event.phase === 'begin')
+          void recovered(stage).catch(() => {});
+      });
       for (const id of ['order-1', 'order-2']) {
         await attendance.back();
         // At random a recovery runs in the midst of it.
         const amidst = databases[Math.floor(random() * 2 * databases.length)];
         await ordered(stage, order(stage, id), amidst);
+        await attendance.quiet('standby');
         if (!(await settled(stage, left))) break;
       }
       await attendance.back();
@@ -88,12 +126,15 @@ async function settled(stage: Stage, left: ReadonlySet<string>): Promise<boolean
   return false;
 }
 
-/** Without promises made after the last recovery began: those it could not know of. */
+/** Without promises made after the last recovery began: those it could not know of. Their ends stay, whenever they are seen. */
 function withoutLatePromises(events: readonly HistoryEvent[]): HistoryEvent[] {
   const last = events.findLast(
     (event) => event.type === 'invoke' && event.operation === 'recover' && event.service === undefined,
   );
   const late = (event: HistoryEvent): boolean =>
-    event.type === 'state' && event.key.startsWith('prepared/') && (event.since ?? event.time) > (last?.time ?? 0);
+    event.type === 'state' &&
+    event.key.startsWith('prepared/') &&
+    event.value !== null &&
+    (event.since ?? event.time) > (last?.time ?? 0);
   return events.filter((event) => !late(event));
 }

@@ -84,11 +84,14 @@ function lastReadBefore(operations: Operations, { op, client, from, address = ''
 function whyOutdated(
   events: readonly HistoryEvent[],
   operations: Operations,
-  { op, server, client, from }: Lookup,
+  { op, server, client, from, to }: Lookup,
 ): Text {
   const commands = [...operations.values()].filter(({ invoke }) => invoke.parent === op);
   const has = (name: string): boolean =>
-    commands.some(({ invoke, completion }) => invoke.operation.endsWith(`.${name}`) && completion?.type === 'ok');
+    commands.some(
+      ({ invoke, completion }) =>
+        invoke.operation.endsWith(`.${name}`) && completion?.type === 'ok' && completion.time <= to,
+    );
   if (commands.length === 0) {
     return text(
       `${client} did not ask ${server}: it gave the address that it remembered, as if that were fresh.`,
@@ -114,14 +117,13 @@ function whyOutdated(
     since ? `${server} had been cut off for ${since} and did not know` : `${server} was behind the others`,
     since ? `${server} 与其他服务器断开了 ${since}，自己还不知道` : `${server} 落后于其他服务器`,
   );
-  if (role !== 'leader') {
+  const other = electionOf(events)?.leader;
+  if (role !== 'leader' || !cut || other === undefined) {
     return text(
       `${cutOff.en}: it answers reads from what it has, and asks nobody.`,
       `${cutOff['zh-cn']}：读请求直接用自己手里的数据回答，不问别人。`,
     );
   }
-  const election = electionOf(events);
-  const other = election?.leader ?? '';
   return has('sync')
     ? text(
         `${cutOff.en} that ${other} leads by now. A sync is answered by the leader alone, and ${client} asked the old one.`,

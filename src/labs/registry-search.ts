@@ -1,5 +1,7 @@
 /** The workload on which whoever asks a registry is searched for what breaks it: the service moves while a server is cut off. */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Workload } from '../engine/search/workload.ts';
+import { text } from '../protocol/text.ts';
 import { clientOf, type Registry } from './registry.ts';
 import { Ensemble } from './registry-ensemble.ts';
 import { moved, type RegistryScene } from './registry-scenes.ts';
@@ -9,6 +11,9 @@ import { faultsOn, trialsOn } from './service-search.ts';
 const boundaries = 8;
 /** A server is cut off until its client has told where the service is after it has moved, or for so long, ms. */
 const apart = { moment: { when: 'succeeds', operation: 'lookup', nth: 2 }, most: 12_000 } as const;
+
+/** A question that has sent nothing after so long waits for the one before it; no event tells that. ms */
+const toJoin = 100;
 
 export function registrySearch(
   registry: Registry,
@@ -37,6 +42,25 @@ export function registrySearch(
         weight: 4,
       },
     ],
+    situations: [
+      {
+        words: text(
+          `The service moves while ${client} is at a question, and then it is asked another.`,
+          `${client} 还没答完上一问，服务就换了地址，接着它又被问了一次。`,
+        ),
+        async play(stage) {
+          const ensemble = await Ensemble.begin(stage, registry);
+          const read = await stage.crashPoint(client, { side: 'after', words: 'payments' });
+          const first = ensemble.question(server);
+          await read.reached(first);
+          await ensemble.register(moved, ensemble.leader, servers);
+          const second = ensemble.question(server);
+          await Promise.race([second.sent(server), second.done, delay(toJoin)]).catch(() => {});
+          read.letGo();
+          await Promise.all([first.done, second.done]);
+        },
+      },
+    ],
     trials: trialsOn({
       processes: [client],
       callers: servers.filter((one) => one !== server).map(clientOf),
@@ -47,6 +71,8 @@ export function registrySearch(
     async play(stage) {
       const ensemble = await Ensemble.begin(stage, registry);
       await ensemble.move(moved);
+      // An answer is stale only by a server's word, which comes later than the reply to the move.
+      await Promise.race(servers.map((one) => ensemble.has(one, moved)));
       await Promise.all(servers.map((one) => ensemble.ask(one)));
       for (const one of servers) {
         await ensemble.has(one, moved);

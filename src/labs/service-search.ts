@@ -74,8 +74,8 @@ export function trialsOn({
     { name: 'cut-off', servers, until: apart },
     { name: 'answer-lost', links: answers, until: { reply: true, most: 2 * down } },
     { name: 'dies', processes, until: { most: down } },
-    { name: 'stands-still', processes, until: { most: long } },
     { name: 'requests-lost', links: silent, until: { most } },
+    { name: 'stands-still', processes, until: { most: long } },
     { name: 'clock-ahead', processes },
     { name: 'clock-behind', processes },
     { name: 'silence', links: silent, until: { most } },
@@ -171,6 +171,11 @@ export class Attendance {
   /** Whether a process has died and is not there again. */
   misses(process: string): boolean {
     return this.#gone.has(process);
+  }
+
+  /** Resolves when a process is there, or there again. */
+  async present(process: string): Promise<void> {
+    await this.#gone.get(process)?.promise;
   }
 
   /** Resolves when everybody is there, or there again. */

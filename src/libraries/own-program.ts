@@ -85,7 +85,10 @@ async function ofJava(name: string, source: string, told: Told, signal: AbortSig
   // As with `java File.java`: the first class is run, and may be public whatever its file is called.
   const [, inPackage] = /^package\s+([\w.]+)/m.exec(source) ?? [];
   const [, first] = /^(?:\w+ +)*class\s+([^\s{]+)/m.exec(source) ?? [];
-  const files = new Map([['jars.txt', classPath.join('\n')], ['lock.java', source.replace(/^public +(?=(?:\w+ +)*class\b)/m, '')]]);
+  const files = new Map([
+    ['jars.txt', classPath.join('\n')],
+    ['lock.java', source.replace(/^public +(?=(?:\w+ +)*class\b)/m, '')],
+  ]);
   const main = [inPackage ?? [], first].flat().join('.');
   return builtOnce(
     { id: 'own', name, files, build: (site) => compileJava(site, 'lock.java', main, classPath) },

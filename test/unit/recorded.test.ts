@@ -1,7 +1,9 @@
 /** The judges, on real runs that were recorded: of every scene, with every client and every kept answer. */
+
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
+import { searchedAnswersOf, sourceOf } from '../../src/authoring/answers.ts';
 import type { Lab } from '../../src/engine/lab.ts';
 import { labs } from '../../src/labs/index.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
@@ -21,6 +23,12 @@ for (const lab of labs) {
       assert.deepEqual(runs.filter(({ isCurrent }) => !isCurrent).map(nameOf), [], `To record these anew: ${anew}`);
       const files = globSync(join(recordingsOf(lab), '**', '*.br')).sort();
       assert.deepEqual(files, runs.map(({ file }) => file).sort(), `To remove what is no more: ${anew}`);
+    });
+
+    it('leave answers to the search that are changes of the solution as it is now', () => {
+      const sources = searchedAnswersOf(lab).map(({ file }) => sourceOf(lab, file));
+      assert.ok(sources.length > 0);
+      assert.equal(new Set(sources).size, sources.length);
     });
 
     it('come to what is said of the code', () => {

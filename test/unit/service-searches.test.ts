@@ -1,10 +1,12 @@
 /** What the searches of services say of a run that did not come to rest: a right client that only needed more time is not called wrong. */
+
 import assert from 'node:assert/strict';
 import { paymentSearch } from '../../src/labs/idempotency/search.ts';
 import { messageTableSearch } from '../../src/labs/local-message-table/search.ts';
 import { reliableMessageSearch } from '../../src/labs/reliable-message/search.ts';
 import { sagaSearch } from '../../src/labs/saga/search.ts';
 import { tccSearch } from '../../src/labs/tcc/search.ts';
+import { twoPhaseCommit } from '../../src/labs/two-phase-commit/lab.ts';
 import { ServicesScript } from './checkers/services-script.ts';
 
 const base = { processes: [], watch: [] };
@@ -161,5 +163,22 @@ describe('a search of payments', () => {
 
   it('blames a service that ends with an error when nothing is in its way', () => {
     assert.equal(verdictOf(search, paid(201, 500)), 'violated: answer-not-repeated');
+  });
+});
+
+describe('a search of two-phase commit', () => {
+  /** A promise at 10 ms, the last recovery from 20 on, and what the server says after it. */
+  function afterRecovery(said: object | null): string {
+    const script = new ServicesScript();
+    script.operation([1, 15], 'coordinator', 'order', { id: 'order-1' });
+    script.state(10, 'orders', 'prepared/order-1:orders', { gid: 'order-1:orders' }, { cause: 'prepared' });
+    script.operation([20, 30], 'standby', 'recover', {});
+    script.state(40, 'orders', 'prepared/order-1:orders', said, { cause: said ? 'seen' : 'aborted' });
+    return verdictOf(twoPhaseCommit.search ?? assert.fail(), script);
+  }
+
+  it('calls left open what the last recovery has left, and not what it has ended', () => {
+    assert.equal(afterRecovery({ gid: 'order-1:orders' }), 'violated: left-open');
+    assert.doesNotMatch(afterRecovery(null), /violated/);
   });
 });

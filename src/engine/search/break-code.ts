@@ -60,9 +60,10 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
   /** The runs that broke the code, by their verdicts. */
   const broke = new Map<Verdict, Evidence>();
   const orders = workload.race && new OrderMap(workload.race);
+  const situations = (workload.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
   const outcome = await search({
     faults: workload.faults,
-    first: () => map.schedules(seed),
+    first: () => [...situations, ...map.schedules(seed)],
     orders: () => orders?.schedules(seed) ?? [],
     second: () => map.pairs(seed),
     seed,
@@ -93,7 +94,8 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
   };
 }
 
-function wordsOf({ faults, order }: Schedule, { race }: Workload, { events }: Evidence): Text[] {
+function wordsOf({ faults, order, situation }: Schedule, { race }: Workload, { events }: Evidence): Text[] {
+  if (situation) return [situation.words];
   return race && order ? [orderInWords(race, stepsOf(events, race))] : faults.map(inWords);
 }
 

@@ -9,17 +9,39 @@ import type { Order, Race, Rival, Step } from './race.ts';
 const patience = 200;
 /** So many commands past the bound stand as well, or one that is sent without waiting would overtake those that stand. */
 const beyond = 4;
+/** So long the first who has a command waits until the other has one, too, ms. */
+const toJoin = 1000;
 
-export async function playInOrder(stage: Stage, race: Race, order: Order): Promise<void> {
+interface LineUp {
+  /** Where the commands of each will stand. */
+  readonly left: readonly [CrashPoint[], CrashPoint[]];
+  readonly playing: Promise<void>;
+}
+
+async function lineUp(stage: Stage, { rivals, commands, start, play }: Race): Promise<LineUp> {
   const pointsOf = ({ process, ...where }: Rival): Promise<CrashPoint[]> =>
     Promise.all(
-      Array.from({ length: race.commands + beyond }, (_, i) =>
+      Array.from({ length: commands + beyond }, (_, i) =>
         stage.crashPoint(process, { ...where, side: 'before', nth: i + 1 }),
       ),
     );
-  const left = await Promise.all([pointsOf(race.rivals[0]), pointsOf(race.rivals[1])]);
-  const playing = race.play(stage);
-  await Promise.race([playing, ...left.map(([first]) => first?.there)]);
+  const points = (): Promise<LineUp['left']> => Promise.all([pointsOf(rivals[0]), pointsOf(rivals[1])]);
+  if (!start) return { left: await points(), playing: play(stage, Promise.resolve()) };
+  const line = await stage.crashPoint(rivals[0].process, start);
+  const started = Promise.withResolvers<void>();
+  const playing = play(stage, started.promise);
+  await Promise.race([playing, line.there]);
+  const left = await points();
+  line.letGo();
+  started.resolve();
+  return { left, playing };
+}
+
+export async function playInOrder(stage: Stage, race: Race, order: Order): Promise<void> {
+  const { left, playing } = await lineUp(stage, race);
+  const there = left.map(([first]) => first?.there);
+  await Promise.race([playing, ...there]);
+  await Promise.race([playing, Promise.all(there), delay(toJoin)]);
   const turns = [...order];
   const stands = (rival: 0 | 1): Promise<unknown> => Promise.race([playing, left[rival][0]?.there, delay(patience)]);
   for (let [wanted] = turns; wanted !== undefined; [wanted] = turns) {
@@ -51,7 +73,8 @@ export function stepsOf(events: readonly HistoryEvent[], { rivals, commands }: R
   const invokes = events.filter((event) => event.type === 'invoke');
   const names = new Map(invokes.map(({ op, operation }) => [op, operation]));
   const steps: Step[] = [];
-  for (const { process, operation, service, value, parent = -1 } of invokes) {
+  const start = events.find((event) => event.type === 'fault' && event.fault === 'stop')?.time ?? 0;
+  for (const { process, operation, service, value, parent = -1 } of invokes.filter(({ time }) => time >= start)) {
     const asked = names.get(parent);
     const rival = ([0, 1] as const).find((i) => rivals[i].process === process && (rivals[i].during ?? asked) === asked);
     if (service === undefined || rival === undefined) continue;

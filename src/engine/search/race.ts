@@ -1,6 +1,8 @@
 /** Two who are at work at the same time, and the orders in which their commands can reach the servers. Pure. */
+
 import { effectOf } from '../../protocol/commands.ts';
 import type { Passed } from '../../protocol/history.ts';
+import type { Where } from '../crash-point.ts';
 import type { Stage } from '../stage.ts';
 
 export interface Rival {
@@ -15,8 +17,13 @@ export interface Race {
   readonly commands: number;
   /** Both are asked for the same, so it does not matter who begins. */
   readonly alike?: boolean;
-  /** Has both begin, and comes to its end whatever they do. */
-  play(stage: Stage): Promise<void>;
+  /** The first goes alone up to here: before that the second has nothing to do with it. */
+  readonly start?: Where;
+  /**
+   * Has both begin, and comes to its end whatever they do.
+   * @param started resolves when the second may begin; never, when the first does not come to the start
+   */
+  play(stage: Stage, started: Promise<void>): Promise<void>;
 }
 
 /** Whose turn it is, one after the other, by their places in `rivals`. */

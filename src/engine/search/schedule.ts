@@ -4,6 +4,7 @@ import type { FaultKind } from '../../protocol/faults.ts';
 import type { Moment, MomentKind } from './moment.ts';
 import type { Order } from './race.ts';
 import { pick, type Random, randomFrom } from './random.ts';
+import type { Situation } from './situation.ts';
 
 /** Faults at whose end the connection is severed, so that what they have kept back never comes: the replies, or all that is sent. */
 const losses = { lose: 'hold', drop: 'cut' } as const;
@@ -43,6 +44,8 @@ export interface Schedule {
   readonly faults: readonly PlannedFault[];
   /** The workload's race is played in this order, in the place of its usual work. */
   readonly order?: Order;
+  /** Or this is. */
+  readonly situation?: Situation;
 }
 
 /** A moment without its process and its number. */

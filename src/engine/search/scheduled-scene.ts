@@ -23,6 +23,7 @@ export function scheduledScene(workload: Workload, schedule: Schedule): Scene {
     // The lab claims that right code holds, whoever's it is.
     expect: {},
     async play(stage) {
+      if (schedule.situation) return schedule.situation.play(stage);
       if (workload.race && schedule.order) return playInOrder(stage, workload.race, schedule.order);
       const placing = await Placing.begin(stage, schedule.faults);
       try {

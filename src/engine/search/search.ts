@@ -261,10 +261,9 @@ export function isBroken({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 're
   return outcome === 'violated' || (outcome === 'aborted' && ownDoing.has(reason));
 }
 
-function trying(tries: number, { faults, order }: Schedule): Text {
-  const words = order
-    ? [text('The commands of two, in another order.', '把两边的命令换一种顺序。')]
-    : faults.map(inWords);
+function trying(tries: number, { faults, order, situation }: Schedule): Text {
+  const instead = order ? text('The commands of two, in another order.', '把两边的命令换一种顺序。') : situation?.words;
+  const words = instead ? [instead] : faults.map(inWords);
   const now = {
     en: words.length > 0 ? words.map(({ en }) => en).join(' ') : 'No fault at all.',
     zh: words.length > 0 ? words.map((word) => word['zh-cn']).join('') : '不加任何故障。',

@@ -35,7 +35,7 @@ export function inWords(fault: PlannedFault): Text {
 export function orderInWords({ rivals }: Race, steps: readonly Step[]): Text {
   const told = steps.map(({ rival, operation, words }) => {
     const command = operation.endsWith('.query') ? verbOf(words) : commandName(operation);
-    return `${rivals[rival].process} ${command}`;
+    return `${rivals[rival][rivals[0].process === rivals[1].process ? 'during' : 'process']} ${command}`;
   });
   return text(`The commands go in this order: ${told.join(', ')}.`, `命令按这个顺序发出：${told.join('、')}。`);
 }

@@ -5,13 +5,16 @@ import type { Stage } from '../stage.ts';
 import type { Race } from './race.ts';
 import type { Random } from './random.ts';
 import type { FaultRange } from './schedule.ts';
+import type { Situation } from './situation.ts';
 import type { Trials } from './trial.ts';
 
 /** What a lab gives to a search for faults that break a client's code. */
 export interface Workload extends Pick<Scene, 'processes' | 'perProcess' | 'watch'> {
   /** What may be placed; nothing from which the pattern does not promise to protect. */
   readonly faults: readonly FaultRange[];
-  /** What is tried first, at each place between two commands. */
+  /** What is played first, once each. */
+  readonly situations?: readonly Situation[];
+  /** What is tried then, at each place between two commands. */
   readonly trials?: Trials;
   /** What is tried next, in every order of its commands. */
   readonly race?: Race;

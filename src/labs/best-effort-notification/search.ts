@@ -1,8 +1,12 @@
 /** The workload on which a sender and a receiver are searched for what breaks them: payments, a refund, and a query at the end. */
+
+import type { Race } from '../../engine/search/race.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
+import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
-import { trialsOn } from '../service-search.ts';
+import { text } from '../../protocol/text.ts';
+import { over, trialsOn } from '../service-search.ts';
 import { Desk, link, receiver, sender } from './desk.ts';
 import { judge } from './judge.ts';
 import type { Payment } from './naive.ts';
@@ -31,10 +35,58 @@ const faults: readonly FaultRange[] = [
   { kind: 'sever', targets: links, from, weight: 3 },
 ];
 
+/** No later notice makes up for this one. */
+const lastNoticeFails: Situation = {
+  words: text(
+    `${receiver} loses its database as it takes the last notice in.`,
+    `${receiver} 处理最后一条通知时，数据库连接断了。`,
+  ),
+  async play(stage) {
+    const desk = new Desk(stage);
+    const begun = await stage.crashPoint(receiver, { side: 'after', service: 'orders' });
+    void begun.there
+      .then(() => stage.fault('sever', `${receiver}>orders`))
+      .catch(() => {})
+      .then(() => begun.letGo());
+    desk.run(sender);
+    await desk.pay(payment(1));
+    await desk.settled();
+    await desk.quiet();
+    await over(stage.client(receiver).ask('reconcile', {}));
+  },
+};
+
+/** A notice is taken in while the receiver asks for the same by itself. */
+const race: Race = {
+  rivals: [
+    { process: receiver, during: 'reconcile' },
+    { process: receiver, during: 'notify' },
+  ],
+  commands: 3,
+  start: { side: 'after', operation: 'call payment', words: payment(1).order },
+  async play(stage, started) {
+    const desk = new Desk(stage);
+    await desk.pay(payment(1));
+    const asking = over(stage.client(receiver).ask('reconcile', {}));
+    await Promise.race([started, asking]);
+    desk.run(sender);
+    await Promise.all([asking, desk.settled()]);
+    await desk.quiet();
+  },
+};
+
 export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
   const answers = links.map(({ target }) => target);
   const trials = trialsOn({ processes: [sender, receiver], answers });
-  return { ...base, faults, trials, judge, play: (stage) => new Course(stage).play() };
+  return {
+    ...base,
+    faults,
+    situations: [lastNoticeFails],
+    trials,
+    race,
+    judge,
+    play: (stage) => new Course(stage).play(),
+  };
 }
 
 /** One run: who dies is waited for, and what was struck is asked for again. */

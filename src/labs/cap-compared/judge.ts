@@ -7,9 +7,9 @@ import { listing } from '../../checkers/sentences.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { type Lookup, lookupsOf } from '../registry.ts';
-import { systems } from './systems.ts';
+import { systems as all, type System } from './systems.ts';
 
-export function judge(events: readonly HistoryEvent[]): Judgement {
+export function judge(events: readonly HistoryEvent[], systems: readonly System[] = all): Judgement {
   const operations = operationsOf(events);
   const asked = systems.flatMap((system) => {
     const own = events.filter((event) => event.type !== 'state' || system.servers.includes(event.service));

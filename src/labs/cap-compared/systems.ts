@@ -16,8 +16,10 @@ function system(kind: ServiceKind, length: number, registered: string): System {
   return { kind, name: factsOf[kind].name, servers, last: `${kind}-${length}`, client: `on-${kind}`, registered };
 }
 
+export const eureka: System = system('eureka', 2, 'payments');
+
 export const systems: readonly System[] = [
   system('zookeeper', 3, '/services/payments'),
   system('consul', 3, 'payments'),
-  system('eureka', 2, 'payments'),
+  eureka,
 ];

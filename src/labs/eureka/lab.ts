@@ -1,41 +1,9 @@
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import { text } from '../../protocol/text.ts';
-import { Floor } from '../floor.ts';
+import { instances, RegistryFloor, servers } from './floor.ts';
 import { judge } from './judge.ts';
-
-const servers = ['eureka-1', 'eureka-2'];
-const instances = ['payments-1', 'payments-2'];
-
-class RegistryFloor extends Floor {
-  /** Starts instances, and resolves when both servers list them. */
-  async start(...names: readonly string[]): Promise<void> {
-    for (const name of names) this.run(name);
-    for (const server of servers) await this.lists(server, names);
-  }
-
-  /** Resolves when a server says that it has these instances. */
-  async lists(server: string, names: readonly string[], key = 'payments'): Promise<void> {
-    const has = (name: string): boolean => this.stage.lastWord(server, key)?.includes(name) === true;
-    await this.until(() => names.every(has), `${server} has ${names.join(', ')} as ${key}`);
-  }
-
-  /** Resolves with the instance that has charged it. */
-  async pay(number: number): Promise<string | undefined> {
-    let instance: string | undefined;
-    const unlisten = this.stage.listen((event) => {
-      if (event.type === 'ok' && event.operation === 'call charge') instance = event.service;
-    });
-    await this.stage.client('checkout').ask('pay', { id: `order-${number}` }).done;
-    unlisten();
-    return instance;
-  }
-
-  /** Nobody is watched over: instances come and go. */
-  override run(process: string): ReturnType<Floor['run']> {
-    return this.stage.client(process).ask('run', {});
-  }
-}
+import { checkoutSearch } from './search.ts';
 
 const common = {
   processes: [
@@ -110,4 +78,5 @@ export const eureka: Lab = {
   ],
   exercise: { file: 'eureka/exercise.ts', solution: 'eureka/solution.ts' },
   scenes: [twoLists, selfPreservation, noRegistry],
+  search: checkoutSearch(common),
 };

@@ -1,10 +1,13 @@
 /** The workload on which a payment service is searched for what breaks it: each payment is asked for twice at once, and again in the end. */
+
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
+import { muchLater } from '../situations.ts';
 import type { Answer, Payment } from './charge.ts';
 import { balancerName, instances } from './instances.ts';
 import { judge } from './judge.ts';
@@ -48,6 +51,16 @@ export function paymentSearch(
       answers: [...stores, `${balancerName}>${struck}`],
     }),
     judge: judgeUnderFaults,
+    situations: [
+      {
+        words: text('A payment is asked for again, seconds later.', '过了几秒，同一笔付款又请求了一次。'),
+        async play(stage) {
+          await play(stage, [payments.slice(0, 1)]);
+          await muchLater(stage);
+          await play(stage, [payments.slice(1), payments.slice(0, 1)]);
+        },
+      },
+    ],
     race: {
       rivals: [{ process: struck }, { process: other }],
       commands: 4,

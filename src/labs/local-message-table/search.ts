@@ -1,9 +1,12 @@
 /** The workload on which a sender and a receiver are searched for what breaks them: orders, and one more when the faults are over. */
+
 import { effectsOf, type Wanted } from '../../checkers/effects.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Workload } from '../../engine/search/workload.ts';
+import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
+import { askedAtOnce } from '../situations.ts';
 import { order, ordered, withdrawn } from '../withdrawals.ts';
 import { judge } from './judge.ts';
 import { ShopFloor } from './shop-floor.ts';
@@ -41,20 +44,22 @@ export function messageTableSearch(base: Pick<Workload, 'processes' | 'watch'>):
       answers: ['order-service', 'relay'].flatMap((process) => [`${process}>orders`, `${process}>broker`]),
     }),
     judge: (events) => judge(events, wanted),
-    async play(stage) {
-      const floor = new ShopFloor(stage);
-      const attendance = new Attendance(stage);
-      for (const process of ['relay', 'stock-service']) attendance.keepRunning(process, () => floor.run(process));
-      for (const one of [order(1), order(2), order(3)]) {
-        await attendance.carryOut(() => floor.ask(one));
-      }
-      for (let i = 0; i < tries; i += 1) {
-        const last = order(4 + i);
-        if (!(await attendance.carryOut(() => floor.ask(last)))) continue;
-        // So is all before it then.
-        await stage.told(`${last.id} is handled`, () => floor.isSettled(last));
-        return;
-      }
-    },
+    situations: [askedAtOnce('order-service', 'order', (stage) => play(stage, [[1, 2]]))],
+    play: (stage) => play(stage, [[1], [2], [3]]),
   };
+}
+
+/** @param rounds numbers of the orders that are asked for at once */
+async function play(stage: Stage, rounds: readonly (readonly number[])[]): Promise<void> {
+  const floor = new ShopFloor(stage);
+  const attendance = new Attendance(stage);
+  for (const process of ['relay', 'stock-service']) attendance.keepRunning(process, () => floor.run(process));
+  for (const round of rounds) await Promise.all(round.map((n) => attendance.carryOut(() => floor.ask(order(n)))));
+  for (let i = 0; i < tries; i += 1) {
+    const last = order(4 + i);
+    if (!(await attendance.carryOut(() => floor.ask(last)))) continue;
+    // So is all before it then.
+    await stage.told(`${last.id} is handled`, () => floor.isSettled(last));
+    return;
+  }
 }

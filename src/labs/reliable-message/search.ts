@@ -1,12 +1,17 @@
 /** The workload on which a producer is searched for what breaks it: orders, each with a check beside it, and checks until nothing is open. */
+
 import { effectsOf } from '../../checkers/effects.ts';
 import { findMiscount } from '../../checkers/judge-exactly-once.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
+import type { Where } from '../../engine/crash-point.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Workload } from '../../engine/search/workload.ts';
+import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
+import { askedAtOnce } from '../situations.ts';
 import { order, ordered, withdrawn } from '../withdrawals.ts';
 import { MessageFloor } from './floor.ts';
 import { halfIn, halvesOf, isSent } from './halves.ts';
@@ -27,6 +32,8 @@ const faults: readonly FaultRange[] = [
 
 const links = ['order-service>orders', 'order-service>message-broker'];
 
+const writing = { during: 'order', service: 'orders', words: 'INTO orders' };
+
 export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
   return {
     ...base,
@@ -39,29 +46,83 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
       most: 700,
     }),
     judge: judgeUnderFaults,
-    async play(stage) {
-      const floor = new MessageFloor(stage);
-      const attendance = new Attendance(stage);
-      const open = openKeys(stage, (state) => halfIn(state) !== undefined);
-      floor.run('stock-service');
-      for (const one of [order(1), order(2)]) {
-        await attendance.back();
-        const ordering = floor.ask(one);
-        await ordering.sent('orders').catch(() => {});
-        await attendance.carryOut(() => floor.checkBack(checks));
-        await over(ordering);
-      }
-      for (let i = 0; i < tries; i += 1) {
-        await attendance.carryOut(() => floor.checkBack(checks));
-        // What was parked while the producer was away is asked for once more.
-        await attendance.carryOut(() => stage.client('message-broker').ask('resume', {}));
-        await attendance.quiet('order-service');
-        await stage.look();
-        if (open.size === 0) break;
-      }
-      await floor.handled();
+    situations: [
+      askedAtOnce('order-service', 'order', (stage) =>
+        settling(stage, (floor) => Promise.all([1, 2].map((n) => over(floor.ask(order(n)))))),
+      ),
+      {
+        words: text(
+          'A transaction stands still through ten checks. Then it commits, and order-service dies.',
+          '事务做到一半停住，其间被回查了十次；随后它提交了，order-service 紧接着宕机。',
+        ),
+        play: (stage) =>
+          settling(stage, (floor) => outlastChecks(stage, floor, { side: 'before', operation: 'call commit' })),
+      },
+      {
+        words: text(
+          'A transaction stands still through ten checks, and order-service dies before it commits.',
+          '事务做到一半停住，其间被回查了十次；还没提交，order-service 就宕机了。',
+        ),
+        play: (stage) => settling(stage, (floor) => outlastChecks(stage, floor, { side: 'after', ...writing })),
+      },
+    ],
+    race: {
+      rivals: [
+        { process: 'order-service', during: 'order' },
+        { process: 'order-service', during: 'check' },
+      ],
+      commands: 3,
+      start: { side: 'after', operation: 'call prepare' },
+      play: (stage, started) =>
+        settling(stage, async (floor) => {
+          const ordering = over(floor.ask(order(1)));
+          await Promise.race([started, ordering]);
+          await Promise.all([over(floor.checkBack(checks)), ordering]);
+        }),
     },
+    play: (stage) =>
+      settling(stage, async (floor, attendance) => {
+        for (const one of [order(1), order(2)]) {
+          await attendance.back();
+          const ordering = floor.ask(one);
+          await ordering.sent('orders').catch(() => {});
+          await attendance.carryOut(() => floor.checkBack(checks));
+          await over(ordering);
+        }
+      }),
   };
+}
+
+/** @param last where its process dies, once it has gone on */
+async function outlastChecks(stage: Stage, floor: MessageFloor, last: Where): Promise<void> {
+  const slow = await stage.crashPoint('order-service', { side: 'before', ...writing });
+  const end = await stage.crashPoint('order-service', last);
+  const ordering = floor.ask(order(1));
+  if (await Promise.race([slow.reached(ordering), end.there])) await over(floor.checkBack(10));
+  slow.letGo();
+  if (await end.reached(ordering)) await floor.restart('order-service');
+  await over(stage.client('message-broker').ask('resume', {}));
+}
+
+/** Has orders placed, and then all decided and handled that is open. */
+async function settling(
+  stage: Stage,
+  place: (floor: MessageFloor, attendance: Attendance) => Promise<unknown>,
+): Promise<void> {
+  const floor = new MessageFloor(stage);
+  const attendance = new Attendance(stage);
+  const open = openKeys(stage, (state) => halfIn(state) !== undefined);
+  floor.run('stock-service');
+  await place(floor, attendance);
+  for (let i = 0; i < tries; i += 1) {
+    await attendance.carryOut(() => floor.checkBack(checks));
+    // What was parked while the producer was away is asked for once more.
+    await attendance.carryOut(() => stage.client('message-broker').ask('resume', {}));
+    await attendance.quiet('order-service');
+    await stage.look();
+    if (open.size === 0) break;
+  }
+  await floor.handled();
 }
 
 /** As all orders are judged, but for what is open since its producer was not heard, and for a message that is on its way. */

@@ -120,15 +120,14 @@ export class CartFloor extends Floor {
     if (event.type === 'invoke' && event.service === 'carts') {
       const statement = String((event.value as readonly unknown[] | undefined)?.[0]);
       busy?.underWay.set(event.op, statement);
-      if (busy && statement === 'BEGIN') busy.open += 1;
+      if (busy && /^BEGIN\b[^;]*$/i.test(statement)) busy.open += 1;
     }
     if (!busy || !isCompletion(event)) return;
     const statement = busy.underWay.get(event.op);
     busy.underWay.delete(event.op);
     if (statement?.includes('entry')) busy.written += 1;
     // An outcome that is unknown is a session that broke, and its transaction with it.
-    if (statement === 'COMMIT' || statement === 'ROLLBACK' || event.type === 'info')
-      busy.open = Math.max(0, busy.open - 1);
+    if (/^(COMMIT|ROLLBACK)$/i.test(statement ?? '') || event.type === 'info') busy.open = Math.max(0, busy.open - 1);
   }
 
   #hears(fits: (event: Unrecorded) => boolean): Promise<void> {

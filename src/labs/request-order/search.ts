@@ -1,8 +1,11 @@
 /** The workload on which a cart service is searched for what breaks it: changes of a line that are sent at once, and sent again until they are answered. */
 
+import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
+import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, silencesOn, trialsOn } from '../service-search.ts';
+import { muchLater } from '../situations.ts';
 import { instances, puts, sender, takesOut } from './cart.ts';
 import { CartFloor, done } from './floor.ts';
 import type { Change } from './naive.ts';
@@ -12,7 +15,36 @@ const [struck, other] = instances;
 const tries = 6;
 /** As many boundaries as an instance has with a few changes. */
 const boundaries = 12;
-const links = [`${struck}>carts`, ...instances.map((instance) => `${sender}>${instance}`)];
+const stores = instances.map((instance) => `${instance}>carts`);
+const links = [...stores, ...instances.map((instance) => `${sender}>${instance}`)];
+
+const play = (stage: Stage): Promise<void> =>
+  sending(stage, async (send) => {
+    // The second is sent while the first is on its way, and may overtake it.
+    await Promise.all([puts, takesOut].map(send));
+    // The shop does not remember whether it was answered the first time.
+    await send(puts);
+  });
+
+const situations: readonly Situation[] = [
+  {
+    words: text('An old change comes again, seconds after the last.', '最后一次变更之后过了几秒，一次旧的变更又来了。'),
+    play: (stage) =>
+      sending(stage, async (send) => {
+        for (const change of [puts, takesOut]) await send(change);
+        await muchLater(stage);
+        await send(puts);
+      }),
+  },
+  {
+    words: text('Three lines are changed side by side, eleven times each.', '三行同时在改，每行各改十一次。'),
+    play: (stage) =>
+      sending(stage, async (send) => {
+        for (let version = 1; version <= 11; version += 1)
+          await Promise.all(['book', 'atlas', 'pen'].map((key) => send({ key, version, quantity: version })));
+      }),
+  },
+];
 
 export function cartSearch(base: Pick<Workload, 'processes' | 'watch' | 'judge'>): Workload {
   return {
@@ -21,7 +53,8 @@ export function cartSearch(base: Pick<Workload, 'processes' | 'watch' | 'judge'>
       ...faultsOn(struck, { boundaries, links: ['carts'] }),
       ...silencesOn(sender, { boundaries, links: [struck], most: 700 }),
     ],
-    trials: trialsOn({ processes: [struck], callers: [sender], answers: links }),
+    trials: trialsOn({ processes: instances, callers: [sender], answers: links, silent: stores, most: 100 }),
+    situations,
     race: {
       rivals: [
         { process: struck, during: 'write' },
@@ -34,17 +67,18 @@ export function cartSearch(base: Pick<Workload, 'processes' | 'watch' | 'judge'>
   };
 }
 
-async function play(stage: Stage): Promise<void> {
+/** @param changes sends them, each until it is answered */
+async function sending(
+  stage: Stage,
+  changes: (send: (change: Change) => Promise<void>) => Promise<unknown>,
+): Promise<void> {
   const floor = new CartFloor(stage);
   const attendance = new Attendance(stage);
   for (const instance of instances) attendance.keepRunning(instance, () => floor.run(instance));
   const send = async (change: Change): Promise<void> => {
     for (let i = 0; i < tries; i += 1) if (await attendance.carryOut(() => floor.send(change))) return;
   };
-  // The second is sent while the first is on its way, and may overtake it.
-  await Promise.all([puts, takesOut].map(send));
-  // The shop does not remember whether it was answered the first time.
-  await send(puts);
+  await changes(send);
   await stage.look();
   await stage.told(done, () => floor.isSettled);
 }

@@ -1,10 +1,14 @@
 /** The workload on which the coordinator of a saga is searched for what breaks it: orders, one of which is refused on its way. */
+
 import type { Judgement } from '../../checkers/judgement.ts';
 import { type Operation, operationsOf } from '../../checkers/operations.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Workload } from '../../engine/search/workload.ts';
+import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
+import { muchLater } from '../situations.ts';
 import { judgeOrders } from './reading.ts';
 
 /** As many boundaries as three orders have. */
@@ -42,6 +46,35 @@ export function sagaSearch(base: Pick<Workload, 'processes' | 'watch'>, requests
     ...base,
     faults,
     trials: trialsOn({ processes: ['coordinator'], answers: links, silent: links, most: silence }),
+    situations: [
+      {
+        words: text('coordinator dies in the midst of two orders.', 'coordinator 宕机时，手上有两笔订单没做完。'),
+        async play(stage) {
+          for (const request of requests.slice(0, 2)) {
+            const begun = await stage.crashPoint('coordinator', { side: 'after', service: 'order-service' });
+            await begun.reached(stage.client('coordinator').ask('order', request));
+          }
+          await dieAndRecover(stage);
+        },
+      },
+      {
+        words: text(
+          'account-service is silent until coordinator turns back, and then coordinator dies.',
+          'account-service 一直不应答，coordinator 开始补偿，补偿到一半又宕机了。',
+        ),
+        async play(stage) {
+          const turns = await stage.crashPoint('coordinator', { side: 'before', operation: 'call refund' });
+          const halfway = await stage.crashPoint('coordinator', { side: 'after', operation: 'call unreserve' });
+          await stage.fault('cut', 'coordinator>account-service');
+          const ordering = stage.client('coordinator').ask('order', requests[0]);
+          await Promise.race([turns.reached(ordering), halfway.there, muchLater(stage)]);
+          await stage.heal('cut', 'coordinator>account-service');
+          turns.letGo();
+          await halfway.reached(ordering);
+          await dieAndRecover(stage);
+        },
+      },
+    ],
     judge,
     async play(stage, _, calm) {
       const orders = stage.client('coordinator');
@@ -54,6 +87,14 @@ export function sagaSearch(base: Pick<Workload, 'processes' | 'watch'>, requests
       await attendance.quiet('coordinator', ...services);
     },
   };
+}
+
+async function dieAndRecover(stage: Stage): Promise<void> {
+  const attendance = new Attendance(stage);
+  await stage.fault('kill', 'coordinator');
+  await stage.heal('kill', 'coordinator');
+  await over(stage.client('coordinator').ask('recover', {}));
+  await attendance.quiet('coordinator', ...services);
 }
 
 /** Who was not answered so often in a row may leave an order to a person. */

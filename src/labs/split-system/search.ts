@@ -1,6 +1,8 @@
 /** The workload on which a report is searched for what breaks it: it is asked for again and again, while others change what it tells. */
+
 import type { Workload } from '../../engine/search/workload.ts';
 import { Attendance, faultsOn, over, silencesOn, trialsOn } from '../service-search.ts';
+import { askedAtOnce } from '../situations.ts';
 import { judgeReports, judgeSplit } from './judge.ts';
 
 /** Whom the report has to ask, once the tables are split. */
@@ -26,6 +28,14 @@ export function reportSearch(base: Pick<Workload, 'processes' | 'perProcess' | '
       ...silencesOn('orders', { boundaries, links: asked, most: silence }),
     ],
     trials: trialsOn({ processes: ['orders'], answers: links, silent: links, most: silence }),
+    situations: [
+      askedAtOnce('orders', 'report', async (stage) => {
+        const [orders, dba] = [stage.client('orders'), stage.client('dba')];
+        await dba.ask('split', {}).ok();
+        await Promise.all([1, 2].map(() => over(orders.ask('report', {}))));
+        await over(dba.ask('truth', {}));
+      }),
+    ],
     // Who was not heard may be asked again, which takes more calls.
     judge: (events) => (events.some(({ type }) => type === 'fault') ? judgeReports : judgeSplit)(events),
     async play(stage) {

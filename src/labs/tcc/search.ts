@@ -1,4 +1,5 @@
 /** The workload on which an account service is searched for what breaks it: two orders, each brought to its end. */
+
 import { lastStates } from '../../checkers/changes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
@@ -6,7 +7,9 @@ import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { Attendance, faultsOn, openKeys, silencesOn, trialsOn, underWay } from '../service-search.ts';
+import { text } from '../../protocol/text.ts';
+import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
+import { askedAtOnce, muchLater } from '../situations.ts';
 import { judgeOrders } from './reading.ts';
 import { branchOf, judgeReservations } from './reservations.ts';
 import { rowOf } from './rows.ts';
@@ -28,6 +31,20 @@ export function tccSearch(
   base: Pick<Workload, 'processes' | 'watch'>,
   order: (stage: Stage, id: string) => Operation,
 ): Workload {
+  /** @param rounds what is ordered at once */
+  const play = async (stage: Stage, rounds: readonly (readonly string[])[]): Promise<void> => {
+    const attendance = new Attendance(stage);
+    const open = openKeys(stage, (state) => begunIn(state) !== undefined);
+    for (const ids of rounds) {
+      await Promise.all(ids.map((id) => attendance.carryOut(() => order(stage, id))));
+      for (let i = 0; i < tries; i += 1) {
+        await attendance.carryOut(() => stage.client('coordinator').ask('recover', {}));
+        await attendance.quiet('coordinator', 'account-service');
+        await stage.look();
+        if (open.size === 0) break;
+      }
+    }
+  };
   return {
     ...base,
     faults,
@@ -39,19 +56,32 @@ export function tccSearch(
       most: 700,
     }),
     judge,
-    async play(stage) {
-      const attendance = new Attendance(stage);
-      const open = openKeys(stage, (state) => begunIn(state) !== undefined);
-      for (const id of ['order-1', 'order-2']) {
-        await attendance.carryOut(() => order(stage, id));
-        for (let i = 0; i < tries; i += 1) {
-          await attendance.carryOut(() => stage.client('coordinator').ask('recover', {}));
-          await attendance.quiet('coordinator', 'account-service');
-          await stage.look();
-          if (open.size === 0) break;
-        }
-      }
+    situations: [
+      askedAtOnce('account-service', 'try', (stage) => play(stage, [['order-1', 'order-2']])),
+      {
+        words: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),
+        async play(stage) {
+          const attendance = new Attendance(stage);
+          const early = await stage.crashPoint('account-service', { side: 'before', during: 'try' });
+          await over(order(stage, 'order-1'));
+          await muchLater(stage);
+          await over(order(stage, 'order-2'));
+          early.letGo();
+          await attendance.quiet('account-service');
+          await play(stage, [[]]);
+        },
+      },
+    ],
+    // The try stands until the coordinator has given it up.
+    race: {
+      rivals: [
+        { process: 'account-service', during: 'try' },
+        { process: 'account-service', during: 'cancel' },
+      ],
+      commands: 3,
+      play: (stage) => play(stage, [['order-1']]),
     },
+    play: (stage) => play(stage, [['order-1'], ['order-2']]),
   };
 }
 

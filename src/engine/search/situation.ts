@@ -1,0 +1,10 @@
+import type { Text } from '../../protocol/text.ts';
+import type { Stage } from '../stage.ts';
+
+/** What no single fault at a place brings about: a process is asked twice at once, a change comes seconds late. */
+export interface Situation {
+  /** What happens, in a sentence. */
+  readonly words: Text;
+  /** Comes to its end whatever the clients do. */
+  play(stage: Stage): Promise<void>;
+}

@@ -1,0 +1,83 @@
+/** The workload on which a checkout is searched for what breaks it: payments, while one instance takes the place of the other. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Judgement } from '../../checkers/judgement.ts';
+import { operationsOf } from '../../checkers/operations.ts';
+import type { Situation } from '../../engine/search/situation.ts';
+import type { Workload } from '../../engine/search/workload.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
+import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
+import { instances, RegistryFloor, servers } from './floor.ts';
+import { judge } from './judge.ts';
+
+/** More often than a schedule has faults: so often a payment is asked for. */
+const tries = 6;
+/** As many as a checkout has with two payments. */
+const boundaries = 10;
+/** Slow, and well within what a call waits, ms. */
+const slow = 800;
+
+const situations: readonly Situation[] = [
+  {
+    words: text('Both instances are slow.', '两个实例都变慢了。'),
+    async play(stage) {
+      const floor = new RegistryFloor(stage);
+      await floor.start(...instances);
+      for (const instance of instances) await stage.fault('freeze', instance);
+      await Promise.all([
+        floor.pay(1),
+        ...instances.map((instance) => delay(slow).then(() => stage.heal('freeze', instance))),
+      ]);
+      await floor.pay(2);
+    },
+  },
+  {
+    words: text('The instances are started anew, one after the other.', '两个实例轮流重启。'),
+    async play(stage) {
+      const floor = new RegistryFloor(stage);
+      await floor.start(...instances);
+      for (const [i, instance] of [...instances, ...instances].entries()) {
+        await stage.fault('kill', instance);
+        await floor.pay(i + 1);
+        await stage.heal('kill', instance);
+        await floor.start(instance);
+      }
+    },
+  },
+];
+
+export function checkoutSearch({ processes, watch }: Pick<Workload, 'processes' | 'watch'>): Workload {
+  const answers = [...servers, ...instances].map((to) => `checkout>${to}`);
+  return {
+    ...{ processes, watch, situations },
+    faults: faultsOn('checkout', { boundaries, links: servers }),
+    trials: trialsOn({ processes: ['checkout'], answers }),
+    judge: judgeUnderFaults,
+    async play(stage) {
+      const floor = new RegistryFloor(stage);
+      const attendance = new Attendance(stage);
+      const pay = async (number: number): Promise<void> => {
+        for (let i = 0; i < tries; i += 1) {
+          await attendance.present('checkout');
+          if (await floor.pay(number)) return;
+        }
+      };
+      await floor.start('payments-1');
+      await pay(1);
+      await floor.start('payments-2');
+      await stage.fault('kill', 'payments-1');
+      await pay(2);
+    },
+  };
+}
+
+/** Where the checkout was struck, of each payment only the last try counts. */
+function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
+  if (!events.some((event) => event.type === 'fault' && event.target.startsWith('checkout'))) return judge(events);
+  const asked = [...operationsOf(events).values()].filter(({ invoke }) => invoke.operation === 'pay');
+  const byPayment = Map.groupBy(asked, ({ invoke }) => JSON.stringify(invoke.value));
+  const earlier = new Set<unknown>(
+    [...byPayment.values()].flatMap((all) => all.slice(0, -1).map((one) => one.completion)),
+  );
+  return judge(events.filter((event) => !earlier.has(event)));
+}

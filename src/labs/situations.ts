@@ -1,0 +1,37 @@
+/** What the situations of several searches are made of. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Situation } from '../engine/search/situation.ts';
+import type { Stage } from '../engine/stage.ts';
+import { text } from '../protocol/text.ts';
+
+/** So many commands of each request go in step. */
+const steps = 6;
+/** A request that has no command after so long waits for the other; no event tells that. ms */
+const patience = 200;
+
+/**
+ * A process has two requests to keep apart. Their commands go in step, so that both have read before either writes.
+ * @param play asks for the operation `during` twice at once
+ */
+export function askedAtOnce(process: string, during: string, play: Situation['play']): Situation {
+  return {
+    words: text(`${process} is asked for two things at once.`, `${process} 同时收到两个请求。`),
+    async play(stage) {
+      const points = await Promise.all(
+        Array.from({ length: 2 * steps }, (_, i) => stage.crashPoint(process, { side: 'before', during, nth: i + 1 })),
+      );
+      const playing = play(stage);
+      for (let one = points.shift(); one; one = points.shift()) {
+        await Promise.race([playing, one.there]);
+        if (await Promise.race([playing, points[0]?.there, delay(patience)])) points.shift()?.letGo();
+        one.letGo();
+      }
+      await playing;
+    },
+  };
+}
+
+/** Lets so much time pass that what is tidied up 'after a few seconds' is gone. */
+export function muchLater({ signal }: Stage): Promise<void> {
+  return delay(6000, undefined, { signal });
+}

@@ -21,6 +21,8 @@ export class CrashPoints {
   readonly #reached: (id: number, at: Passed) => void;
   readonly #armed = new Map<number, Armed>();
   readonly #standing = new Map<number, () => void>();
+  /** By operation and server, when the last command that waits may go. */
+  readonly #lines = new Map<string, Promise<unknown>>();
 
   /** @param reached tells the lab that something stands there now */
   constructor(reached: (id: number, at: Passed) => void) {
@@ -39,9 +41,20 @@ export class CrashPoints {
     this.#standing.delete(id);
   }
 
-  /** Whether a command that is sent now may have to stand after its reply. */
+  /** Whether a command that is sent now may have to wait. */
   get isArmed(): boolean {
-    return this.#armed.size > 0;
+    return this.#armed.size > 0 || this.#lines.size > 0;
+  }
+
+  /** As {@link at}, and behind what its operation has issued to the same server before. */
+  inLine(command: At): Promise<unknown> | undefined {
+    const line = `${command.parent} ${command.service}`;
+    const waits = [this.#lines.get(line), this.at(command)];
+    if (!waits.some(Boolean)) return undefined;
+    const turn = Promise.all(waits);
+    this.#lines.set(line, turn);
+    void turn.then(() => this.#lines.get(line) === turn && this.#lines.delete(line));
+    return turn;
   }
 
   /** A command is at a boundary. undefined: it goes on at once; otherwise it does when this resolves. */

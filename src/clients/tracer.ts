@@ -28,6 +28,8 @@ export interface Command<T> {
   readonly line?: SourceLine | undefined;
   /** false: its reply does not go by us to the code, as that of a command in a pipeline, and cannot be kept from it. */
   readonly standsAfter?: boolean;
+  /** Its server takes commands in the order in which they are issued: it does not overtake one of its operation that stands. */
+  readonly inOrder?: boolean;
   /** What the history tells of the reply; by default all of it, as far as JSON can carry it. */
   told?(reply: T): unknown;
   /** Whether an error means that the command was certainly not carried out; any other leaves that open. */
@@ -153,7 +155,7 @@ export class Tracer {
     const asked = { ...command, line, parent };
     if (!this.points.isArmed) return this.#sent(asked, send);
     const at = { operation, service, args, words: wordsOf(args).slice(0, 200), parent, during, line };
-    const before = this.points.at({ ...at, side: 'before' });
+    const before = this.points[command.inOrder ? 'inLine' : 'at']({ ...at, side: 'before' });
     const sent = before ? before.then(() => this.#sent(asked, send)) : this.#sent(asked, send);
     return standsAfter ? sent.finally(() => this.points.at({ ...at, side: 'after' })) : sent;
   }

@@ -51,6 +51,19 @@ describe('a client’s connection to Redis', function () {
     await link.close();
   });
 
+  it('keeps a MULTI whole where one of its commands has to stand', async () => {
+    tracer.points.arm(1, { side: 'before', operation: 'redis.set', nth: 1 });
+    let replies: unknown;
+    await tracer.operation({ op: 7, operation: 'act' }, async () => {
+      const all = redis.multi().set('count', 1).incr('count').exec();
+      await setImmediate();
+      tracer.points.release(1);
+      replies = (await all)?.map(([, reply]) => reply);
+      return { type: 'ok' };
+    });
+    assert.deepEqual(replies, ['OK', 2]);
+  });
+
   it('tells a command that was never sent from one whose reply was lost, and comes back under a client that asks without a pause', async () => {
     let refused = 0;
     await tracer.operation({ op: 7, operation: 'act' }, async () => {

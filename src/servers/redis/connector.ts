@@ -47,6 +47,7 @@ class TracedRedis extends Redis {
       service: this.service,
       key,
       args: command.args,
+      inOrder: true,
       refused: (error: Error) => isRefusal(error) || !written,
     };
     const send = (): Promise<unknown> => super.sendCommand(command, stream) as Promise<unknown>;

@@ -32,6 +32,7 @@ function traced(client: ZooKeeper, tracer: Tracer, service: string): ZooKeeper {
     tracer.command<T>(
       {
         operation: `zookeeper.${name}`,
+        inOrder: true,
         service,
         key: String(args[0]),
         args: args.filter((arg) => arg !== undefined),

@@ -41,10 +41,14 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
       }
       mine = `${queue}/${line[place]}`;
       if (place === 0) return;
+      let leave = (): void => {};
       await new Promise<void>((resolve, reject) => {
+        // Of a session that has ended no watch tells.
+        //zh-cn 会话结束了，watch 就不会再触发。
+        leave = zookeeper.onState(reject);
         const look = zookeeper.exists(`${queue}/${line[place - 1]}`, () => resolve());
         look.then((stat) => stat ?? resolve(), reject);
-      });
+      }).finally(() => leave());
     }
   }
 

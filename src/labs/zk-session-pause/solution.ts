@@ -26,10 +26,13 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
         fence = stat.czxid;
         return;
       }
+      let leave = (): void => {};
       await new Promise<void>((resolve, reject) => {
+        // Of a session that has ended no watch tells.
+        leave = zookeeper.onState(reject);
         const look = zookeeper.exists(`${queue}/${line[place - 1]}`, () => resolve());
         look.then((stat) => stat ?? resolve(), reject);
-      });
+      }).finally(() => leave());
     }
   }
 

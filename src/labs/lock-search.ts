@@ -74,7 +74,11 @@ export function lockSearch(search: LockSearch): Workload {
     // Of several servers each gets a command at once, and the bound would be over before anything is decided.
     ...(services.length === 1
       ? { race: raceFor(key, { ms: work.least, lease: 2 * asked }, writes, kept + slack) }
-      : { situations: [partition(key, services)] }),
+      : {}),
+    situations: [
+      ...(services.length > 1 ? [partition(key, services)] : []),
+      ...(protects ? [lateWrite(key, protects.service, { ms: work.least, lease: asked }, kept + slack)] : []),
+    ],
     async play(stage, random, calm) {
       const tasksFor = (name: string): Task[] => {
         const tasks = tasksOf(random).map((ms) => ({ ms, lease: asked }));
@@ -104,6 +108,26 @@ export function lockSearch(search: LockSearch): Workload {
       }
     },
     judge: (events) => judge(events, search, kept + slack - 100),
+  };
+}
+
+/** @param most A goes on after so long, ms: B may be waiting for a row that it has */
+function lateWrite(key: string, service: string, task: Task, most: number): Situation {
+  return {
+    words: text('A stands still before its write until B has written.', 'A 正要写入时卡住了，直到 B 写完才继续。'),
+    async play(stage) {
+      const take = (name: string): Promise<void> =>
+        new Turns(stage, key, { client: stage.client(name), tasks: [task], writes: true }).takeOnce();
+      const writing = await stage.crashPoint('A', { side: 'before', during: 'write', service });
+      const first = take('A');
+      await Promise.race([first, writing.there]);
+      await stage.fault('freeze', 'A');
+      const second = take('B');
+      await Promise.race([second, delay(most, undefined, { ref: false })]);
+      await stage.heal('freeze', 'A');
+      writing.letGo();
+      await Promise.all([first, second]);
+    },
   };
 }
 

@@ -1,6 +1,10 @@
 /** A holder that stands still between its lock and its number: a store has to tell whose lock is the older one all the same. */
+
 import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { sourceOf } from '../../src/authoring/answers.ts';
 import type { Scene } from '../../src/engine/lab.ts';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
 import { order as key } from '../../src/labs/order-store.ts';
@@ -36,18 +40,25 @@ const lateTurn: Scene = {
 describe('a holder that gets its number when its lease is over', function () {
   this.timeout(60_000);
   let laboratory: Laboratory;
+  let folder: string;
 
   before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'dlab-late-'));
     laboratory = await testLaboratory([{ ...redisFailover, scenes: [lateTurn, ...others] }], { runtime: 'processes' });
     await laboratory.open(redisFailover.id, never, () => {});
   });
-  after(() => laboratory.close());
+  after(async () => {
+    await laboratory.close();
+    await rm(folder, { recursive: true });
+  });
 
   it('writes nothing over a later holder’s write, with our solution and each right answer', async () => {
     const right = codesOf(redisFailover).filter(({ kind }) => kind === 'right');
     const files = [join(labsFolder, redisFailover.exercise.solution), ...right.map(({ file }) => file)];
-    const runs = files.map(async (file) => {
-      const { verdict } = await laboratory.runAside({ scene: lateTurn.id, client: mine, mine: file }, never);
+    const runs = files.map(async (file, i) => {
+      const whole = join(folder, `${i}.ts`);
+      await writeFile(whole, sourceOf(redisFailover, file));
+      const { verdict } = await laboratory.runAside({ scene: lateTurn.id, client: mine, mine: whole }, never);
       return verdict.outcome === 'holds' ? [] : [`${file}: ${verdict.sentence.en}`];
     });
     assert.deepEqual((await Promise.all(runs)).flat(), []);

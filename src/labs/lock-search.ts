@@ -1,6 +1,5 @@
 /** The workload on which a lock is searched for what breaks it: all clients take turns under one key. */
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { judgeLockUnderFaults } from '../checkers/judge-lock-under-faults.ts';
 import { judgeQuorumUnderFaults } from '../checkers/judge-quorum.ts';
 import { judgeWrites, type WritesOptions } from '../checkers/judge-writes.ts';
@@ -10,12 +9,12 @@ import { clients } from '../engine/participants.ts';
 import type { Race } from '../engine/search/race.ts';
 import type { Random } from '../engine/search/random.ts';
 import type { FaultRange, MomentRange } from '../engine/search/schedule.ts';
-import type { Situation } from '../engine/search/situation.ts';
 import type { Trials } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
-import type { Actor, Stage } from '../engine/stage.ts';
-import type { Completion, HistoryEvent } from '../protocol/history.ts';
-import { text } from '../protocol/text.ts';
+import type { Stage } from '../engine/stage.ts';
+import type { HistoryEvent } from '../protocol/history.ts';
+import { lateWrite, partition } from './lock-situations.ts';
+import { rounds, type Task, Turns } from './lock-turns.ts';
 
 export interface LockSearch {
   readonly key: string;
@@ -44,8 +43,6 @@ export interface Protected extends WritesOptions {
 const processes = ['A', 'B', 'C'];
 /** Length of the lease, ms: short, so that many schedules can be tried; long against what a busy machine adds. */
 const lease = 600;
-/** How often each client takes the lock; others go on until all have, so that who comes late meets rivals, but not for ever. */
-const rounds = { least: 2, most: 6 };
 /** What a holder has to do, ms. */
 const work = { least: 60, most: 160 };
 /** Longer than anybody should take for too long, ms. */
@@ -76,7 +73,7 @@ export function lockSearch(search: LockSearch): Workload {
       ? { race: raceFor(key, { ms: work.least, lease: 2 * asked }, writes, kept + slack) }
       : {}),
     situations: [
-      ...(services.length > 1 ? [partition(key, services)] : []),
+      ...(services.length > 1 ? [partition(key, services, lease)] : []),
       ...(protects ? [lateWrite(key, protects.service, { ms: work.least, lease: asked }, kept + slack)] : []),
     ],
     async play(stage, random, calm) {
@@ -108,50 +105,6 @@ export function lockSearch(search: LockSearch): Workload {
       }
     },
     judge: (events) => judge(events, search, kept + slack - 100),
-  };
-}
-
-/** @param most A goes on after so long, ms: B may be waiting for a row that it has */
-function lateWrite(key: string, service: string, task: Task, most: number): Situation {
-  return {
-    words: text('A stands still before its write until B has written.', 'A 正要写入时卡住了，直到 B 写完才继续。'),
-    async play(stage) {
-      const take = (name: string): Promise<void> =>
-        new Turns(stage, key, { client: stage.client(name), tasks: [task], writes: true }).takeOnce();
-      const writing = await stage.crashPoint('A', { side: 'before', during: 'write', service });
-      const first = take('A');
-      await Promise.race([first, writing.there]);
-      await stage.fault('freeze', 'A');
-      const second = take('B');
-      await Promise.race([second, delay(most, undefined, { ref: false })]);
-      await stage.heal('freeze', 'A');
-      writing.letGo();
-      await Promise.all([first, second]);
-    },
-  };
-}
-
-/** A reaches a minority of the servers, and B the others. */
-function partition(key: string, services: readonly string[]): Situation {
-  const minority = Math.floor(services.length / 2);
-  const links = services.map((service, i) => `${i < minority ? 'B' : 'A'}>${service}`);
-  return {
-    words: text(
-      `A reaches ${minority} masters, and B the others.`,
-      `A 只连得上 ${minority} 个节点，B 只连得上其余的。`,
-    ),
-    async play(stage) {
-      for (const link of links) await stage.fault('cut', link);
-      const tasks = [{ ms: lease / 2, lease }];
-      const taken = Promise.all(
-        ['A', 'B'].map((name) =>
-          new Turns(stage, key, { client: stage.client(name), tasks, writes: false }).takeOnce(),
-        ),
-      );
-      await Promise.race([taken, delay(2 * lease)]);
-      for (const link of links) await stage.heal('cut', link);
-      await taken;
-    },
   };
 }
 
@@ -194,77 +147,6 @@ function judge(events: readonly HistoryEvent[], search: LockSearch, quiet: numbe
 /** How long the work of each round takes, ms. */
 function tasksOf(random: Random): number[] {
   return Array.from({ length: rounds.most }, () => Math.round(work.least + random() * (work.most - work.least)));
-}
-
-/** What one has to do under the lock. */
-interface Task {
-  /** How long it takes, ms. */
-  readonly ms: number;
-  /** Length of the lease that is asked for, ms; 0: the lock has none. */
-  readonly lease: number;
-}
-
-interface TurnsOptions {
-  readonly client: Actor;
-  readonly tasks: readonly Task[];
-  readonly writes: boolean;
-}
-
-/** What one client does: it takes the lock, works and gives it back, again and again. */
-class Turns {
-  readonly #stage: Stage;
-  readonly #key: string;
-  readonly #client: Actor;
-  readonly #tasks: readonly Task[];
-  readonly #writes: boolean;
-  #alive = true;
-  #taken = 0;
-
-  constructor(stage: Stage, key: string, { client, tasks, writes }: TurnsOptions) {
-    this.#stage = stage;
-    this.#key = key;
-    this.#client = client;
-    this.#tasks = tasks;
-    this.#writes = writes;
-    stage.listen((event) => {
-      if (event.type === 'life' && event.of === client.name && event.phase === 'exit') this.#alive = false;
-    });
-  }
-
-  /** Whether it has done its part, or never will. */
-  get enough(): boolean {
-    return !this.#alive || this.#taken >= rounds.least;
-  }
-
-  /** @param done whether all have done their parts */
-  async take(done: () => boolean): Promise<void> {
-    for (const task of this.#tasks) {
-      if (done()) return;
-      await this.#do(task);
-    }
-  }
-
-  /** Does the last of its tasks once more. */
-  async takeOnce(): Promise<void> {
-    const last = this.#tasks.at(-1);
-    if (last) await this.#do(last);
-  }
-
-  async #do({ ms, lease: asked }: Task): Promise<void> {
-    if ((await this.#attempt('acquire', asked)) === 'ok') {
-      await this.#attempt('work', ms);
-      if (this.#writes) await this.#attempt('write', `${this.#client.name}’s ${this.#taken + 1}`);
-      await this.#attempt('release');
-    }
-    this.#taken += 1;
-  }
-
-  /** How an operation ended; undefined: it did not, or there is nobody to ask. */
-  async #attempt(operation: string, value?: number | string): Promise<Completion['type'] | undefined> {
-    if (!this.#alive || this.#stage.signal.aborted) return undefined;
-    const end = await this.#client.invoke(operation, this.#key, value).done.catch(() => undefined);
-    return end?.type;
-  }
 }
 
 /** Resolves when somebody has the answer to a command, or is struck. */

@@ -50,7 +50,7 @@ export class Aside {
     return breakCode({
       ...options,
       signal,
-      width: () => this.#sideBySide.width,
+      room: this.#sideBySide,
       tryOut: (scene, over) =>
         this.#sideBySide.play(play.lab, over, (own, alone) =>
           this.#player.tryOut({ ...play, scene, services: own, alone, signal: over }),

@@ -85,9 +85,9 @@ export class Cast {
    * @throws HumanError 'does-not-compile', 'threw', 'does-not-fit', 'ended-early'… when the code of one cannot be run
    */
   async assemble(): Promise<void> {
-    const { perProcess = 1, processes } = this.#options.scene;
-    const count = Math.ceil(processes.length / perProcess);
-    await this.#start(Array.from({ length: count }, (_, i) => processes.slice(i * perProcess, (i + 1) * perProcess)));
+    const { sharing = [], processes } = this.#options.scene;
+    const groups = Map.groupBy(processes, ({ name }) => sharing.find((group) => group.includes(name)) ?? name);
+    await this.#start([...groups.values()]);
   }
 
   /**

@@ -25,10 +25,10 @@ export interface Scene {
   /** It places faults, but some of the clients that break here would break without them, too. */
   readonly brokenAnyway?: boolean;
   /**
-   * So many clients share a process, each with sessions and links of its own; what strikes the process strikes them all.
-   * Absent: each has a process to itself.
+   * Groups of clients that share a process, each with sessions and links of its own; what strikes the process strikes them all.
+   * Who is in none has a process to itself.
    */
-  readonly perProcess?: number;
+  readonly sharing?: readonly (readonly string[])[];
   /** Clients stand still on purpose here, in a loop without an end: they are not ended for it. */
   readonly standstill?: boolean;
   /** Plays the scene: asks the clients, places the faults, waits for events. */

@@ -1,4 +1,5 @@
 /** The heart of the lab process, and of the command line: the current lab, its services, its run, and the view of them. */
+
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
@@ -15,6 +16,7 @@ import { emptied } from './emptied.ts';
 import { Found } from './found.ts';
 import type { Lab, Scene } from './lab.ts';
 import { codeOf, findScene, idOf, noLab, noSearch, notReady, unknown } from './lookup.ts';
+import { thisMachine } from './pace.ts';
 import { namesOf } from './participants.ts';
 import { type Judged, Player } from './player.ts';
 import { Publisher } from './publisher.ts';
@@ -93,6 +95,7 @@ export class Laboratory {
       log,
     });
     const sideBySide = new SideBySide({
+      machine: thisMachine,
       first: this.#services,
       more: () => new Services({ serviceOf, changed: () => {}, log }),
       another: () => options.chooseRuntime({ ...this.#settings, runtime: this.#services.runtime?.kind ?? 'auto' }),

@@ -1,10 +1,11 @@
 /** Runs that nobody watches go side by side, each on servers of its own; as many as the machine carries. */
 import type { Runtime } from '../runtimes/runtime.ts';
 import type { Lab } from './lab.ts';
-import { Pace } from './pace.ts';
+import { lookEvery, type Machine, Pace } from './pace.ts';
 import type { Services } from './services.ts';
 
 export interface SideBySideOptions {
+  readonly machine: Machine;
   /** The servers of the run in sight; while none is, one of the others uses them. */
   readonly first: Services;
   /** Servers that nobody is told of. */
@@ -36,7 +37,7 @@ const kept = 10_000;
 
 export class SideBySide {
   readonly #options: SideBySideOptions;
-  readonly #pace = new Pace();
+  readonly #pace: Pace;
   readonly #free: Services[];
   readonly #made = new Set<Services>();
   readonly #waiting: Waiting[] = [];
@@ -45,17 +46,28 @@ export class SideBySide {
   /** No more servers can be had. */
   #most = Number.POSITIVE_INFINITY;
   #idle: NodeJS.Timeout | undefined;
+  #looking: NodeJS.Timeout | undefined;
+  #begun = Promise.withResolvers<void>();
 
   constructor(options: SideBySideOptions) {
     this.#options = options;
+    this.#pace = new Pace(options.machine);
     this.#free = [options.first];
   }
 
-  /** So many go side by side at present. */
+  /** So many are worth asking for at present: those that go side by side, and one that is ready for the next free moment. */
   get width(): number {
-    // Servers of the user's are there once.
-    if (this.#options.first.runtime?.kind === 'external') return 1;
-    return Math.min(this.#most, this.#pace.width(this.#running));
+    return Math.min(this.#sets, Math.max(this.#pace.least, this.#running + 1));
+  }
+
+  /** Resolves when {@link width} may have grown. */
+  widened(): Promise<void> {
+    return this.#begun.promise;
+  }
+
+  /** So many runs can have servers; those of the user's are there once. */
+  get #sets(): number {
+    return this.#options.first.runtime?.kind === 'external' ? 1 : this.#most;
   }
 
   /**
@@ -81,7 +93,7 @@ export class SideBySide {
         }
       });
       if (!ended) continue;
-      this.#pace.ended(ended.late);
+      this.#pace.ended(ended.late, this.#running);
       if (!ended.starved || times >= attempts) return ended;
       this.#options.log(`A run got its turn ${Math.round(ended.late)} ms too late, and is played again.`);
     }
@@ -129,15 +141,34 @@ export class SideBySide {
     return promise.finally(() => signal.removeEventListener('abort', giveUp));
   }
 
-  #next(): void {
-    for (;;) {
-      const [next] = this.#waiting;
-      if (!next || this.#alone || this.#running >= (next.alone ? 1 : this.width)) return;
-      this.#waiting.shift();
-      this.#running += 1;
-      this.#alone = next.alone;
-      next.begin();
+  /** Lets those begin whose turn it is. @param idle processors, as they were just measured */
+  #next(idle = 0): void {
+    const [next] = this.#waiting;
+    const running = this.#running;
+    if (!next || this.#alone || running >= (next.alone ? 1 : this.#sets)) return;
+    if (!this.#pace.admits({ running, idle, hasServers: this.#made.size >= running })) {
+      this.#lookAgain();
+      return;
     }
+    this.#waiting.shift();
+    this.#running += 1;
+    this.#alone = next.alone;
+    next.begin();
+    this.#begun.resolve();
+    this.#begun = Promise.withResolvers();
+    clearTimeout(this.#looking);
+    this.#looking = undefined;
+    // One run keeps about two processors busy while it starts.
+    this.#next(idle - 2);
+  }
+
+  #lookAgain(): void {
+    if (this.#looking) return;
+    const idle = this.#options.machine.idle();
+    this.#looking = setTimeout(() => {
+      this.#looking = undefined;
+      this.#next(idle());
+    }, lookEvery);
   }
 
   /** Servers that the lab can be played on; undefined: no more can be had than others use already. */

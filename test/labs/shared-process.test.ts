@@ -18,7 +18,7 @@ function shared(scene: Scene | undefined): Scene {
   assert.ok(scene);
   return {
     ...scene,
-    perProcess: 2,
+    sharing: [['A', 'B']],
     play(stage) {
       processes = treeOf(process.pid).filter(({ command }) => command.includes(clientEntry)).length;
       return scene.play(stage);

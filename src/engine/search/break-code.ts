@@ -9,8 +9,8 @@ import { OrderMap } from './order-map.ts';
 import { stepsOf } from './ordering.ts';
 import type { PlaceMap } from './place-map.ts';
 import type { Schedule } from './schedule.ts';
-import { scheduledScene } from './scheduled-scene.ts';
-import { isBroken, search } from './search.ts';
+import { frugalScene, scheduledScene } from './scheduled-scene.ts';
+import { isBroken, type Room, search } from './search.ts';
 import { inWords, orderInWords } from './words.ts';
 import type { Workload } from './workload.ts';
 
@@ -33,8 +33,7 @@ export interface BreakOptions {
   /** Filled with what was tried at each place. */
   readonly map: PlaceMap;
   progress(words: Text, fraction: number): void;
-  /** So many runs go side by side at present. */
-  width(): number;
+  readonly room: Room;
   /** Runs a scene for its verdict, beside others: no history is kept, and nothing is shown. The signal ends the run. */
   tryOut(scene: Scene, signal: AbortSignal): Promise<Evidence>;
   /** The scene is what the search has found; `faults` in words. */
@@ -71,9 +70,9 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
     most,
     signal,
     progress,
-    width: () => options.width(),
+    room: options.room,
     async tryOut(schedule, ends) {
-      const tried = await options.tryOut(scheduledScene(workload, schedule), ends);
+      const tried = await options.tryOut(frugalScene(workload, schedule), ends);
       if (isBroken(tried.verdict)) broke.set(tried.verdict, tried);
       map.hear(schedule, tried);
       orders?.hear(schedule, tried);

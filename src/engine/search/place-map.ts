@@ -28,9 +28,9 @@ export class PlaceMap {
   }
 
   /** Takes note of a run: the first one, which had no fault, shows the places. */
-  hear({ faults }: Schedule, { verdict, events }: Run): void {
+  hear({ faults, order, situation }: Schedule, { verdict, events }: Run): void {
     const [fault, another] = faults;
-    if (another) return;
+    if (another || order || situation) return;
     if (fault) this.#ends.set(fault, this.#ends.get(fault) ?? verdict);
     else if (this.#trials && this.#places.length === 0) this.#places = placesOf(events, this.#trials.visited);
   }

@@ -4,6 +4,7 @@ import { faults as entries } from '../../protocol/faults.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
 import { brokenScene } from '../../protocol/search.ts';
 import type { Scene } from '../lab.ts';
+import { namesOf } from '../participants.ts';
 import type { Stage } from '../stage.ts';
 import { placeOf, watchFor } from './moment.ts';
 import { playInOrder } from './ordering.ts';
@@ -14,11 +15,11 @@ import type { Workload } from './workload.ts';
 
 /** The workload, with the schedule's faults placed when their moments come. */
 export function scheduledScene(workload: Workload, schedule: Schedule): Scene {
-  const { processes, perProcess, watch } = workload;
+  const { processes, sharing, watch } = workload;
   return {
     id: brokenScene,
     processes,
-    ...(perProcess === undefined ? {} : { perProcess }),
+    ...(sharing === undefined ? {} : { sharing }),
     watch,
     // The lab claims that right code holds, whoever's it is.
     expect: {},
@@ -34,6 +35,18 @@ export function scheduledScene(workload: Workload, schedule: Schedule): Scene {
     },
     judge: (events) => workload.judge(events),
   };
+}
+
+/**
+ * The same where nobody watches, and so nobody places faults by hand: the lab's own parts that nothing is going to strike share one
+ * process. A situation may strike anybody.
+ */
+export function frugalScene(workload: Workload, schedule: Schedule): Scene {
+  const scene = scheduledScene(workload, schedule);
+  if (schedule.situation) return scene;
+  const struck = [...(workload.struck ?? []), ...schedule.faults.map(({ target }) => target)];
+  const spared = workload.processes.filter(({ name, file }) => file !== undefined && !struck.includes(name));
+  return { ...scene, sharing: [namesOf(spared)] };
 }
 
 /** Watches a run and places faults; with the run all of them end. */

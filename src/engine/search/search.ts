@@ -8,6 +8,13 @@ import { type FaultRange, nameOf, type Schedule, scheduleOf } from './schedule.t
 import { shrink } from './shrink.ts';
 import { inWords } from './words.ts';
 
+/** How many runs may be asked for at once. */
+export interface Room {
+  readonly width: number;
+  /** Resolves when that may have grown. */
+  widened(): Promise<void>;
+}
+
 export interface SearchOptions {
   readonly faults: readonly FaultRange[];
   /**
@@ -26,8 +33,7 @@ export interface SearchOptions {
   readonly most?: number | undefined;
   /** Ends the search; it rejects with the signal's reason. */
   readonly signal: AbortSignal;
-  /** So many runs go side by side at present. */
-  width(): number;
+  readonly room: Room;
   /** Runs a schedule to its verdict; the signal ends the run. */
   tryOut(schedule: Schedule, signal: AbortSignal): Promise<Verdict>;
   /** @param fraction of the budget, from 0 to 1 */
@@ -110,25 +116,35 @@ async function* breaking(
   { seed, faults, first, orders, second }: SearchOptions,
 ): AsyncGenerator<Broke, void> {
   const schedules = schedulesOf(seed, faults);
-  yield* tries.breaking([schedules.next().value]);
-  // All of them before any is looked at, since each tells something of the code.
+  const calm = schedules.next().value;
+  let planned: readonly Schedule[] | undefined;
+  const later = (function* () {
+    yield* orders?.() ?? [];
+    // The second are made of the first.
+    while (!planned) yield schedules.next().value;
+    return yield* inTurn(second?.() ?? [], schedules);
+  })();
   const broke: Broke[] = [];
-  for await (const one of tries.breaking(first?.() ?? [])) broke.push(one);
-  yield* broke;
-  yield* tries.breaking(orders?.() ?? []);
-  yield* tries.breaking(inTurn(second?.() ?? [], schedules));
+  /** Later ones fill the room beside the last of these, as long as nothing has broken. */
+  function* filled(some: readonly Schedule[]): Generator<Schedule, void> {
+    yield* some;
+    while (broke.length === 0) yield later.next().value;
+  }
+  for await (const one of tries.breaking(filled([calm]), calm)) {
+    if (one.schedule === calm) yield one;
+    else broke.push(one);
+  }
+  // All of them before any is looked at, since each tells something of the code; then they go first, as the simplest.
+  planned = first?.() ?? [];
+  for await (const one of tries.breaking(filled(planned))) broke.push(one);
+  yield* broke.toSorted((a, b) => Number(planned.includes(b.schedule)) - Number(planned.includes(a.schedule)));
+  yield* tries.breaking(later);
 }
 
 /** One of each in turn; of the second alone when the first has no more. */
-function* inTurn<T>(some: Iterable<T>, others: Iterator<T>): Generator<T, void> {
-  const rest = { [Symbol.iterator]: () => others };
-  for (const one of some) {
-    yield one;
-    const other = others.next();
-    if (other.done) return;
-    yield other.value;
-  }
-  yield* rest;
+function* inTurn<T>(some: Iterable<T>, endless: Iterator<T, never>): Generator<T, never> {
+  for (const one of some) yield* [one, endless.next().value];
+  for (;;) yield endless.next().value;
 }
 
 type Broke = Omit<Found, 'shrunk'>;
@@ -156,23 +172,29 @@ class Tries {
     await Promise.allSettled(this.#underWay.values());
   }
 
-  /** Tries one after the other as long as there is time, and tells of those that break the code. */
-  async *breaking(schedules: Iterable<Schedule>): AsyncGenerator<Broke, void> {
-    const { budget, most = Number.POSITIVE_INFINITY, width } = this.#options;
+  /**
+   * Tries one after the other as long as there is time, and tells of those that break the code.
+   * @param last it ends when this one is over; others stay under way
+   */
+  async *breaking(schedules: Iterable<Schedule>, last?: Schedule): AsyncGenerator<Broke, void> {
+    const { budget, most = Number.POSITIVE_INFINITY, room } = this.#options;
     const left = schedules[Symbol.iterator]();
     for (;;) {
       const isTime = this.#begun === 0 || (this.#begun < most && this.ms < budget);
-      const next = isTime && this.#underWay.size < width() ? left.next() : undefined;
+      const next = isTime && this.#underWay.size < room.width ? left.next() : undefined;
       if (next && !next.done) {
         this.#begin(next.value);
         continue;
       }
       if (this.#underWay.size === 0) return;
       const tried = [...this.#underWay].map(async ([schedule, verdict]) => ({ schedule, verdict: await verdict }));
-      const { schedule, verdict } = await Promise.race(tried);
+      const ended = await Promise.race([...tried, room.widened()]);
+      if (!ended) continue;
+      const { schedule, verdict } = ended;
       this.#underWay.delete(schedule);
       this.count += 1;
       if (isBroken(verdict)) yield { found: true, tries: this.count, ms: this.ms, schedule, verdict };
+      if (schedule === last) return;
     }
   }
 
@@ -230,7 +252,7 @@ async function broken(
       if (verdicts.length >= enough) over.abort();
     }
   };
-  const lanes = Array.from({ length: Math.min(of, options.width()) }, lane);
+  const lanes = Array.from({ length: Math.min(of, options.room.width) }, lane);
   const failed = (await Promise.allSettled(lanes)).find((end) => end.status === 'rejected');
   if (failed && verdicts.length < enough) throw failed.reason;
   return verdicts;

@@ -9,9 +9,11 @@ import type { Situation } from './situation.ts';
 import type { Trials } from './trial.ts';
 
 /** What a lab gives to a search for faults that break a client's code. */
-export interface Workload extends Pick<Scene, 'processes' | 'perProcess' | 'watch'> {
+export interface Workload extends Pick<Scene, 'processes' | 'sharing' | 'watch'> {
   /** What may be placed; nothing from which the pattern does not promise to protect. */
   readonly faults: readonly FaultRange[];
+  /** Processes of the lab's own that {@link play} or the race strikes by itself, whatever the schedule. */
+  readonly struck?: readonly string[];
   /** What is played first, once each. */
   readonly situations?: readonly Situation[];
   /** What is tried then, at each place between two commands. */

@@ -51,6 +51,7 @@ export function checkoutSearch({ processes, watch }: Pick<Workload, 'processes' 
   return {
     ...{ processes, watch, situations },
     faults: faultsOn('checkout', { boundaries, links: servers }),
+    struck: instances,
     trials: trialsOn({ processes: ['checkout'], answers }),
     judge: judgeUnderFaults,
     async play(stage) {

@@ -1,5 +1,5 @@
 import type { Lab, Scene } from '../../engine/lab.ts';
-import { type Participant, part } from '../../engine/participants.ts';
+import { namesOf, type Participant, part } from '../../engine/participants.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { judgeChange, judgeChangeAgain, judgeDown, judgeReports, judgeSplit } from './judge.ts';
@@ -47,8 +47,8 @@ const monolith = part('monolith', {
 const watch = ['owner/'];
 
 /** One process for the code that was chosen, one for all the others: there are too many of them for a laptop. */
-function together(...those: readonly Participant[]): Pick<Scene, 'processes' | 'perProcess' | 'watch'> {
-  return { processes: those, perProcess: those.length - 1, watch };
+function together(...those: readonly Participant[]): Pick<Scene, 'processes' | 'sharing' | 'watch'> {
+  return { processes: those, sharing: [namesOf(those.slice(0, -1))], watch };
 }
 
 async function have(stage: Stage, process: string, operation: string, request: unknown = {}): Promise<void> {

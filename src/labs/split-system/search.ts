@@ -20,7 +20,7 @@ const changes = [
 ] as const;
 
 /** @param base the report in a process of its own, since it dies; its own database is always there: without it nobody can report */
-export function reportSearch(base: Pick<Workload, 'processes' | 'perProcess' | 'watch'>): Workload {
+export function reportSearch(base: Pick<Workload, 'processes' | 'sharing' | 'watch'>): Workload {
   return {
     ...base,
     faults: [

@@ -55,7 +55,7 @@ const herd: Scene = {
   id: 'herd',
   watch: [key],
   processes: clients('lock', ...crowd),
-  perProcess: 6,
+  sharing: [...Map.groupBy(crowd, (_, i) => Math.floor(i / 6)).values()],
   faults: false,
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {

@@ -1,10 +1,17 @@
 /** One connection to a Postgres, for the lab's own use: every wait is limited. */
-import type { Client } from 'pg';
+import type { Client, ClientConfig, Pool } from 'pg';
 import { claimMark } from '../claims.ts';
 import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 
 const limit = 5000;
+/** A connection is kept so long for the next run, ms. */
+const kept = 10_000;
+
+function settingsOf({ host, port, user, password, database }: Endpoint, name: string): ClientConfig {
+  const limits = { connectionTimeoutMillis: limit, query_timeout: limit };
+  return { host, port, user, password, database, application_name: name, ...limits };
+}
 
 /**
  * Connects once. The caller ends it with {@link disconnect}.
@@ -12,16 +19,7 @@ const limit = 5000;
  */
 export async function connectPostgres(endpoint: Endpoint, name = claimMark): Promise<Client> {
   const { Client } = (await import('pg')).default;
-  const client = new Client({
-    host: endpoint.host,
-    port: endpoint.port,
-    user: endpoint.user,
-    password: endpoint.password,
-    database: endpoint.database,
-    application_name: name,
-    connectionTimeoutMillis: limit,
-    query_timeout: limit,
-  });
+  const client = new Client(settingsOf(endpoint, name));
   // A broken connection shows in the query that is under way, or in the next one.
   client.on('error', () => {});
   await client.connect();
@@ -35,6 +33,30 @@ export async function withPostgres<T>(endpoint: Endpoint, use: (client: Client) 
     return await use(client);
   } finally {
     await disconnect(client);
+  }
+}
+
+const pools = new WeakMap<Endpoint, Pool>();
+
+/**
+ * Runs `use` over a connection that is kept for a while. A new backend reads the catalogues anew, which is half of what it costs to
+ * empty a database and fill it again.
+ */
+export async function withKeptPostgres(endpoint: Endpoint, use: (client: Client) => Promise<unknown>): Promise<void> {
+  const { Pool } = (await import('pg')).default;
+  const settings = { ...settingsOf(endpoint, claimMark), idleTimeoutMillis: kept, allowExitOnIdle: true };
+  // As above; one that breaks while it is idle leaves the pool.
+  const ignore = (): void => {};
+  const pool =
+    pools.get(endpoint) ?? new Pool(settings).on('error', ignore).on('connect', (one) => one.on('error', ignore));
+  pools.set(endpoint, pool);
+  const client = await pool.connect();
+  try {
+    await use(client);
+    client.release();
+  } catch (error) {
+    client.release(true);
+    throw error;
   }
 }
 

@@ -39,16 +39,17 @@ export class Journal {
 
   /** What has been committed since the last time, and is in the snapshot of the caller's transaction, if that has one. */
   async read(): Promise<Seen[]> {
-    const { rows } = await this.#client.query<Entry>(
-      `SELECT pg_current_snapshot()::text AS snapshot, j.* FROM (SELECT) always LEFT JOIN (
+    const { rows } = await this.#client.query<Entry>({
+      name: 'journal',
+      text: `SELECT pg_current_snapshot()::text AS snapshot, j.* FROM (SELECT) always LEFT JOIN (
          SELECT key, after::text AS value, cause, xid::text AS transaction, made_by AS by,
            round(1e9 * extract(epoch FROM clock_timestamp() - made)) AS age,
            max(seq) OVER (PARTITION BY xid) AS last, seq
          FROM distributed_lab.journal
          WHERE xid >= pg_snapshot_xmin($1::pg_snapshot) AND NOT pg_visible_in_snapshot(xid, $1::pg_snapshot)
        ) j ON true ORDER BY last, seq`,
-      [this.#snapshot],
-    );
+      values: [this.#snapshot],
+    });
     this.#snapshot = rows[0]?.snapshot ?? this.#snapshot;
     return rows.flatMap(({ key, value, cause, transaction, by, age }) =>
       key === null ? [] : { key, value, left: null, whose: null, by, cause, transaction, age: Number(age) },

@@ -1,7 +1,7 @@
 import { accessDenied, claimMark, inUse, Loss, notEmpty } from '../claims.ts';
 import { GiveUp, untilAnswered } from '../limit.ts';
 import type { Claim, Endpoint, Login, OwnService } from '../service.ts';
-import { connectPostgres, disconnect, withPostgres } from './connection.ts';
+import { connectPostgres, disconnect, withKeptPostgres, withPostgres } from './connection.ts';
 import { empty, fingerprint, isEmpty, markOf, noMark, setMark } from './content.ts';
 import { observePostgres } from './observer.ts';
 
@@ -57,6 +57,20 @@ async function claim(endpoint: Endpoint, owner: string): Promise<Claim> {
   };
 }
 
+async function reset(endpoint: Endpoint): Promise<void> {
+  // Fails where a client has changed the password, which a connection that was kept does not notice.
+  await withPostgres(endpoint, async () => {});
+  await withKeptPostgres(endpoint, (client) => empty(endpoint, client));
+}
+
+function fill(endpoint: Endpoint, content: string): Promise<void> {
+  return withKeptPostgres(endpoint, async (client) => {
+    await client.query(content);
+    // A role or a search path that it has set.
+    await client.query('DISCARD ALL');
+  });
+}
+
 /** A role is the whole server's, and a reset drops it only from a server of ours. */
 async function admit(endpoint: Endpoint, { user, password }: Login): Promise<void> {
   await withPostgres(endpoint, async (client) => {
@@ -72,9 +86,9 @@ async function admit(endpoint: Endpoint, { user, password }: Login): Promise<voi
 export const postgresService: OwnService = {
   kind: 'postgres',
   ready,
-  reset: (endpoint) => withPostgres(endpoint, (client) => empty(endpoint, client)),
+  reset,
   admit,
-  fill: (endpoint, content) => withPostgres(endpoint, async (client) => void (await client.query(content))),
+  fill,
   fingerprint,
   observe: observePostgres,
   claim,

@@ -16,6 +16,8 @@ const run = promisify(execFile);
 
 /** As many as labs have servers at the most. 28 MB each. */
 const kept = 3;
+/** The last that is being given back: one after the other, or all of a search would find room. */
+let giving: Promise<void> = Promise.resolve();
 
 function spares({ folder }: PreparedData): string {
   return join(folder, 'spare');
@@ -40,7 +42,12 @@ export async function takeData(prepared: PreparedData, to: string, signal: Abort
  * Restores a data directory whose server was ready and has been killed, and keeps it. One that has failed, or cannot be
  * restored, stays where it is, to be deleted.
  */
-export async function giveBack(prepared: PreparedData, data: string): Promise<void> {
+export function giveBack(prepared: PreparedData, data: string): Promise<void> {
+  giving = giving.then(() => keep(prepared, data));
+  return giving;
+}
+
+async function keep(prepared: PreparedData, data: string): Promise<void> {
   if (process.platform === 'win32') return;
   try {
     const [, , , , , , , status = ''] = (await readFile(join(data, 'postmaster.pid'), 'utf8')).split('\n');

@@ -1,6 +1,6 @@
 /** Runs that go side by side, with servers and runs that take no time. */
 import assert from 'node:assert/strict';
-import { Pace, tolerable } from '../../../src/engine/pace.ts';
+import { type Machine, Pace, tolerable } from '../../../src/engine/pace.ts';
 import { Services } from '../../../src/engine/services.ts';
 import { type Ended, SideBySide } from '../../../src/engine/side-by-side.ts';
 import { redisLock } from '../../../src/labs/redis-lock/lab.ts';
@@ -11,6 +11,8 @@ const never = new AbortController().signal;
 const good: Ended = { late: 0, starved: false };
 const starved: Ended = { late: 2 * tolerable, starved: true };
 const nothing = (): Promise<void> => Promise.resolve();
+
+const machine: Machine = { processors: 2, memory: () => 2 ** 40, idle: () => () => 2 };
 
 /** @param most so many servers can be started */
 function world(most = Number.POSITIVE_INFINITY, kind: Runtime['kind'] = 'processes') {
@@ -27,7 +29,7 @@ function world(most = Number.POSITIVE_INFINITY, kind: Runtime['kind'] = 'process
   });
   const more = (): Services => new Services({ serviceOf: () => ({}) as Service, changed: () => {}, log: () => {} });
   const first = more();
-  const sideBySide = new SideBySide({ first, more, another: async () => runtime(), log: () => {} });
+  const sideBySide = new SideBySide({ machine, first, more, another: async () => runtime(), log: () => {} });
   return { sideBySide, open: () => first.start(runtime(), redisLock.services, never, () => {}) };
 }
 
@@ -50,21 +52,25 @@ async function together(sideBySide: SideBySide, runs: number): Promise<{ most: n
 }
 
 describe('runs side by side', () => {
-  it('have servers of their own, more of them as long as each gets its turns', async () => {
+  it('have servers of their own, more of them while processors are idle, before any run has ended', async () => {
     const { sideBySide, open } = world();
     await open();
-    const width = sideBySide.width;
-    const { most, servers } = await together(sideBySide, 60);
-    assert.ok(most > width, `${most} at once, ${width} at first`);
-    assert.ok(servers >= most);
+    const used = new Set<Services>();
+    const { promise: allBegun, resolve } = Promise.withResolvers<Ended>();
+    const play = (services: Services): Promise<Ended> => {
+      if (used.add(services).size === 5) resolve(good);
+      return allBegun;
+    };
+    await Promise.all(Array.from({ length: 5 }, () => sideBySide.play(redisLock, never, play)));
+    assert.equal(used.size, 5);
     await sideBySide.close();
   });
 
   it('are as many as servers can be had', async () => {
-    const { sideBySide, open } = world(2);
+    const { sideBySide, open } = world(1);
     await open();
-    assert.deepEqual(await together(sideBySide, 20), { most: 2, servers: 2 });
-    assert.equal(sideBySide.width, 2);
+    assert.deepEqual(await together(sideBySide, 20), { most: 1, servers: 1 });
+    assert.equal(sideBySide.width, 1);
     await sideBySide.close();
   });
 
@@ -112,15 +118,32 @@ describe('runs side by side', () => {
 });
 
 describe('the pace of runs', () => {
-  it('grows while none is late, to a limit, and falls with each that was starved', () => {
-    const pace = new Pace(2);
-    assert.equal(pace.width(0), 2);
-    for (let i = 0; i < 1000; i++) pace.ended(0);
-    const most = pace.width(0);
-    assert.ok(most > 2 && most <= 16, `${most}`);
-    pace.ended(tolerable * 2);
-    assert.equal(pace.width(0), most - 1);
-    for (let i = 0; i < 100; i++) pace.ended(tolerable * 2);
-    assert.equal(pace.width(0), 1);
+  /** So many begin, one after the other. */
+  function width(pace: Pace, idle: number, hasServers = true): number {
+    let running = 0;
+    while (running < 100 && pace.admits({ running, idle, hasServers })) running += 1;
+    return running;
+  }
+
+  it('is one for each processor on a busy machine, and more on an idle one, to a limit', () => {
+    assert.deepEqual([width(new Pace(machine), 0), width(new Pace(machine), 2)], [2, 16]);
+  });
+
+  it('starts servers only where there is time for that, too', () => {
+    assert.deepEqual([width(new Pace(machine), 0.5, false), width(new Pace(machine), 0.5)], [2, 16]);
+  });
+
+  it('is one where memory is short', () => {
+    assert.equal(width(new Pace({ ...machine, memory: () => 2 ** 20 }), 2), 1);
+  });
+
+  it('falls below what has starved a run, however idle the machine looks, and grows again', () => {
+    const pace = new Pace(machine);
+    pace.ended(tolerable * 2, 5);
+    assert.equal(width(pace, 2), 5);
+    for (let i = 0; i < 100; i++) pace.ended(tolerable * 2, 5);
+    assert.equal(width(pace, 2), 1);
+    for (let i = 0; i < 100; i++) pace.ended(0, 0);
+    assert.equal(width(pace, 2), 16);
   });
 });

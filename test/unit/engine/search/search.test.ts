@@ -30,7 +30,7 @@ function options(tryOut: (schedule: Schedule) => Verdict, more: Partial<SearchOp
     budget: 60_000,
     signal: never,
     progress: () => {},
-    width: () => 1,
+    room: { width: 1, widened: () => new Promise(() => {}) },
     tryOut: async (s) => tryOut(s),
     ...more,
   };

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const entry = join(import.meta.dirname, '../../src/cli/main.ts');
+const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
 
 describe('dlab exercise', function () {
   this.timeout(60_000);

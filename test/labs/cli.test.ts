@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const entry = join(import.meta.dirname, '../../src/cli/main.ts');
+const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
 
 interface Ended {
   readonly code: number | null;

@@ -1,4 +1,5 @@
 /** The package as npm installs it in an empty folder, run by whatever Node the machine has. */
+
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
@@ -7,6 +8,7 @@ import { delimiter, join } from 'node:path';
 import { root } from '../../scripts/setup/places.ts';
 import { run } from '../../scripts/setup/run.ts';
 import { addressFor, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
+import { proving } from '../support/proving.ts';
 
 const minutes = 60_000;
 
@@ -90,6 +92,8 @@ describe('the package that npm installs', function () {
     await use(await install('tarball', join(base, tarball)));
   });
 
+  // It is the same package, after a minute in which npm installs and builds all anew.
+  if (!proving) return;
   it('runs a lab and can be imported, from a repository', async () => {
     await use(await install('git', `git+file://${await repository()}`));
   });

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { clientEntry } from '../../src/paths.ts';
 import { standInImages } from '../support/images.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
+import { proving } from '../support/proving.ts';
 
 const run = promisify(execFile);
 const host = join(import.meta.dirname, '../support/hazards/host.ts');
@@ -81,7 +82,8 @@ describe('nothing is left behind', function () {
     await untilNone('processes are left', limit, () => stillRunning(tree));
   });
 
-  for (const runtime of ['processes', 'containers'] as const) {
+  // What a sweep removes of containers and what it spares, its contract shows with less.
+  for (const runtime of proving ? (['processes', 'containers'] as const) : (['processes'] as const)) {
     it(`when the lab process is killed too: clients end by themselves, the next start sweeps the servers (${runtime})`, async () => {
       const dead = await tenClients(runtime);
       const living = await tenClients(runtime);

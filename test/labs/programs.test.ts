@@ -9,6 +9,7 @@ import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { testLaboratory } from '../support/laboratory.ts';
+import { narrowed } from '../support/narrowed.ts';
 import { starter, withDebiansPython } from '../support/starters.ts';
 
 const never = new AbortController().signal;
@@ -25,7 +26,10 @@ describe('a lock that is a program', function () {
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'dlab-程序 '));
     [, right = ''] = /^```python file=\S+\n(.*?)^```$/ms.exec(await readFile(page, 'utf8')) ?? [];
-    laboratory = await testLaboratory([redisLock], { runtime: 'processes', historyFolder: folder });
+    laboratory = await testLaboratory([narrowed(redisLock, 'answer-lost', 'clock-ahead')], {
+      runtime: 'processes',
+      historyFolder: folder,
+    });
     await laboratory.open(redisLock.id, never, () => {});
   });
 

@@ -10,6 +10,7 @@ import { clientEntry, labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { HumanError } from '../../src/protocol/errors.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
+import type { TriedPlace } from '../../src/protocol/places.ts';
 import type { SearchResult } from '../../src/protocol/search.ts';
 import { applyChange, emptyView, type View, type ViewMessage } from '../../src/protocol/view.ts';
 import { testLaboratory } from '../support/laboratory.ts';
@@ -31,6 +32,8 @@ describe('a search for what breaks a lock', function () {
   let folder: string;
   let view: View = emptyView;
   let runs = 0;
+  /** Of the last search of the naive lock. */
+  let places: readonly TriedPlace[] = [];
 
   function take(message: ViewMessage): void {
     if (message.type === 'snapshot') {
@@ -74,6 +77,7 @@ describe('a search for what breaks a lock', function () {
       const before = await readdir(folder);
       const result = await search({ client: 'naive' }, seed, 120);
       assert.ok(result.found, `${result.tries} tries`);
+      places = result.places ?? [];
       assert.ok(result.tries <= 40, `${result.tries} tries`);
       // One is enough, but not in every run: a second can make the moment likelier.
       assert.ok([1, 2].includes(result.shrunk.length), JSON.stringify(result.shrunk));
@@ -116,15 +120,7 @@ describe('a search for what breaks a lock', function () {
     assert.equal(other.verdict.outcome, 'holds');
   });
 
-  it('breaks the exercise as it is given', async () => {
-    const result = await search({ client: mine, mine: exercise }, 7, 120);
-    assert.ok(result.found, `${result.tries} tries`);
-    assert.equal(result.verdict.outcome, 'violated', result.verdict.sentence.en);
-    blames(result.verdict, redisLock.exercise.file);
-  });
-
   it('has tried each place of the code, and plays any of them again', async () => {
-    const { places = [] } = await search({ client: 'naive' }, 9, 120);
     const told = places.map(({ process, during, side, command }) => `${process} ${during} ${side} ${command}`);
     assert.deepEqual(
       told.filter((place) => place.startsWith('A')),
@@ -147,6 +143,15 @@ describe('a search for what breaks a lock', function () {
     assert.equal(names.at(-1), 'held-by-two', names.join());
     assert.throws(() => laboratory.take(release, 'no-such' as 'dies'), { code: 'no-search' });
   });
+
+  if (proving) {
+    it('breaks the exercise as it is given', async () => {
+      const result = await search({ client: mine, mine: exercise }, 7, 120);
+      assert.ok(result.found, `${result.tries} tries`);
+      assert.equal(result.verdict.outcome, 'violated', result.verdict.sentence.en);
+      blames(result.verdict, redisLock.exercise.file);
+    });
+  }
 
   // That it does not break the reference is shown where each lab is proven.
   if (proving) it('does not break the solution in 10 tries', () => survives({ client: mine, mine: solution }, 22, 10));

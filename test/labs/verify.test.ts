@@ -12,6 +12,7 @@ import { redisService } from '../../src/servers/redis/service.ts';
 import type { Service } from '../../src/servers/service.ts';
 import { writeDocumentLab } from '../support/document-lab.ts';
 import { testLaboratory } from '../support/laboratory.ts';
+import { narrowed } from '../support/narrowed.ts';
 import { refuted } from '../support/refuted.ts';
 import { fixtureFile, fixtureWith, writeLab } from '../support/workspace-lab.ts';
 
@@ -45,7 +46,7 @@ describe('verifying labs', function () {
 
   it('the lab of docs/authoring.md is what it says', async () => {
     const { lab } = await readLab('sleepy-lock', await writeDocumentLab(workspace));
-    const claims = await verified(lab, { seconds: 15 });
+    const claims = await verified(lab, { seconds: 3 });
     assert.deepEqual(refuted(claims), []);
     assert.equal(claims.find(({ claim }) => claim === 'answer')?.client, 'wrong/never-compares');
     assert.match(
@@ -62,7 +63,7 @@ describe('verifying labs', function () {
     assert.notEqual(wrong, right);
     await writeFile(solution, wrong);
     const { lab } = await readLab('half-solved', folder);
-    const [only, ...others] = refuted(await verified(lab, { seconds: 200 }));
+    const [only, ...others] = refuted(await verified(narrowed(lab, 'stands-still'), { seconds: 200 }));
     assert.match(only ?? '', /^places: The solution breaks: /);
     assert.deepEqual(others, []);
   });

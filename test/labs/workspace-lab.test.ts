@@ -12,7 +12,7 @@ import { testLaboratory } from '../support/laboratory.ts';
 import { fixtureFile, fixtureWorkspace, writeLab } from '../support/workspace-lab.ts';
 
 const never = new AbortController().signal;
-const entry = join(import.meta.dirname, '../../src/cli/main.ts');
+const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
 
 describe('the lab of a workspace', function () {
   this.timeout(400_000);
@@ -116,13 +116,13 @@ describe('the lab of a workspace', function () {
       assert.ok(checked.out.includes(line['sentence'] ?? 'nothing'));
     });
 
-    it('is searched for what breaks its lock, as ours are', async () => {
-      const client = join(workspace, '.distributed-lab', 'mine-lock', 'naive.ts');
-      const args = ['--client', client, '--runtime', 'processes', '--json', '--seconds', '150'];
+    // That its search breaks a wrong lock, verify.test.ts shows.
+    it('is searched at the places of its own code, as ours are', async () => {
+      const client = join(workspace, '.distributed-lab', 'mine-lock', 'solution.ts');
+      const args = ['--client', client, '--runtime', 'processes', '--json', '--seconds', '1'];
       const { code, out, err } = await dlab('break', 'mine-lock', ...args);
-      assert.equal(code, 1, err);
-      const { name, places } = JSON.parse(out) as { name: string; places: { line: { file: string } }[] };
-      assert.ok(['held-by-two', 'waited-for-itself'].includes(name), name);
+      assert.equal(code, 0, err);
+      const { places } = JSON.parse(out) as { places: { line: { file: string } }[] };
       assert.ok(places.length > 3 && places.every(({ line }) => line.file === client));
     });
 

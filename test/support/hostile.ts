@@ -113,8 +113,17 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   // What does not end, or ends too soon.
   { name: 'an endless loop while it loads', code: 'for (;;);\n', verdict: 'hung', line: 1 },
-  { name: 'an endless loop in acquire', code: lock('for (;;);'), verdict: 'hung', line: 3 },
-  { name: 'an endless loop of promises', code: lock('for (;;) await null;'), verdict: 'hung' },
+  {
+    name: 'an endless loop in acquire',
+    code: lock("while (name === 'A'); await pause(60_000);"),
+    verdict: 'hung',
+    line: 3,
+  },
+  {
+    name: 'an endless loop of promises',
+    code: lock("while (name === 'A') await null; await pause(60_000);"),
+    verdict: 'hung',
+  },
   { name: 'waits for ever', code: lock('await new Promise(() => {});'), verdict: 'hung' },
   { name: 'waits for ever while it loads', code: 'await new Promise(() => {});\n', verdict: ['hung', 'ended-early'] },
   { name: 'exits while it loads', code: 'process.exit(0);\n', verdict: 'ended-early' },

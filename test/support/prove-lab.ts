@@ -4,7 +4,7 @@ import { type Claim, verifyLab } from '../../src/authoring/verify.ts';
 import { describeLab } from '../../src/engine/catalogue.ts';
 import type { Lab, Scene } from '../../src/engine/lab.ts';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
-import { readHistory } from '../../src/history/read.ts';
+import { findScene } from '../../src/engine/lookup.ts';
 import { testLaboratory } from './laboratory.ts';
 import { proving } from './proving.ts';
 import { refuted } from './refuted.ts';
@@ -16,6 +16,12 @@ const schedules = 25;
 /** Clients between the naive one and the reference, which show smaller mistakes, are left to recorded runs and the long proof. */
 const played = ({ clients }: Lab): Lab['clients'] =>
   proving ? clients : clients.filter((_, i) => i % (clients.length - 1) === 0);
+/** By lab, a scene for each way of striking a server: in containers that is something else. Each kind of server has its contract. */
+const struck: Readonly<Record<string, string>> = {
+  'redis-failover': 'acknowledged',
+  xa: 'database-restarts',
+  'cap-consul': 'deposed-leader',
+};
 /** Longest that one test takes, ms: it is many runs. */
 const limit = proving ? 1_800_000 : 300_000;
 
@@ -23,21 +29,17 @@ const limit = proving ? 1_800_000 : 300_000;
 export function proveLab(lab: Lab): void {
   describe(lab.id, function () {
     this.timeout(limit);
-    /** Scenes in which a server is struck: in containers that is something else. */
-    const struck = new Set<Scene>();
 
     it('comes to what it says, each scene with each client', async () => {
-      const unexpected = await playAll(lab, 'processes', lab.scenes, played(lab), async (scene, file) => {
-        if (await strikesServer(file)) struck.add(scene);
-      });
-      assert.deepEqual(unexpected, []);
+      assert.deepEqual(await playAll(lab, 'processes', lab.scenes, played(lab)), []);
     });
 
-    it(`does so in containers${proving ? '' : ', where a server is struck'}`, async () => {
-      const scenes = proving ? lab.scenes : [...struck];
-      const clients = proving ? lab.clients : lab.clients.slice(-1);
-      if (scenes.length > 0) assert.deepEqual(await playAll(lab, 'containers', scenes, clients), []);
-    });
+    if (proving || lab.id in struck) {
+      it(`does so in containers${proving ? '' : ', where a server is struck'}`, async () => {
+        const scenes = proving ? lab.scenes : [findScene(lab, struck[lab.id] ?? '')];
+        assert.deepEqual(await playAll(lab, 'containers', scenes, proving ? lab.clients : lab.clients.slice(-1)), []);
+      });
+    }
 
     if (!proving) return;
 
@@ -65,13 +67,11 @@ async function playAll(
   runtime: string,
   scenes: readonly Scene[],
   clients: Lab['clients'],
-  came: (scene: Scene, history: string) => Promise<void> = async () => {},
 ): Promise<string[]> {
   return inLaboratory(lab, runtime, async (laboratory) => {
     const runs = scenes.flatMap((scene) =>
       clients.map(async ({ id: client }) => {
         const { verdict, file } = await laboratory.runAside({ scene: scene.id, client }, never);
-        await came(scene, file);
         const { expected, outcome, sentence, cause } = verdict;
         return expected ? [] : [`${scene.id}, ${client}: ${outcome}: ${sentence.en} ${cause?.en ?? ''} ${file}`];
       }),
@@ -88,10 +88,4 @@ async function inLaboratory<T>(lab: Lab, runtime: string, work: (laboratory: Lab
   } finally {
     await laboratory.close();
   }
-}
-
-async function strikesServer(file: string): Promise<boolean> {
-  const { header, events } = (await readHistory(file)).history;
-  const servers = new Set(header.services.map(({ id }) => id));
-  return events.some((event) => event.type === 'fault' && servers.has(event.target));
 }

@@ -25,6 +25,7 @@ const findings: Readonly<Record<string, Text>> = {
   'stale-read': text('out of date', '读到旧数据'),
   'thundering-herd': text('thundering herd', '惊群'),
   'unconfirmed-effect': text('never confirmed', '未确认却生效'),
+  'lease-overstated': text('lease counted too long', '租约算长了'),
   'votes-left-by-refusal': text('votes left behind', '残留选票'),
   'votes-left-by-release': text('votes left behind', '残留选票'),
   'waited-for-itself': text('waits for itself', '自己等自己'),

@@ -2,6 +2,7 @@
  * Judges a lock of which nobody knows beforehand what will strike it. Only what a right lock cannot do, whatever the
  * faults, is called wrong; what a fault explains is not.
  */
+import { judgeValidity } from './judge-validity.ts';
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { disturbancesOf, longestPeace } from './disturbance.ts';
 import { acquisitionsOf, withGrantedLeases } from './grants.ts';
@@ -26,7 +27,7 @@ export interface Patience {
 /** The server's word may come so much later than the client's, ns. */
 const lag = 250e6;
 
-/** In this order: two at once, a lock that no server gave, a wait for oneself, a wait in vain. */
+/** In this order: two at once, a lock that no server gave, a wait for oneself, a wait in vain, a lease that is counted too long. */
 export function judgeLockUnderFaults(history: readonly HistoryEvent[], key: string, patience: Patience): Judgement {
   const events = withMakers(history, key);
   const exclusion = judgeExclusion(withGrantedLeases(events, acquisitionsOf(events, key)), key);
@@ -35,6 +36,7 @@ export function judgeLockUnderFaults(history: readonly HistoryEvent[], key: stri
     unfounded(events, key) ??
     (patience.toFindItself === undefined ? undefined : waitedForItself(events, key, patience.toFindItself * 1e6)) ??
     judgeStranded(events, key, patience.quiet) ??
+    judgeValidity(events, key) ??
     exclusion
   );
 }

@@ -26,8 +26,6 @@ export interface Command<T> {
   readonly args: unknown;
   /** Where it was asked for, where that is not on the stack any more. */
   readonly line?: SourceLine | undefined;
-  /** false: its reply does not go by us to the code, as that of a command in a pipeline, and cannot be kept from it. */
-  readonly standsAfter?: boolean;
   /** Its server takes commands in the order in which they are issued: it does not overtake one of its operation that stands. */
   readonly inOrder?: boolean;
   /** What the history tells of the reply; by default all of it, as far as JSON can carry it. */
@@ -151,13 +149,13 @@ export class Tracer {
     const current = this.#current.getStore();
     if (current === undefined) return send(() => {});
     const { op: parent, operation: during } = current;
-    const { operation, service, args, line = this.lineOf(new Error()), standsAfter = true } = command;
+    const { operation, service, args, line = this.lineOf(new Error()) } = command;
     const asked = { ...command, line, parent };
     if (!this.points.isArmed) return this.#sent(asked, send);
     const at = { operation, service, args, words: wordsOf(args).slice(0, 200), parent, during, line };
     const before = this.points[command.inOrder ? 'inLine' : 'at']({ ...at, side: 'before' });
     const sent = before ? before.then(() => this.#sent(asked, send)) : this.#sent(asked, send);
-    return standsAfter ? sent.finally(() => this.points.at({ ...at, side: 'after' })) : sent;
+    return sent.finally(() => this.points.at({ ...at, side: 'after' }));
   }
 
   #sent<T>(

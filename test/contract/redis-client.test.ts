@@ -64,6 +64,21 @@ describe('a client’s connection to Redis', function () {
     assert.deepEqual(replies, ['OK', 2]);
   });
 
+  it('stands after a MULTI, which is carried out by then, and hands over its replies when it is let go', async () => {
+    tracer.points.arm(1, { side: 'after', operation: 'redis.exec', nth: 1 });
+    const seen: unknown[] = [];
+    await tracer.operation({ op: 7, operation: 'act' }, async () => {
+      const all = redis.multi().set('count', 1).incr('count').exec();
+      void all.then((replies) => seen.push(replies?.map(([, reply]) => reply)));
+      seen.push(await redis.get('count'));
+      seen.push(await redis.ping());
+      tracer.points.release(1);
+      await all;
+      return { type: 'ok' };
+    });
+    assert.deepEqual(seen, ['2', 'PONG', ['OK', 2]]);
+  });
+
   it('tells a command that was never sent from one whose reply was lost, and comes back under a client that asks without a pause', async () => {
     let refused = 0;
     await tracer.operation({ op: 7, operation: 'act' }, async () => {

@@ -38,22 +38,24 @@ export async function standIn(
     code:
       'part' in runs
         ? { [runs.part]: () => partOf(program, runs.operations) }
-        : { default: (tools: RedisMastersTools) => lockOf(program, tools) },
+        : { default: (tools: RedisMastersTools) => lockOf(program, tracer, tools) },
     // Scenes wait until a Redis that was down can be reached again. Ours finds out; most libraries only when they are used.
     links: Object.fromEntries(Object.entries(links).filter(([, { kind }]) => kind === 'redis')),
   };
 }
 
-function lockOf(program: Program, { refusal }: RedisMastersTools): WritingLock {
+function lockOf(program: Program, tracer: RoleContext['tracer'], { refusal }: RedisMastersTools): WritingLock {
   return {
     async acquire(key, ttl) {
       const { ok, refused, token, fence, valid, lost } = await program.ask({ op: 'acquire', key, ttl });
       if (typeof refused === 'string' || ok === false) throw refusal(refused ?? 'it answered "ok":false');
+      // Its word may have waited for us, who are frozen with it: no lease is younger than the last request.
+      const left = ttl - (tracer.now() - tracer.lastSent) / 1e6;
       return {
         lost,
         ...(token ? { token } : {}),
         ...(fence === undefined || fence === null ? {} : { fence }),
-        ...(typeof valid === 'number' ? { validUntil: performance.now() + valid } : {}),
+        ...(typeof valid === 'number' ? { validUntil: performance.now() + Math.min(valid, left) } : {}),
       };
     },
     write: async (key, value) => (await program.ask({ op: 'write', key, value })).ok !== false,

@@ -52,10 +52,16 @@ class TracedRedis extends Redis {
     };
     const send = (): Promise<unknown> => super.sendCommand(command, stream) as Promise<unknown>;
     if (stream) {
-      // It is one of a pipeline, whose replies ioredis hands over by itself: nobody waits for this one.
-      const sent = tracer.command({ ...asked, standsAfter: false }, send);
-      sent.catch(ignore);
-      return sent;
+      // It is one of a pipeline, which waits for the command itself: its reply has to come by us first.
+      const { resolve, reject } = command;
+      const reply = Promise.withResolvers<unknown>();
+      Object.assign(command, { resolve: reply.resolve, reject: reply.reject });
+      const sent = tracer.command(asked, () => {
+        send().catch(ignore);
+        return reply.promise;
+      });
+      sent.then(resolve, reject);
+      return command.promise;
     }
     return tracer.command(asked, async () => {
       try {

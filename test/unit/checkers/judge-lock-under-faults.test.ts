@@ -46,6 +46,20 @@ describe('a lock under faults', () => {
     assert.equal(judge(tape).outcome, 'holds');
   });
 
+  it('is wrong when its lease is counted from a reply that came late, unless the server has given that much', () => {
+    const counted = (from: number, granted: number): Judgement => {
+      const tape = tapeOf('A');
+      const op = tape.operation('A', 'acquire', [100, 500], { args: 600, lease: { from: from * 1e6, length: 600e6 } });
+      tape.operation('A', 'redis.set', [101, 499], { parent: op, reply: 'OK', line: 9 });
+      tape.state('a', 'A', granted, 'set', 102);
+      tape.fault('freeze', 'A', 102, 498);
+      tape.release('A', 550, 'redis.eval', 1, 'a');
+      return judge(tape);
+    };
+    assert.deepEqual([found(counted(500, 600)), counted(500, 600).line?.line], ['lease-overstated', 9]);
+    assert.deepEqual([counted(100, 600).outcome, counted(500, 1200).outcome], ['holds', 'holds']);
+  });
+
   describe('whose reply was lost', () => {
     it('is wrong when its client had the time to find that it was its own, and waited', () => {
       const judgement = judge(lostReply());

@@ -24,8 +24,9 @@ sweepWhenInterrupted();
 
 const times: Time[] = [];
 const takeTurn = turns((text) => process.stdout.write(text));
-// No more than there are processors: each lane plays runs side by side until they come late, and servers do not tell when they do.
-const laneOf = lanes(availableParallelism() > 2 ? 3 : 2);
+// A test file keeps about half a processor busy.
+const laneOf = lanes(Math.min(2 * availableParallelism(), 6));
+const ends = new Map<string | undefined, Promise<void>>();
 
 async function setUp(needs: ReadonlyMap<string, Promise<unknown>>): Promise<void> {
   const turn = takeTurn();
@@ -34,9 +35,9 @@ async function setUp(needs: ReadonlyMap<string, Promise<unknown>>): Promise<void
   turn.end();
 }
 
-async function runStage({ name, needs, run, width }: Stage, rank: number): Promise<void> {
+async function runStage({ name, needs, run, width, after }: Stage, rank: number): Promise<void> {
   const ready = Promise.all(needs.map((need) => provided.get(need)));
-  await ready.catch(() => {});
+  await Promise.allSettled([ready, ends.get(after)]);
   const turn = takeTurn();
   turn.write(heading(name));
   let from: number | undefined;
@@ -63,7 +64,9 @@ async function runStage({ name, needs, run, width }: Stage, rank: number): Promi
 }
 
 const provided = provide(new Set(stages.flatMap(({ needs }) => needs)));
-await Promise.all([setUp(provided), ...stages.map(runStage)]);
+const settingUp = setUp(provided);
+for (const [rank, stage] of stages.entries()) ends.set(stage.name, runStage(stage, rank));
+await Promise.all([settingUp, ...ends.values()]);
 console.log(failuresAgain(total));
 console.log(timesOf(times));
 await end(total.failures.length > 0 ? 1 : 0, lastLine(total));

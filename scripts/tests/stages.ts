@@ -13,6 +13,8 @@ export interface Stage {
   readonly needs: readonly Need[];
   /** So many lanes it takes. */
   readonly width?: number | undefined;
+  /** The stage that has to be over first. */
+  readonly after?: string | undefined;
   /** Runs it in the lane, and prints with `write`. */
   readonly run: (lane: Lane, write: Write) => Promise<Tally>;
 }
@@ -42,6 +44,7 @@ const stages: readonly Stage[] = [
     name: suite.name,
     needs: suite.needs,
     width: suite.width,
+    after: suite.after,
     run: (lane: Lane, write: Write) => runSuite(suite, { lane, write }),
   })),
 ];

@@ -16,6 +16,8 @@ export interface Suite {
   readonly apart?: boolean;
   /** So many lanes it takes, where it keeps more than one processor busy. */
   readonly width?: number;
+  /** It does not begin before this one, which stands above it, is over. */
+  readonly after?: string;
 }
 
 const minute = 60_000;
@@ -36,16 +38,8 @@ export const suites: readonly Suite[] = [
     needs: ['servers', 'engine', 'browser', 'vscode', 'package'],
     timeout: 120_000,
     limit,
-    // An editor and a browser: what goes beside them makes them late.
+    // An editor and a browser.
     width: 2,
-  },
-  {
-    name: 'labs',
-    files: ['test/labs/**/*.test.ts'],
-    needs: ['servers', 'addon', 'engine', 'package'],
-    timeout: 60_000,
-    limit,
-    apart: true,
   },
   {
     name: 'panel',
@@ -55,9 +49,27 @@ export const suites: readonly Suite[] = [
     limit,
   },
   {
+    name: 'containers',
+    files: ['test/containers/**/*.test.ts'],
+    needs: ['servers', 'addon', 'engine', 'package'],
+    timeout: 60_000,
+    limit,
+    apart: true,
+    // Chromium gives up what it is loading whenever a network comes or goes.
+    after: 'e2e',
+  },
+  {
+    name: 'labs',
+    files: ['test/labs/**/*.test.ts'],
+    needs: ['servers', 'addon', 'package'],
+    timeout: 60_000,
+    limit,
+    apart: true,
+  },
+  {
     name: 'contract',
     files: ['test/contract/**/*.test.ts'],
-    needs: ['servers', 'addon', 'engine'],
+    needs: ['servers', 'addon'],
     timeout: 60_000,
     limit,
     apart: true,

@@ -2,7 +2,7 @@
  * Judges a lock of which nobody knows beforehand what will strike it. Only what a right lock cannot do, whatever the
  * faults, is called wrong; what a fault explains is not.
  */
-import { judgeValidity } from './judge-validity.ts';
+
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { disturbancesOf, longestPeace } from './disturbance.ts';
 import { acquisitionsOf, withGrantedLeases } from './grants.ts';
@@ -10,6 +10,7 @@ import { judgeExclusion } from './judge-exclusion.ts';
 import { judgeLock } from './judge-lock.ts';
 import { judgeSelfWait } from './judge-self-wait.ts';
 import { judgeStranded } from './judge-stranded.ts';
+import { judgeValidity } from './judge-validity.ts';
 import type { Judgement } from './judgement.ts';
 import { withMakers } from './makers.ts';
 import { operationsOf, statesOf } from './operations.ts';

@@ -1,4 +1,4 @@
 import { labs } from '../../src/labs/index.ts';
-import { proveLab } from '../support/prove-lab.ts';
+import { proveLabs } from '../support/prove-lab.ts';
 
-for (const lab of labs.filter(({ track }) => track === 'locks')) proveLab(lab);
+proveLabs(labs.filter(({ track }) => track === 'locks'));

@@ -36,6 +36,16 @@ const quiet = {
   // One server for TypeScript is enough, and it need not look for types on the network.
   'typescript.tsserver.useSyntaxServer': 'never',
   'typescript.disableAutomaticTypeAcquisition': true,
+  // What no test looks at, and what has the window drawn again and again without a graphics card.
+  'js/ts.validate.enabled': false,
+  'js/ts.suggestionActions.enabled': false,
+  'editor.lightbulb.enabled': 'off',
+  'editor.cursorBlinking': 'solid',
+  'editor.minimap.enabled': false,
+  'editor.occurrencesHighlight': 'off',
+  'editor.semanticHighlighting.enabled': false,
+  'editor.stickyScroll.enabled': false,
+  'workbench.settings.enableNaturalLanguageSearch': false,
   'remote.autoForwardPorts': false,
   'update.showReleaseNotes': false,
   'security.workspace.trust.enabled': false,
@@ -45,6 +55,14 @@ const quiet = {
   'files.autoSave': 'off',
   'distributedLab.runtime': 'processes',
 };
+
+/** Extensions of VS Code's own that start with each window. */
+const unused = [
+  'GitHub.copilot-chat',
+  ...['debug-auto-launch', 'emmet', 'git', 'git-base', 'github', 'github-authentication', 'merge-conflict'].map(
+    (name) => `vscode.${name}`,
+  ),
+];
 
 export class CodeServer {
   readonly #child: ChildProcess;
@@ -200,7 +218,7 @@ function folders(home: string): string[] {
 /** The lab's cache is the test's own, so that nobody else's histories and left-overs are touched. */
 function environment(home: string): NodeJS.ProcessEnv {
   const { VSCODE_IPC_HOOK_CLI: _, PORT: __, PASSWORD: ___, ...env } = process.env;
-  return { ...env, DISTRIBUTED_LAB_CACHE: join(home, 'cache') };
+  return { ...env, DISTRIBUTED_LAB_CACHE: join(home, 'cache'), VSCODE_SKIP_BUILTIN_EXTENSIONS: unused.join() };
 }
 
 function listening(child: ChildProcess): Promise<string> {

@@ -2,14 +2,13 @@
  * For tests in a real VS Code: one server and one browser for all of them, and one window in which they work one after the
  * other, as a person does. Only where the window itself is the subject there is another.
  */
-import type { Browser, BrowserContext } from 'playwright-core';
+import type { BrowserContext } from 'playwright-core';
 import type { Files } from './code-server.ts';
 import { CodeServer } from './code-server.ts';
-import { launchChromium, newContext, Window } from './vscode.ts';
+import { launchWithProfile, Window } from './vscode.ts';
 
 interface Started {
   readonly server: CodeServer;
-  readonly browser: Browser;
   readonly context: BrowserContext;
 }
 
@@ -28,8 +27,8 @@ function started(): Promise<Started> {
 }
 
 async function start(): Promise<Started> {
-  const [server, browser] = await Promise.all([CodeServer.start(), launchChromium()]);
-  return { server, browser, context: await newContext(browser) };
+  const [server, context] = await Promise.all([CodeServer.start(), launchWithProfile()]);
+  return { server, context };
 }
 
 /** The server of all windows. */
@@ -85,7 +84,7 @@ afterEach('keep a picture of what failed', async function () {
 after('end the editor, of which nothing is left', async function () {
   this.timeout(60_000);
   if (!starting) return;
-  const { server, browser } = await starting;
-  await browser.close();
+  const { server, context } = await starting;
+  await context.close();
   await server.close();
 });

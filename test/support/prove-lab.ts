@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { type Claim, verifyLab } from '../../src/authoring/verify.ts';
 import { describeLab } from '../../src/engine/catalogue.ts';
-import type { Lab, Scene } from '../../src/engine/lab.ts';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
-import { findScene } from '../../src/engine/lookup.ts';
+import type { Lab } from '../../src/engine/lab.ts';
+import type { Choice, Laboratory } from '../../src/engine/laboratory.ts';
 import { testLaboratory } from './laboratory.ts';
 import { proving } from './proving.ts';
 import { refuted } from './refuted.ts';
@@ -13,79 +12,65 @@ import { survive } from './schedules.ts';
 const never = new AbortController().signal;
 /** So many seeded schedules of faults break no reference in the long proof; `npm run test:schedules` plays more. */
 const schedules = 25;
-/** Clients between the naive one and the reference, which show smaller mistakes, are left to recorded runs and the long proof. */
-const played = ({ clients }: Lab): Lab['clients'] =>
-  proving ? clients : clients.filter((_, i) => i % (clients.length - 1) === 0);
-/** By lab, a scene for each way of striking a server: in containers that is something else. Each kind of server has its contract. */
-const struck: Readonly<Record<string, string>> = {
-  'redis-failover': 'acknowledged',
-  xa: 'database-restarts',
-  'cap-consul': 'deposed-leader',
-};
 /** Longest that one test takes, ms: it is many runs. */
-const limit = proving ? 1_800_000 : 300_000;
+export const limit: number = proving ? 1_800_000 : 300_000;
 
-/** Call in a test file, once for a lab. */
-export function proveLab(lab: Lab): void {
-  describe(lab.id, function () {
-    this.timeout(limit);
+/** Call in a test file. One lab follows the other on the servers that are there, as for a learner. */
+export function proveLabs(labs: readonly Lab[]): void {
+  let laboratory: Laboratory;
+  before(async () => {
+    laboratory = await testLaboratory(labs, { runtime: 'processes' });
+  });
+  after(() => laboratory.close());
 
-    it('comes to what it says, each scene with each client', async () => {
-      assert.deepEqual(await playAll(lab, 'processes', lab.scenes, played(lab)), []);
-    });
+  for (const lab of labs) {
+    describe(lab.id, function () {
+      this.timeout(limit);
 
-    if (proving || lab.id in struck) {
-      it(`does so in containers${proving ? '' : ', where a server is struck'}`, async () => {
-        const scenes = proving ? lab.scenes : [findScene(lab, struck[lab.id] ?? '')];
-        assert.deepEqual(await playAll(lab, 'containers', scenes, proving ? lab.clients : lab.clients.slice(-1)), []);
-      });
-    }
+      it('comes to what it says in each scene', () => assertExpected(laboratory, lab, tellingRuns(lab)));
 
-    if (!proving) return;
+      if (!proving) return;
 
-    it('is what it says: guides, exercise, solution, outcomes, causes, answers, reset', async () => {
-      const claims: Claim[] = [];
-      await inLaboratory(lab, 'processes', async (laboratory) => {
+      it('is what it says: guides, exercise, solution, outcomes, causes, answers, reset', async () => {
+        const claims: Claim[] = [];
         for await (const claim of verifyLab(lab, await describeLab(lab), laboratory, never, 0)) claims.push(claim);
+        assert.deepEqual(refuted(claims), []);
+        assert.equal(claims.filter(({ claim }) => claim === 'outcome').length, lab.scenes.length * lab.clients.length);
       });
-      assert.deepEqual(refuted(claims), []);
-      assert.equal(claims.filter(({ claim }) => claim === 'outcome').length, lab.scenes.length * lab.clients.length);
+
+      it(`has a reference that survives ${schedules} seeded schedules of faults`, async () => {
+        const { tried, found } = await survive(lab, { tries: schedules, seed: 7 });
+        assert.equal(found, undefined, found && `${found.verdict.sentence.en} ${JSON.stringify(found.faults)}`);
+        assert.equal(tried, schedules);
+      });
     });
-
-    if (!lab.search) return;
-    it(`has a reference that survives ${schedules} seeded schedules of faults`, async () => {
-      const { tried, found } = await survive(lab, { tries: schedules, seed: 7 });
-      assert.equal(found, undefined, found && `${found.verdict.sentence.en} ${JSON.stringify(found.faults)}`);
-      assert.equal(tried, schedules);
-    });
-  });
-}
-
-/** Plays scenes with these clients, side by side; answers which runs did not come to what the lab says, and in which words. */
-async function playAll(
-  lab: Lab,
-  runtime: string,
-  scenes: readonly Scene[],
-  clients: Lab['clients'],
-): Promise<string[]> {
-  return inLaboratory(lab, runtime, async (laboratory) => {
-    const runs = scenes.flatMap((scene) =>
-      clients.map(async ({ id: client }) => {
-        const { verdict, file } = await laboratory.runAside({ scene: scene.id, client }, never);
-        const { expected, outcome, sentence, cause } = verdict;
-        return expected ? [] : [`${scene.id}, ${client}: ${outcome}: ${sentence.en} ${cause?.en ?? ''} ${file}`];
-      }),
-    );
-    return (await Promise.all(runs)).flat();
-  });
-}
-
-async function inLaboratory<T>(lab: Lab, runtime: string, work: (laboratory: Laboratory) => Promise<T>): Promise<T> {
-  const laboratory = await testLaboratory([lab], { runtime });
-  try {
-    await laboratory.open(lab.id, never, () => {});
-    return await work(laboratory);
-  } finally {
-    await laboratory.close();
   }
+}
+
+/**
+ * Each scene with the best client that breaks there, which shows that its fault strikes, or else with the best of all; and the best
+ * of all in the last scene that it survives where another does not. The other pairs are left to recorded runs and the long proof.
+ */
+function tellingRuns({ scenes, clients }: Lab): Choice[] {
+  const best = clients.at(-1)?.id ?? '';
+  const runs = scenes.map(({ id: scene, expect }) => ({
+    scene,
+    client: clients.findLast(({ id }) => expect[id] === 'violated')?.id ?? best,
+  }));
+  const survived = runs.findLast(({ client }) => client !== best);
+  return survived ? [...runs, { ...survived, client: best }] : runs;
+}
+
+/** Plays these, and fails with the words of each that did not come to what the lab says. */
+export async function assertExpected(laboratory: Laboratory, lab: Lab, choices: readonly Choice[]): Promise<void> {
+  await laboratory.open(lab.id, never, () => {});
+  const unexpected: string[] = [];
+  // Other tests go beside this one: more servers would cost more than they save.
+  for (const choice of choices) {
+    const { verdict, file } = await laboratory.runAside(choice, never);
+    const { expected, outcome, sentence, cause } = verdict;
+    if (!expected)
+      unexpected.push(`${choice.scene}, ${choice.client}: ${outcome}: ${sentence.en} ${cause?.en} ${file}`);
+  }
+  assert.deepEqual(unexpected, []);
 }

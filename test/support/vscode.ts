@@ -1,7 +1,15 @@
 /** One window of VS Code, as a person has it before them: commands, panel, trees, messages, screenshots. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Browser, BrowserContext, Frame, Locator, Page } from 'playwright-core';
+import type {
+  Browser,
+  BrowserContext,
+  BrowserContextOptions,
+  Frame,
+  LaunchOptions,
+  Locator,
+  Page,
+} from 'playwright-core';
 import { chromium } from 'playwright-core';
 import { root } from '../../scripts/setup/places.ts';
 import { chromiumPath } from './chromium.ts';
@@ -9,14 +17,16 @@ import { chromiumPath } from './chromium.ts';
 /** What a step of a test may take at the most, ms; a first start on a busy machine is slow. */
 const patience = 60_000;
 
+const launch = (): LaunchOptions => ({
+  executablePath: chromiumPath(),
+  args: [
+    ...['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run'],
+    ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
+  ],
+});
+
 export function launchChromium(): Promise<Browser> {
-  return chromium.launch({
-    executablePath: chromiumPath(),
-    args: [
-      ...['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run'],
-      ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
-    ],
-  });
+  return chromium.launch(launch());
 }
 
 export interface Size {
@@ -24,13 +34,19 @@ export interface Size {
   readonly height?: number;
 }
 
-/** A person's browser: what it has loaded once it keeps, and all its windows know whom the person trusts. */
-export async function newContext(browser: Browser, { width = 1400, height = 800 }: Size = {}): Promise<BrowserContext> {
-  const context = await browser.newContext({
-    viewport: { width, height },
-    permissions: ['clipboard-read', 'clipboard-write'],
-    reducedMotion: 'reduce',
-  });
+/**
+ * A person's browser: what it has loaded and compiled once it keeps, in a profile that goes with it, and all its windows know whom
+ * the person trusts.
+ */
+export async function launchWithProfile(): Promise<BrowserContext> {
+  return prepared(await chromium.launchPersistentContext('', { ...launch(), ...optionsOf() }));
+}
+
+function optionsOf({ width = 1400, height = 800 }: Size = {}): BrowserContextOptions {
+  return { viewport: { width, height }, permissions: ['clipboard-read', 'clipboard-write'], reducedMotion: 'reduce' };
+}
+
+async function prepared(context: BrowserContext): Promise<BrowserContext> {
   context.setDefaultTimeout(patience);
   await context.addInitScript(stillness);
   return context;
@@ -42,7 +58,7 @@ export async function newContext(browser: Browser, { width = 1400, height = 800 
  */
 const stillness = `if (window === top) document.addEventListener('DOMContentLoaded', () => {
   const style = document.createElement('style');
-  style.textContent = '.codicon[class*="modifier-spin"]::before, .codicon-loading::before, .codicon[class*="modifier-spin"], .codicon-loading, .progress-bit { animation: none !important }';
+  style.textContent = '.codicon[class*="modifier-spin"]::before, .codicon-loading::before, .codicon[class*="modifier-spin"], .codicon-loading, .progress-bit { animation: none !important } * { backdrop-filter: none !important }';
   document.head.append(style);
 })`;
 
@@ -64,7 +80,7 @@ export class Window {
 
   /** Opens a window in a browser of its own, or in one that others use too; {@link ready} tells when VS Code takes commands. */
   static async open(place: Browser | BrowserContext, url: string, size?: Size): Promise<Window> {
-    const own = 'newContext' in place ? await newContext(place, size) : undefined;
+    const own = 'newContext' in place ? await prepared(await place.newContext(optionsOf(size))) : undefined;
     const page = await (own ?? (place as BrowserContext)).newPage();
     const window = new Window(page, own);
     await insistOnPage(() => page.goto(url));

@@ -113,7 +113,7 @@ async function searchBy(tries: Tries, options: SearchOptions): Promise<SearchOut
 
 async function* breaking(
   tries: Tries,
-  { seed, faults, first, orders, second }: SearchOptions,
+  { seed, faults, most, first, orders, second }: SearchOptions,
 ): AsyncGenerator<Broke, void> {
   const schedules = schedulesOf(seed, faults);
   const calm = schedules.next().value;
@@ -130,7 +130,8 @@ async function* breaking(
     yield* some;
     while (broke.length === 0) yield later.next().value;
   }
-  for await (const one of tries.breaking(filled([calm]), calm)) {
+  // Where tries are counted, none is spent out of turn.
+  for await (const one of tries.breaking(most === undefined ? filled([calm]) : [calm], calm)) {
     if (one.schedule === calm) yield one;
     else broke.push(one);
   }

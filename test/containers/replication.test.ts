@@ -4,10 +4,10 @@ import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { type Replication, replicationKey, replicationOf } from '../../src/servers/redis/replication.ts';
 import { redisService as service } from '../../src/servers/redis/service.ts';
-import { hands, redis } from './support/hands.ts';
-import { containersPlace, type Place, processesPlace, startOptions, uniqueId } from './support/places.ts';
-import { Sightings } from './support/seen.ts';
-import { each } from './support/side-by-side.ts';
+import { hands, redis } from '../contract/support/hands.ts';
+import { containersPlace, type Place, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
+import { Sightings } from '../contract/support/seen.ts';
+import { each } from '../contract/support/side-by-side.ts';
 
 const { put, get } = hands.redis;
 

@@ -7,10 +7,10 @@ import { commonKinds } from '../../src/protocol/servers.ts';
 import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { serviceOf } from '../../src/servers/servers.ts';
+import { foldersOf } from '../contract/support/machine.ts';
+import type { Place } from '../contract/support/places.ts';
+import { containersPlace, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
 import { processes, untilNone } from '../support/processes.ts';
-import { foldersOf } from './support/machine.ts';
-import type { Place } from './support/places.ts';
-import { containersPlace, processesPlace, startOptions, uniqueId } from './support/places.ts';
 
 const places: Record<string, () => Place> = { processes: processesPlace, containers: containersPlace };
 const reason = new Error('the person has changed their mind');

@@ -6,12 +6,12 @@ import { commonKinds, isCommon } from '../../src/protocol/servers.ts';
 import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { serviceOf } from '../../src/servers/servers.ts';
+import { connect, hands } from '../contract/support/hands.ts';
+import { foldersOf, isLoopback, listening, pidListeningOn, socketsListenedOnBy } from '../contract/support/machine.ts';
+import type { Place } from '../contract/support/places.ts';
+import { containersPlace, externalPlace, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
+import { each } from '../contract/support/side-by-side.ts';
 import { untilNone } from '../support/processes.ts';
-import { connect, hands } from './support/hands.ts';
-import { foldersOf, isLoopback, listening, pidListeningOn, socketsListenedOnBy } from './support/machine.ts';
-import type { Place } from './support/places.ts';
-import { containersPlace, externalPlace, processesPlace, startOptions, uniqueId } from './support/places.ts';
-import { each } from './support/side-by-side.ts';
 
 const runtimes: Record<string, (kind: ServiceKind) => Place | Promise<Place>> = {
   processes: processesPlace,

@@ -11,12 +11,12 @@ import type { ServiceKind } from '../../src/protocol/servers.ts';
 import { commonKinds } from '../../src/protocol/servers.ts';
 import { leftovers, recordProcess, releaseAll, sweep, temporaryFolder } from '../../src/runtimes/leftovers.ts';
 import { boot, identify, isAlive, machine } from '../../src/runtimes/owner.ts';
+import { silentEngine } from '../contract/support/fake-engine.ts';
+import { containersOf, docker, foldersOf, networksOf, pidListeningOn } from '../contract/support/machine.ts';
+import type { Having } from '../contract/support/owner.ts';
+import { containersPlace, startOptions, uniqueId } from '../contract/support/places.ts';
 import { standInImages } from '../support/images.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import { silentEngine } from './support/fake-engine.ts';
-import { containersOf, docker, foldersOf, networksOf, pidListeningOn } from './support/machine.ts';
-import type { Having } from './support/owner.ts';
-import { containersPlace, startOptions, uniqueId } from './support/places.ts';
 
 let cache: string;
 let before: string | undefined;
@@ -30,7 +30,7 @@ interface Owner {
 
 /** Starts an owner and waits until it has what it wants. */
 async function startOwner(...args: ['processes' | 'containers', ...ServiceKind[]]): Promise<Owner> {
-  const owner = fork(join(import.meta.dirname, 'support', 'owner.ts'), args);
+  const owner = fork(join(import.meta.dirname, '../contract/support/owner.ts'), args);
   children.push(owner);
   const [having] = (await once(owner, 'message', { signal: AbortSignal.timeout(40_000) })) as [Having];
   return { owner, having };

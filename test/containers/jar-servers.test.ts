@@ -1,4 +1,5 @@
 /** The servers that are jars, on both runtimes. What they do in a scene, their labs show. */
+
 import assert from 'node:assert/strict';
 import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import { register } from '../../src/servers/eureka/rest.ts';
@@ -6,8 +7,9 @@ import { Remoting } from '../../src/servers/rocketmq/remoting.ts';
 import { end, prepare, producersOf } from '../../src/servers/rocketmq/topics.ts';
 import { serviceOf } from '../../src/servers/servers.ts';
 import type { Endpoint } from '../../src/servers/service.ts';
-import { isLoopback, pidListeningOn, socketsListenedOnBy } from './support/machine.ts';
-import { containersPlace, processesPlace, startOptions, uniqueId } from './support/places.ts';
+import { isLoopback, pidListeningOn, socketsListenedOnBy } from '../contract/support/machine.ts';
+import { containersPlace, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
+import { proving } from '../support/proving.ts';
 
 async function deliver(endpoint: Endpoint): Promise<void> {
   const broker = new Remoting(endpoint);
@@ -29,6 +31,8 @@ for (const [kind, put, key, value] of [
     const service = serviceOf(kind);
 
     for (const [name, make] of Object.entries({ 'as a process': processesPlace, 'in a container': containersPlace })) {
+      // Both get into a container in the same way, and Eureka takes twice as long.
+      if (kind === 'eureka' && make === containersPlace && !proving) continue;
       it(`${name} listens on loopback only, shows what it is given, is reset, and comes back after its death`, async () => {
         const place = await make();
         try {

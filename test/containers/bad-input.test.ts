@@ -16,11 +16,11 @@ import { ProcessRuntime } from '../../src/runtimes/processes.ts';
 import type { Progress } from '../../src/runtimes/runtime.ts';
 import { redisProgramIn } from '../../src/servers/redis/program.ts';
 import { serviceOf } from '../../src/servers/servers.ts';
-import type { FakeEngine, Pull } from './support/fake-engine.ts';
-import { fakeEngine, line, silentEngine } from './support/fake-engine.ts';
-import { hands, redis } from './support/hands.ts';
-import { foldersOf } from './support/machine.ts';
-import { addressFor, processesPlace, settingsFor, startOptions, uniqueId } from './support/places.ts';
+import type { FakeEngine, Pull } from '../contract/support/fake-engine.ts';
+import { fakeEngine, line, silentEngine } from '../contract/support/fake-engine.ts';
+import { hands, redis } from '../contract/support/hands.ts';
+import { foldersOf } from '../contract/support/machine.ts';
+import { addressFor, processesPlace, settingsFor, startOptions, uniqueId } from '../contract/support/places.ts';
 
 const owner = { window: uniqueId('window') };
 const environment = { ...process.env };

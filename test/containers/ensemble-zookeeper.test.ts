@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { HumanError } from '../../src/protocol/errors.ts';
-import { externalPlace } from './support/places.ts';
-import { proveEnsemble, startAll } from './support/prove-ensemble.ts';
+import { externalPlace } from '../contract/support/places.ts';
+import { proveEnsemble, startAll } from '../contract/support/prove-ensemble.ts';
 
 proveEnsemble('zookeeper');
 

@@ -10,9 +10,9 @@ import { cacheFolder } from '../../src/cache.ts';
 import { Engine } from '../../src/runtimes/engine.ts';
 import { hostOf } from '../../src/runtimes/engine-host.ts';
 import { sweep } from '../../src/runtimes/leftovers.ts';
+import { containersOf, isLoopback, listening } from '../contract/support/machine.ts';
+import type { Having } from '../contract/support/owner.ts';
 import { untilNone } from '../support/processes.ts';
-import { containersOf, isLoopback, listening } from './support/machine.ts';
-import type { Having } from './support/owner.ts';
 
 describe('an engine over TCP', () => {
   it('runs containers, swept like any other when their owner is killed', async () => {
@@ -25,7 +25,7 @@ describe('an engine over TCP', () => {
     await once(relay, 'listening');
     const { port } = relay.address() as { port: number };
     const env = { ...process.env, DOCKER_HOST: `tcp://127.0.0.1:${port}` };
-    const owner = fork(join(import.meta.dirname, 'support', 'owner.ts'), ['containers', 'redis'], { env });
+    const owner = fork(join(import.meta.dirname, '../contract/support/owner.ts'), ['containers', 'redis'], { env });
     const [having] = (await once(owner, 'message', { signal: AbortSignal.timeout(40_000) })) as [Having];
     const published = listening().filter((socket) => having.ports.includes(socket.port));
     assert.ok(published.length > 0 && published.every(isLoopback));
@@ -43,7 +43,7 @@ describe('an engine over TCP', () => {
     await symlink('/var/run/docker.sock', socket);
     await writeFile(join(home, '.testcontainers.properties'), 'tc.host=tcp://127.0.0.1:9\n');
     const env = { ...process.env, HOME: home, DISTRIBUTED_LAB_CACHE: cacheFolder(), DOCKER_HOST: `unix://${socket}` };
-    const owner = fork(join(import.meta.dirname, 'support', 'owner.ts'), ['containers', 'redis'], { env });
+    const owner = fork(join(import.meta.dirname, '../contract/support/owner.ts'), ['containers', 'redis'], { env });
     const [having] = (await once(owner, 'message', { signal: AbortSignal.timeout(40_000) })) as [Having];
     assert.equal((await containersOf(having.window)).length, 1);
     const exited = once(owner, 'exit');

@@ -1,0 +1,3 @@
+import { proveEnsemble } from '../contract/support/prove-ensemble.ts';
+
+proveEnsemble('consul');

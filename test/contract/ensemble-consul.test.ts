@@ -1,3 +1,0 @@
-import { proveEnsemble } from './support/prove-ensemble.ts';
-
-proveEnsemble('consul');

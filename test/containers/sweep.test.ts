@@ -149,7 +149,8 @@ describe('leftovers', () => {
       } finally {
         await place.close();
         for (const id of containers) await docker('network', 'disconnect', '-f', network, id);
-        await docker('network', 'rm', network);
+        // Whoever else starts containers may sweep it first, now that nothing is on it.
+        await docker('network', 'rm', network).catch((error: Error) => assert.match(error.message, /not found/));
       }
       assert.match(said.join('\n'), /could not be removed: .*active endpoints/);
     });

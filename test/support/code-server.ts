@@ -149,7 +149,9 @@ export class CodeServer {
     const limit = Date.now() + 20_000;
     for (;;) {
       // It may be read while it is written.
-      const settings = await readFile(file, 'utf8').then(JSON.parse, () => ({}) as Record<string, unknown>);
+      const settings = await readFile(file, 'utf8')
+        .then(JSON.parse)
+        .catch(() => ({}) as Record<string, unknown>);
       if (settings[name] === value) return;
       if (Date.now() > limit) throw new Error(`${name} is ${JSON.stringify(settings[name])}, not ${value}`);
       await delay(100);

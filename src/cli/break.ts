@@ -101,7 +101,7 @@ function placesOf(places: readonly TriedPlace[]): object[] {
 
 /** A line for each place: '    release, before DEL        ✓ dies  ✗ stands still for long'. */
 function mapOf(places: readonly TriedPlace[] = []): string {
-  const signs = { holds: '✓', broke: '✗', unknown: '?', untried: '·' } as const;
+  const signs = { holds: '✓', broke: '✗', unknown: '?', untried: '·', unreached: '–' } as const;
   return places
     .map((place) => {
       const trials = place.trials.map(({ name, outcome }) => `${signs[outcome]} ${trialWords[name][language]}`);

@@ -85,7 +85,13 @@ function decorationOf({ line, places, short }: LineMark, document: vscode.TextDo
   };
 }
 
-const signs = { holds: '$(pass)', broke: '$(error)', unknown: '$(question)', untried: '$(circle-outline)' } as const;
+const signs = {
+  holds: '$(pass)',
+  broke: '$(error)',
+  unknown: '$(question)',
+  untried: '$(circle-outline)',
+  unreached: '$(dash)',
+} as const;
 
 /** What was tried at a place; what was played can be played again, in sight. */
 function listOf({ place, process, trials, ...where }: Numbered): vscode.MarkdownString {

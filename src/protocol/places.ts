@@ -32,8 +32,8 @@ export const triedPlace = v.object({
   trials: v.array(
     v.object({
       name: v.picklist(trialNames),
-      /** untried: the time was over before. unknown: the run proved nothing. */
-      outcome: v.picklist(['holds', 'broke', 'unknown', 'untried']),
+      /** untried: the time was over before. unknown: the run proved nothing. unreached: the code took another way in it. */
+      outcome: v.picklist(['holds', 'broke', 'unknown', 'untried', 'unreached']),
       /** What broke, as its verdict says. */
       sentence: v.optional(bilingual),
     }),
@@ -41,16 +41,23 @@ export const triedPlace = v.object({
 });
 export type TriedPlace = v.InferOutput<typeof triedPlace>;
 
-/** How many trials there are, how many broke the code, how many proved nothing, and for how many no time was left. */
+/** How many trials there are, and how many of them came to each outcome but 'holds'. */
 export function tallyOf(places: readonly TriedPlace[]): {
   readonly trials: number;
   readonly broke: number;
   readonly unknown: number;
   readonly untried: number;
+  readonly unreached: number;
 } {
   const all = places.flatMap(({ trials }) => trials);
   const count = (wanted: string): number => all.filter(({ outcome }) => outcome === wanted).length;
-  return { trials: all.length, broke: count('broke'), unknown: count('unknown'), untried: count('untried') };
+  return {
+    trials: all.length,
+    broke: count('broke'),
+    unknown: count('unknown'),
+    untried: count('untried'),
+    unreached: count('unreached'),
+  };
 }
 
 /** What befalls the process in a trial, in a few words that follow its name. */

@@ -77,7 +77,7 @@ function heldAgainst(tries: number, seconds: number): Text {
 
 /** What was tried, and what not: whoever reads 'it holds' is to know how far. */
 function heldAt(places: readonly TriedPlace[], { tries, orders }: SearchResult, seconds: number): Text {
-  const { trials, unknown, untried } = tallyOf(places);
+  const { trials, unknown, untried, unreached } = tallyOf(places);
   const count = places.length;
   const where = `${count} ${count === 1 ? 'place' : 'places'} between two commands`;
   if (untried > 0) {
@@ -91,9 +91,16 @@ function heldAt(places: readonly TriedPlace[], { tries, orders }: SearchResult, 
   const others = Math.max(0, tries - trials - 1);
   const ordered = orders ? ordersTried(orders) : text('', '');
   const open = unknown > 0 ? text(` ${unknown} proved nothing.`, `其中 ${unknown} 项没有得出结论。`) : text('', '');
+  const missed =
+    unreached > 0
+      ? text(
+          ` In ${unreached} the code took another way, and was not struck.`,
+          `有 ${unreached} 项试验里代码走了别的分支，故障没有触发。`,
+        )
+      : text('', '');
   return text(
-    `It holds: ${trials} trials at ${where}, and ${others} more runs, none broke it.${open.en}${ordered.en}`,
-    `守住了：两条命令之间共 ${count} 处、${trials} 项试验，另外又跑了 ${others} 次，都没有攻破。${open['zh-cn']}${ordered['zh-cn']}`,
+    `It holds: ${trials} trials at ${where}, and ${others} more runs, none broke it.${open.en}${missed.en}${ordered.en}`,
+    `守住了：两条命令之间共 ${count} 处、${trials} 项试验，另外又跑了 ${others} 次，都没有攻破。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}`,
   );
 }
 

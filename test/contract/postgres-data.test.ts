@@ -89,6 +89,20 @@ describe('the data of Postgres', () => {
     await again.stop();
   });
 
+  it('is kept three times at the most, however many servers end at once', async () => {
+    const nodes = await Promise.all(Array.from({ length: 5 }, start));
+    await Promise.all(nodes.map((node) => node.stop()));
+    assert.equal((await spares()).length, 3);
+  });
+
+  it('is not called empty where its password was changed, though a connection was kept', async () => {
+    const node = await start();
+    const service = serviceOf('postgres');
+    await service.fill?.(node.endpoint, "ALTER ROLE lab PASSWORD 'another'");
+    await assert.rejects(service.reset(node.endpoint), { code: '28P01' });
+    await node.stop();
+  });
+
   it('is copied again when no spare one can be had', async () => {
     for (const name of await spares()) await rm(join(await folder(), 'spare', name), { recursive: true });
     const node = await start();

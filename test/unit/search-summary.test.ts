@@ -16,6 +16,7 @@ describe('what is said of a search that found nothing', () => {
     const said = 'It holds: 2 trials at 1 place between two commands, and 7 more runs, none broke it.';
     assert.equal(saidOf('holds', 'holds'), said);
     assert.equal(saidOf('holds', 'unknown'), `${said} 1 proved nothing.`);
+    assert.equal(saidOf('holds', 'unreached'), `${said} In 1 the code took another way, and was not struck.`);
   });
 
   it('is how much was tried, where the time was over before', () => {

@@ -4,7 +4,7 @@ import type { TrialName, TriedPlace } from '../../protocol/places.ts';
 import type { SearchResult } from '../../protocol/search.ts';
 import { type Place, placesOf } from './place.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
-import type { Schedule } from './schedule.ts';
+import { faultOf, type Schedule } from './schedule.ts';
 import { isBroken } from './search.ts';
 import { type Attempt, attemptsAt, type Trials } from './trial.ts';
 
@@ -21,7 +21,7 @@ export class PlaceMap {
   #attempts: readonly Attempt[] = [];
   #schedules: readonly Schedule[] = [];
   /** What came of each attempt, by its fault. */
-  readonly #ends = new Map<Attempt['fault'], Verdict>();
+  readonly #ends = new Map<Attempt['fault'], Omit<Told, 'name'>>();
 
   constructor(trials: Trials | undefined) {
     this.#trials = trials;
@@ -31,7 +31,7 @@ export class PlaceMap {
   hear({ faults, order, situation }: Schedule, { verdict, events }: Run): void {
     const [fault, another] = faults;
     if (another || order || situation) return;
-    if (fault) this.#ends.set(fault, this.#ends.get(fault) ?? verdict);
+    if (fault) this.#ends.set(fault, this.#ends.get(fault) ?? endOf(fault, { verdict, events }));
     else if (this.#trials && this.#places.length === 0) this.#places = placesOf(events, this.#trials.visited);
   }
 
@@ -63,7 +63,9 @@ export class PlaceMap {
     if (tried.length === 0) return {};
     const places = tried.map((attempts) => {
       const { process, during, side, command, line } = attempts[0].place;
-      const trials = attempts.map((attempt) => this.#toldOf(attempt));
+      const trials = attempts.map(
+        ({ trial: name, fault }): Told => ({ name, outcome: 'untried', ...this.#ends.get(fault) }),
+      );
       return { process, during, side, command, ...(line ? { line } : {}), trials };
     });
     return { places };
@@ -77,11 +79,11 @@ export class PlaceMap {
       return first ? [[first, ...others] as const] : [];
     });
   }
+}
 
-  #toldOf({ trial: name, fault }: Attempt): Told {
-    const verdict = this.#ends.get(fault);
-    if (!verdict) return { name, outcome: 'untried' };
-    if (isBroken(verdict)) return { name, outcome: 'broke', sentence: verdict.sentence };
-    return { name, outcome: verdict.outcome === 'holds' ? 'holds' : 'unknown' };
-  }
+function endOf({ kind, target }: Attempt['fault'], { verdict, events }: Run): Omit<Told, 'name'> {
+  if (isBroken(verdict)) return { outcome: 'broke', sentence: verdict.sentence };
+  if (verdict.outcome !== 'holds') return { outcome: 'unknown' };
+  const struck = events.some((one) => one.type === 'fault' && one.fault === faultOf(kind) && one.target === target);
+  return { outcome: struck ? 'holds' : 'unreached' };
 }

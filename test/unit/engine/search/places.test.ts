@@ -108,18 +108,29 @@ describe('the places of a client’s code', () => {
     map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
     const schedules = map.schedules(1);
     assert.equal(schedules.length, 18);
+    const death: HistoryEvent = {
+      type: 'fault',
+      index: 0,
+      time: 0,
+      id: 0,
+      fault: 'kill',
+      phase: 'begin',
+      target: 'A',
+      by: 'scene',
+    };
     const outcomes = ['holds', 'violated', 'unknown'] as const;
     const deaths = schedules.filter(({ faults }) => faults[0]?.kind === 'kill');
     for (const [i, outcome] of outcomes.entries()) {
-      map.hear(deaths[i] as Schedule, { verdict: verdict(outcome), events: [] });
+      map.hear(deaths[i] as Schedule, { verdict: verdict(outcome), events: [death] });
     }
+    map.hear(deaths[3] as Schedule, { verdict: verdict('holds'), events: run });
     // In the order of the code, whatever was tried first.
     const places = map.told.places ?? [];
     assert.deepEqual(places.map(told), placesOf(run, trials.visited).map(told));
     const dying = places.map((place) => place.trials.find(({ name }) => name === 'dies'));
     assert.deepEqual(
       dying.map((trial) => trial?.outcome),
-      ['holds', 'broke', 'unknown', 'untried', 'untried', 'untried', 'untried'],
+      ['holds', 'broke', 'unknown', 'unreached', 'untried', 'untried', 'untried'],
     );
     assert.equal(dying[1]?.sentence?.en, 'B and C both held it.');
     assert.equal(map.scheduleOf(1, 'dies'), deaths[1]);

@@ -39,6 +39,28 @@ function options(tryOut: (schedule: Schedule) => Verdict, more: Partial<SearchOp
 const freezes = ({ faults: all }: Schedule): boolean => all.some(({ kind }) => kind === 'freeze');
 
 describe('a search', () => {
+  it('plays orders beside the run without faults, and every place even where one of these has broken the code', async () => {
+    const order: Schedule = { seed: 1, faults: [], order: [0, 1] };
+    const from = { when: 'start', process: 'A', nth: 1 } as const;
+    const places = ['A', 'B', 'C'].map((target): Schedule => ({ seed: 1, faults: [{ kind: 'kill', target, from }] }));
+    const calm = Promise.withResolvers<Verdict>();
+    const tried: Schedule[] = [];
+    const found = await search(
+      options(() => verdict('holds'), {
+        room: { width: 2, widened: () => new Promise(() => {}) },
+        first: () => places,
+        orders: () => [order],
+        async tryOut(schedule) {
+          if (tried.push(schedule) === 1) return calm.promise;
+          setImmediate(() => calm.resolve(verdict('holds')));
+          return verdict(schedule.order || schedule.faults[0]?.target === 'C' ? 'violated' : 'holds');
+        },
+      }),
+    );
+    assert.deepEqual(tried.slice(1, 5), [order, ...places]);
+    assert.equal(found.found && found.schedule, places[2]);
+  });
+
   it('ends with the first schedule that breaks the code, shrunk to what breaks it', async () => {
     for (let seed = 0; seed < 50; seed++) {
       let before = 0;

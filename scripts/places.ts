@@ -1,6 +1,7 @@
 /**
  * Searches the answers of a lab for what breaks them, as a learner's code is searched, and says at which places it does:
- * `npm run test:places -- <lab> [--seconds 60] [file…]`, on processes. Exit code 1 when a right one broke, or a wrong one held.
+ * `npm run test:places -- <lab> [--seconds 60] [--brief] [file…]`, on processes; `--brief` leaves out chance, and ends with the first break.
+ * Exit code 1 when a right one broke, or a wrong one held.
  * Of other files those are wrong that lie in a folder `wrong` or `searched`.
  */
 
@@ -17,14 +18,17 @@ import type { SearchResult } from '../src/protocol/search.ts';
 import { sweep } from '../src/runtimes/leftovers.ts';
 import { testLaboratory } from '../test/support/laboratory.ts';
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { seconds: { type: 'string' } } });
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { seconds: { type: 'string' }, brief: { type: 'boolean' } },
+});
 const [id, ...named] = positionals;
 const seconds = Number(values.seconds ?? 60);
 const searched = labs.filter(({ search }) => search);
 const lab = searched.find((known) => known.id === id);
 if (!lab || !(seconds > 0)) {
   const ids = searched.map((known) => known.id).join('|');
-  process.stderr.write(`usage: npm run test:places -- <${ids}> [--seconds 60] [file…]\n`);
+  process.stderr.write(`usage: npm run test:places -- <${ids}> [--seconds 60] [--brief] [file…]\n`);
   process.exit(2);
 }
 const answers = [
@@ -34,18 +38,20 @@ const answers = [
 const files = named.length > 0 ? named.map((file) => resolve(file)) : answers;
 
 function linesOf(file: string, result: SearchResult, isWrong: boolean): string {
-  const { places = [], tries } = result;
-  const { trials, broke, untried } = tallyOf(places);
+  const { places = [], tries, ms, orders } = result;
+  const { trials, ...others } = tallyOf(places);
+  const odd = Object.entries(others).flatMap(([outcome, count]) => (count > 0 ? [`, ${count} ${outcome}`] : []));
+  const ordered = orders ? `; ${orders.all - orders.untried} of ${orders.all} orders` : '';
   const sign = isWrong === result.found ? '✓' : '✗';
   const came = result.found ? (result.verdict.name ?? result.verdict.reason ?? '') : 'held';
   const lines = [
-    `${sign} ${basename(file)}: ${came} after ${tries} tries; ${broke} of ${trials} trials broke it, ${untried} untried`,
+    `${sign} ${basename(file)}: ${came} after ${tries} tries in ${Math.round(ms / 1000)} s; ${places.length} places, ${trials} trials${odd.join('')}${ordered}`,
   ];
   if (result.found) lines.push(`${result.verdict.sentence.en} ${result.shrunk.map(({ en }) => en).join(' ')}`);
   for (const place of places) {
     for (const { name, outcome, sentence } of place.trials) {
-      if (outcome !== 'broke') continue;
-      lines.push(`${place.process} ${placeWords(place).en}, ${trialWords[name].en}: ${sentence?.en}`);
+      if (outcome === 'holds' || outcome === 'untried') continue;
+      lines.push(`${place.process} ${placeWords(place).en}, ${trialWords[name].en}: ${sentence?.en ?? outcome}`);
     }
   }
   return `${lines.join('\n      ')}\n`;
@@ -60,7 +66,12 @@ try {
   await laboratory.open(lab.id, never, () => {});
   for (const file of files) {
     const result = await asFile(lab, file, (own) =>
-      laboratory.search({ client: mine, mine: own }, { seconds, seed: 1 }, never, () => {}),
+      laboratory.search(
+        { client: mine, mine: own },
+        { seconds, seed: 1, extent: values.brief ? 'brief' : undefined },
+        never,
+        () => {},
+      ),
     );
     const isWrong = /[/\\](wrong|searched)[/\\]/.test(file);
     if (isWrong !== result.found) amiss += 1;

@@ -6,42 +6,12 @@ import type { Laboratory } from '../engine/laboratory.ts';
 import type { Judged } from '../engine/player.ts';
 import { labsFolder } from '../paths.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
-import { HumanError } from '../protocol/errors.ts';
 import type { Verdict } from '../protocol/history.ts';
-import { tallyOf } from '../protocol/places.ts';
-import type { SearchResult } from '../protocol/search.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import { type Answer, answersOf, asFile } from './answers.ts';
-
-export const claims = [
-  'readable',
-  'guides',
-  'exercise',
-  'solution',
-  'outcome',
-  'cause',
-  'answer',
-  'places',
-  'reset',
-] as const;
-
-/** One thing that a lab says of itself, and whether it is so. */
-export interface Claim {
-  /**
-   * readable: its files are in order. guides: both say the same. exercise: as given, it breaks a scene.
-   * solution: it holds. outcome: a client does what is said of it. cause: without its faults a scene is not violated.
-   * answer: a right one holds in every scene, a wrong one breaks in some.
-   * places: nothing breaks the solution between two of its commands. reset: the servers are as they were.
-   */
-  readonly claim: (typeof claims)[number];
-  readonly scene?: string;
-  readonly client?: string;
-  readonly proven: boolean;
-  readonly sentence: Text;
-  /** Absolute path of the history that shows it. */
-  readonly history?: string;
-}
+import { type Claim, unlessUnfit } from './claim.ts';
+import { verifyPlaces } from './verify-places.ts';
 
 /** What the code of an exercise may come to, besides a violation: it was not finished. */
 const unfinished = ['threw', 'hung', 'operation-failed', 'scene-stuck'];
@@ -51,7 +21,7 @@ const stuck = ['scene-stuck', 'hung', 'operation-failed', 'timeout'];
 /**
  * Plays the lab with all code that it has, side by side, and tells claim by claim what came of it.
  * @param laboratory one that offers the lab; it is opened here, and left open
- * @param seconds so long the solution is struck between its commands, where the lab can be searched; 0: not at all
+ * @param seconds so long at the most each code is struck between its commands, where the lab can be searched; 0: not at all
  * @throws HumanError when the lab cannot be opened at all; the signal's reason when aborted
  */
 export async function* verifyLab(
@@ -68,10 +38,15 @@ export async function* verifyLab(
   const ends = AbortSignal.any([signal, over.signal]);
   const play = (scene: Scene, code: { client: string; mine?: string; faultless?: boolean }): Promise<Judged> =>
     laboratory.runAside({ scene: scene.id, ...code }, ends);
+  const refuted = new Set<string | undefined>();
   try {
     const claims = claimsOf(lab, play);
     for (const claim of claims) claim.catch(() => {});
-    for (const claim of claims) yield await claim;
+    for (const coming of claims) {
+      const claim = await coming;
+      if (!claim.proven) refuted.add(claim.client);
+      yield claim;
+    }
     // By itself, so on the servers that are looked at: what it leaves there a reset has to take.
     const [scene, client] = [lab.scenes.at(-1), lab.clients.at(-1)];
     if (scene && client) await play(scene, { client: client.id });
@@ -79,8 +54,8 @@ export async function* verifyLab(
     over.abort();
   }
   if (lab.search && seconds > 0) {
-    const solved = { client: mine, mine: resolve(labsFolder, lab.exercise.solution) };
-    yield places(await laboratory.search(solved, { seconds, seed: 1 }, signal, () => {}));
+    const limits = { seconds, seed: 1, extent: 'brief' } as const;
+    yield* verifyPlaces(lab, (code) => laboratory.search(code, limits, signal, () => {}), refuted);
   }
   await laboratory.reset();
   const same = (await laboratory.fingerprint()) === before;
@@ -170,21 +145,16 @@ async function answer(
   play: (scene: Scene, file: string) => Promise<Judged>,
 ): Promise<Claim> {
   const about = { claim: 'answer', client: id } as const;
-  try {
-    return await asFile(lab, file, async (whole) => {
-      for (const scene of hardestFirst(lab)) {
-        const { verdict, file: history } = await play(scene, whole);
-        if (verdict.outcome === 'holds' || (kind === 'wrong' && verdict.outcome === 'unknown')) continue;
-        const broke = verdict.outcome === 'violated' || unfinished.includes(verdict.reason ?? '');
-        return { ...about, scene: scene.id, proven: kind === 'wrong' && broke, sentence: told(verdict), history };
-      }
-      return { ...about, proven: kind === 'right', sentence: text('No scene breaks it.', '每个场景它都守住了。') };
-    });
-  } catch (error) {
-    if (!(error instanceof HumanError) || error.code !== 'unfit-answer') throw error;
-    const { text: cause, next = text('', '') } = error;
-    return { ...about, proven: false, sentence: text(`${cause.en} ${next.en}`, cause['zh-cn'] + next['zh-cn']) };
-  }
+  const played = asFile(lab, file, async (whole): Promise<Claim> => {
+    for (const scene of hardestFirst(lab)) {
+      const { verdict, file: history } = await play(scene, whole);
+      if (verdict.outcome === 'holds' || (kind === 'wrong' && verdict.outcome === 'unknown')) continue;
+      const broke = verdict.outcome === 'violated' || unfinished.includes(verdict.reason ?? '');
+      return { ...about, scene: scene.id, proven: kind === 'wrong' && broke, sentence: told(verdict), history };
+    }
+    return { ...about, proven: kind === 'right', sentence: text('No scene breaks it.', '每个场景它都守住了。') };
+  });
+  return unlessUnfit(about, played);
 }
 
 function solution(scene: Scene, { verdict, file }: Judged): Claim {
@@ -205,29 +175,6 @@ function outcome(scene: Scene, client: string, expected: 'holds' | 'violated', {
         `应当${should['zh-cn']}，实际没有：${told(verdict)['zh-cn']}`,
       );
   return { claim: 'outcome', scene: scene.id, client, proven, sentence: words, history: file };
-}
-
-function places(result: SearchResult): Claim {
-  const tried = result.places ?? [];
-  const { trials, untried } = tallyOf(tried);
-  if (!result.found) {
-    const words = text(
-      `Nothing broke the solution at ${tried.length} places between two commands, in ${trials - untried} of ${trials} trials.`,
-      `在 ${tried.length} 处命令之间试了 ${trials - untried} 次（共 ${trials} 次），答案都守住了。`,
-    );
-    return { claim: 'places', proven: true, sentence: words };
-  }
-  const { en, 'zh-cn': zh } = result.verdict.sentence;
-  const how = result.shrunk;
-  return {
-    claim: 'places',
-    proven: false,
-    sentence: text(
-      `The solution breaks: ${en} ${how.map((fault) => fault.en).join(' ')}`,
-      `答案没有守住：${zh}${how.map((fault) => fault['zh-cn']).join('')}`,
-    ),
-    history: result.file,
-  };
 }
 
 /** A scene that cannot come to its end without its faults has shown no violation; one that could not be judged has shown nothing. */

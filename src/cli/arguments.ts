@@ -27,3 +27,16 @@ export function parse<O extends Options>(args: string[], options: O, names: read
   }
   return parsed;
 }
+
+/** A number of the call. @throws HumanError 'wrong-use' */
+export function numberOf(option: string, raw: string | undefined, least: number, most: number): number | undefined {
+  if (raw === undefined) return undefined;
+  const number = /^\d+$/.test(raw) ? Number(raw) : Number.NaN;
+  if (number >= least && number <= most) return number;
+  throw wrongUse(
+    text(
+      `${option} is a whole number from ${least} to ${most}, not '${raw}'.`,
+      `${option} 应为 ${least} 到 ${most} 的整数，而不是 '${raw}'。`,
+    ),
+  );
+}

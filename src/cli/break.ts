@@ -1,9 +1,9 @@
 import { noSearch } from '../engine/lookup.ts';
 import { newSeed } from '../engine/search/random.ts';
-import { placeWords, type TriedPlace, tallyOf, trialWords } from '../protocol/places.ts';
+import { placeWords, type TriedPlace, tallyOf, trialWords, wayWords } from '../protocol/places.ts';
 import { type SearchResult, searchSeconds, searchSummary } from '../protocol/search.ts';
 import { text } from '../protocol/text.ts';
-import { parse } from './arguments.ts';
+import { numberOf, parse } from './arguments.ts';
 import { codeOf } from './code.ts';
 import { inLaboratory } from './laboratory.ts';
 import { allLabs, labNamed } from './labs.ts';
@@ -47,19 +47,6 @@ export async function breakIt(args: string[]): Promise<number> {
   });
 }
 
-/** A number of the call. @throws HumanError 'wrong-use' */
-function numberOf(option: string, raw: string | undefined, least: number, most: number): number | undefined {
-  if (raw === undefined) return undefined;
-  const number = /^\d+$/.test(raw) ? Number(raw) : Number.NaN;
-  if (number >= least && number <= most) return number;
-  throw wrongUse(
-    text(
-      `${option} is a whole number from ${least} to ${most}, not '${raw}'.`,
-      `${option} 应为 ${least} 到 ${most} 的整数，而不是 '${raw}'。`,
-    ),
-  );
-}
-
 function jsonLine(about: object, result: SearchResult): string {
   const { found, seed, tries, ms, orders } = result;
   const common = {
@@ -90,8 +77,9 @@ function jsonLine(about: object, result: SearchResult): string {
 }
 
 function placesOf(places: readonly TriedPlace[]): object[] {
-  return places.map(({ trials, ...place }) => ({
+  return places.map(({ trials, behind, ...place }) => ({
     ...place,
+    ...(behind ? { behind: behind[language] } : {}),
     trials: trials.map(({ sentence, ...trial }) => ({
       ...trial,
       ...(sentence ? { sentence: sentence[language] } : {}),
@@ -103,9 +91,11 @@ function placesOf(places: readonly TriedPlace[]): object[] {
 function mapOf(places: readonly TriedPlace[] = []): string {
   const signs = { holds: '✓', broke: '✗', unknown: '?', untried: '·', unreached: '–' } as const;
   return places
-    .map((place) => {
+    .map((place, i) => {
+      const way = place.behind?.en === places[i - 1]?.behind?.en ? undefined : place.behind;
+      const head = way ? `  ${wayWords(way)[language]}\n` : '';
       const trials = place.trials.map(({ name, outcome }) => `${signs[outcome]} ${trialWords[name][language]}`);
-      return `    ${place.process} ${placeWords(place)[language]}: ${trials.join('  ')}\n`;
+      return `${head}    ${place.process} ${placeWords(place)[language]}: ${trials.join('  ')}\n`;
     })
     .join('');
 }

@@ -40,6 +40,7 @@ export const usage: Text = text(
   dlab exercise <lab>            puts the lab's exercise into this folder
        --language go|java|python begins it in that language; docs/programs.md tells of others
   dlab verify [<lab>]            proves what a lab says of itself (default: all labs)
+       --seconds <n>             how long at the most each code is searched (default: 60; 0: scenes only)
        --runtime, --settings     as above
        --json                    one JSON line a claim
   dlab check <history file>      judges a history again
@@ -76,6 +77,7 @@ Exit code: 0 when every verdict is as the lab says (break: when nothing broke th
   dlab exercise <实验>           把实验的练习放进当前文件夹
        --language go|java|python 用这种语言开始练习；其他语言见 docs/programs.md
   dlab verify [<实验>]           证明实验对自己的每条断言（默认全部实验）
+       --seconds <秒>            每份代码最多搜索多久（默认 60；0 表示只跑场景）
        --runtime, --settings     同上
        --json                    每条断言输出一行 JSON
   dlab check <历史文件>          重新判定一份历史

@@ -1,19 +1,19 @@
-import { type Claim, verifyLab } from '../authoring/verify.ts';
+import type { Claim } from '../authoring/claim.ts';
+import { verifyLab } from '../authoring/verify.ts';
+import { searchSeconds } from '../protocol/search.ts';
 import type { Settings } from '../protocol/settings.ts';
-import { parse } from './arguments.ts';
+import { numberOf, parse } from './arguments.ts';
 import { inLaboratory } from './laboratory.ts';
 import { type AllLabs, allLabs } from './labs.ts';
 import { readSettings } from './settings.ts';
 import { language } from './usage.ts';
 
 const options = {
+  seconds: { type: 'string' },
   runtime: { type: 'string' },
   settings: { type: 'string' },
   json: { type: 'boolean' },
 } as const;
-
-/** How long each solution is searched for what breaks it, s. */
-const searching = 30;
 
 type Tell = (lab: string, claim: Claim) => void;
 
@@ -21,17 +21,23 @@ type Tell = (lab: string, claim: Claim) => void;
 export async function verify(args: string[]): Promise<number> {
   const { values, positionals } = parse(args, options, ['[<lab>]']);
   const settings = await readSettings(values.settings, values.runtime);
+  const seconds = numberOf('--seconds', values.seconds, 0, searchSeconds.most) ?? settings.search.seconds;
   let failed = 0;
   const tell: Tell = (lab, claim) => {
     if (!claim.proven) failed++;
     process.stdout.write(values.json ? `${JSON.stringify(jsonOf(lab, claim))}\n` : plainLines(lab, claim));
   };
-  await verifyAll(await allLabs(), positionals[0], settings, tell);
+  await verifyAll(await allLabs(), positionals[0], { ...settings, seconds }, tell);
   return failed === 0 ? 0 : 1;
 }
 
 /** @param wanted one lab; undefined: all of them */
-async function verifyAll(all: AllLabs, wanted: string | undefined, settings: Settings, tell: Tell): Promise<void> {
+async function verifyAll(
+  all: AllLabs,
+  wanted: string | undefined,
+  { seconds, ...settings }: Settings & { readonly seconds: number },
+  tell: Tell,
+): Promise<void> {
   const isWanted = ({ id }: { readonly id: string }): boolean => wanted === undefined || id === wanted;
   const labs = all.labs.filter(isWanted);
   // Another of the same name may be in order.
@@ -47,7 +53,7 @@ async function verifyAll(all: AllLabs, wanted: string | undefined, settings: Set
     for (const lab of labs) {
       const info = all.catalogue.find(({ id }) => id === lab.id);
       if (!info) continue;
-      for await (const claim of verifyLab(lab, info, laboratory, signal, searching)) tell(lab.id, claim);
+      for await (const claim of verifyLab(lab, info, laboratory, signal, seconds)) tell(lab.id, claim);
     }
   });
 }

@@ -11,7 +11,7 @@ import type { SideBySide } from './side-by-side.ts';
 export type AsidePlay = Omit<Play, 'services' | 'alone' | 'signal'>;
 
 export interface AsideSearch
-  extends Pick<BreakOptions, 'workload' | 'seed' | 'seconds' | 'most' | 'progress' | 'found' | 'map'> {
+  extends Pick<BreakOptions, 'workload' | 'seed' | 'seconds' | 'most' | 'extent' | 'progress' | 'found' | 'map'> {
   /** Whose code is searched. */
   readonly play: Omit<AsidePlay, 'scene'>;
   /** Where what was found is played in sight. */

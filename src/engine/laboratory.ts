@@ -21,6 +21,7 @@ import { namesOf } from './participants.ts';
 import { type Judged, Player } from './player.ts';
 import { Publisher } from './publisher.ts';
 import type { ProcessNotes, RunOptions } from './run-options.ts';
+import type { BreakOptions } from './search/break-code.ts';
 import { PlaceMap } from './search/place-map.ts';
 import { scheduledScene } from './search/scheduled-scene.ts';
 import { trialsOf } from './search/trial.ts';
@@ -55,14 +56,7 @@ export interface Choice extends Whose {
   readonly faultless?: boolean | undefined;
 }
 
-export interface SearchLimits {
-  /** How long to search for what breaks the code, s. */
-  readonly seconds: number;
-  /** The same seed: the same schedules of faults in the same order. */
-  readonly seed: number;
-  /** So many schedules are enough. */
-  readonly most?: number;
-}
+export type SearchLimits = Pick<BreakOptions, 'seconds' | 'seed' | 'most' | 'extent'>;
 
 export class Laboratory {
   readonly #options: LaboratoryOptions;
@@ -222,7 +216,7 @@ export class Laboratory {
    */
   async search(
     { client, mine, program = mine }: Whose,
-    { seconds, seed, most }: SearchLimits,
+    limits: SearchLimits,
     signal: AbortSignal,
     progress: (words: Text, fraction: number) => void,
   ): Promise<SearchResult> {
@@ -235,7 +229,7 @@ export class Laboratory {
     const map = new PlaceMap(workload.trials && trialsOf(workload.trials, play.client.file));
     this.#map = map;
     const found = (scene: Scene, faults: readonly Text[]): void => this.#keepScene(scene, faults);
-    const options = { workload, seed, seconds, most, progress, found, map, play, services: this.#services };
+    const options = { ...limits, workload, progress, found, map, play, services: this.#services };
     return this.#outOfSight(signal, (ends) => this.#aside.search(options, ends));
   }
 

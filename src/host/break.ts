@@ -19,7 +19,7 @@ export interface Searched {
 
 /**
  * Searches for faults that break the learner's code. What was found is in sight in the panel, and told.
- * @param ask whether to ask for how long; otherwise the setting says it
+ * @param ask whether to ask for how long; otherwise the setting says it, and it takes more if that is needed to try every place
  * @returns nothing when the person turns away
  */
 export async function breakMyCode(
@@ -42,7 +42,7 @@ export async function breakMyCode(
   const own = await actions.own(lab);
   const title = vscode.l10n.t('Breaking your code');
   const answer = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
-    parts.process.ask({ method: 'search', client: mine, ...own, seconds }, options),
+    parts.process.ask({ method: 'search', client: mine, ...own, seconds, extent: ask ? undefined : 'whole' }, options),
   );
   const result = (await import('./checks.ts')).readSearchResult(answer);
   const { found, places } = result;

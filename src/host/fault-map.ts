@@ -1,6 +1,6 @@
 /** The map of a search over the learner's code: what was tried at each line that sends a command, and what came of it. */
 import * as vscode from 'vscode';
-import { placeWords, type TrialName, type TriedPlace, trialWords } from '../protocol/places.ts';
+import { placeWords, type TrialName, type TriedPlace, trialWords, wayWords } from '../protocol/places.ts';
 import { lineAfter } from './edits.ts';
 import { commands } from './ids.ts';
 import { say } from './messages.ts';
@@ -94,7 +94,7 @@ const signs = {
 } as const;
 
 /** What was tried at a place; what was played can be played again, in sight. */
-function listOf({ place, process, trials, ...where }: Numbered): vscode.MarkdownString {
+function listOf({ place, process, trials, behind, ...where }: Numbered): vscode.MarkdownString {
   const list = new vscode.MarkdownString('', true);
   // Sentences are text, whatever is in them; links lead to this one command.
   list.isTrusted = { enabledCommands: [commands.watchTrial] };
@@ -102,6 +102,7 @@ function listOf({ place, process, trials, ...where }: Numbered): vscode.Markdown
     .appendMarkdown('**')
     .appendText(`${process} · ${say(placeWords(where))}`)
     .appendMarkdown('**\n\n');
+  if (behind) list.appendText(say(wayWords(behind))).appendMarkdown('\n\n');
   for (const { name, outcome, sentence } of trials) {
     const link: TrialLink = { place, trial: name };
     const uri = `command:${commands.watchTrial}?${encodeURIComponent(JSON.stringify(link))}`;

@@ -81,9 +81,9 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
           : { process: debug, onReady: (port) => send({ type: 'debugger', id, process: debug, port }) },
       );
     },
-    search: async ({ id, client, mine, program, seconds, seed = newSeed() }, signal) => {
+    search: async ({ id, client, mine, program, seconds, extent, seed = newSeed() }, signal) => {
       await workspace.refresh(laboratory.current);
-      return laboratory.search({ client, mine, program }, { seconds, seed }, signal, (words, fraction) =>
+      return laboratory.search({ client, mine, program }, { seconds, extent, seed }, signal, (words, fraction) =>
         send({ type: 'progress', id, text: words, fraction }),
       );
     },

@@ -81,6 +81,8 @@ export function lockSearch(search: LockSearch): Workload {
         const tasks = tasksOf(random).map((ms) => ({ ms, lease: asked }));
         // Whoever waits, waits for as long as it takes.
         if (calm && name === 'A') return tasks.with(0, { ms: lengthy, lease: asked && 2 * lengthy });
+        // Long enough for a watchdog to renew the lease.
+        if (writes && asked > 0 && name === 'A') return tasks.with(0, { ms: 0.7 * asked, lease: asked });
         // What the first to wait took of a session that is over is gone before its work is done.
         if (sessionTimeout !== undefined && name === 'B') return tasks.with(0, { ms: 1.6 * sessionTimeout, lease: 0 });
         return tasks;
@@ -226,8 +228,13 @@ const othersGave = { when: 'others', operation: 'release', nth: 1 } as const;
  */
 function trialsOn(services: readonly string[], kept: number, hasSession: boolean): Trials {
   const links = processes.flatMap((process) => services.map((service) => `${process}>${service}`));
+  // Of several servers each is sent the same.
+  const ends = services.length > 1 ? { services: services.filter((_, i) => i % (services.length - 1) === 0) } : {};
   return {
-    visited: [{ process: 'A' }, { process: 'B', during: ['acquire'] }],
+    visited: [
+      { process: 'A', ...ends },
+      { process: 'B', during: ['acquire'], ...ends },
+    ],
     each: [
       { name: 'answer-lost', links, until: { reply: true, most: kept } },
       // No lease ends what a lost request leaves behind.
@@ -235,7 +242,8 @@ function trialsOn(services: readonly string[], kept: number, hasSession: boolean
       { name: 'clock-ahead' },
       { name: 'clock-behind' },
       { name: 'stands-still', until: { moment: othersGot, most: 2 * kept } },
-      { name: 'pauses', until: { moment: othersGave, most: kept / 2 } },
+      // Whom it waits for goes while it looks.
+      ...(hasSession ? [{ name: 'pauses', until: { moment: othersGave, most: kept / 2 } } as const] : []),
       { name: 'dies' },
       // When it is heard again, the server still has what the client has given up.
       ...(hasSession ? [{ name: 'edge-silence', links, until: { most: 1.05 * kept } } as const] : []),

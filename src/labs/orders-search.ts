@@ -41,12 +41,15 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
   return {
     ...base,
     faults,
-    trials: trialsOn({ processes, answers: links }),
+    trials: trialsOn({
+      processes: [...processes, 'standby'],
+      answers: [...links, ...databases.map((database) => `standby>${database}`)],
+    }),
     situations: [
       {
         words: text('A second order comes before the first is decided.', '第一笔订单还没拍板，第二笔就来了。'),
         async play(stage) {
-          const left = preparedIn(stage);
+          const standby = new Standby(stage);
           // The first has all its rows by then, so that none waits for the other in a circle.
           const promised = await stage.crashPoint('coordinator', lastPromise);
           const first = order(stage, 'order-1');
@@ -54,7 +57,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
           const second = order(stage, 'order-2');
           promised.letGo();
           await Promise.all([first, second].map(over));
-          await settled(stage, left);
+          await standby.settle();
         },
       },
     ],
@@ -63,28 +66,33 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
       commands: 4,
       start: lastPromise,
       async play(stage, started) {
-        const left = preparedIn(stage);
+        const standby = new Standby(stage);
         const ordering = over(order(stage, 'order-1'));
         await Promise.race([started, ordering]);
-        await Promise.all([recovered(stage), ordering]);
-        await settled(stage, left);
+        await Promise.all([standby.recover(), ordering]);
+        await standby.settle();
       },
     },
     async play(stage, random) {
       const attendance = new Attendance(stage);
-      const left = preparedIn(stage);
+      const standby = new Standby(stage);
       // Who stands still is taken for dead.
       stage.listen((event) => {
-        if (event.type === 'fault' && event.fault === 'freeze' && event.phase === 'begin')
-          void recovered(stage).catch(() => {});
+        if (
+          event.type === 'fault' &&
+          event.fault === 'freeze' &&
+          event.phase === 'begin' &&
+          event.target === 'coordinator'
+        )
+          void standby.recover();
       });
       for (const id of ['order-1', 'order-2']) {
         await attendance.back();
         // At random a recovery runs in the midst of it.
         const amidst = databases[Math.floor(random() * 2 * databases.length)];
-        await ordered(stage, order(stage, id), amidst);
+        await ordered(order(stage, id), standby, amidst);
         await attendance.quiet('standby');
-        if (!(await settled(stage, left))) break;
+        if (!(await standby.settle())) break;
       }
       await attendance.back();
     },
@@ -96,19 +104,12 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
  * Comes to the order's end, however that is.
  * @param amidst a recovery runs when this database has been asked for something
  */
-async function ordered(stage: Stage, ordering: Operation, amidst: string | undefined): Promise<void> {
+async function ordered(ordering: Operation, standby: Standby, amidst: string | undefined): Promise<void> {
   if (amidst !== undefined) {
     await ordering.sent(amidst).catch(() => {});
-    await recovered(stage);
+    await standby.recover();
   }
   await ordering.done.catch(() => {});
-}
-
-async function recovered(stage: Stage): Promise<void> {
-  await stage
-    .client('standby')
-    .ask('recover', {})
-    .done.catch(() => {});
 }
 
 /** Transactions that are prepared in any database, as far as the servers have told from now on. */
@@ -116,14 +117,33 @@ export function preparedIn(stage: Stage): ReadonlySet<string> {
   return openKeys(stage, ({ key }) => key.startsWith('prepared/'));
 }
 
-/** Recovers until nothing is prepared; resolves with whether it came to that. */
-async function settled(stage: Stage, left: ReadonlySet<string>): Promise<boolean> {
-  for (let i = 0; i < tries; i++) {
-    await recovered(stage);
-    await stage.look();
-    if (left.size === 0) return true;
+/** The process that ends what the coordinator has left. */
+class Standby {
+  readonly #stage: Stage;
+  readonly #attendance: Attendance;
+  readonly #left: ReadonlySet<string>;
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+    this.#attendance = new Attendance(stage);
+    this.#left = preparedIn(stage);
   }
-  return false;
+
+  /** Comes to a recovery's end, however that is. */
+  async recover(): Promise<void> {
+    await this.#attendance.present('standby');
+    await over(this.#stage.client('standby').ask('recover', {}));
+  }
+
+  /** Recovers until nothing is prepared; resolves with whether it came to that. */
+  async settle(): Promise<boolean> {
+    for (let i = 0; i < tries; i++) {
+      await this.recover();
+      await this.#stage.look();
+      if (this.#left.size === 0) return true;
+    }
+    return false;
+  }
 }
 
 /** Without promises made after the last recovery began: those it could not know of. Their ends stay, whenever they are seen. */

@@ -79,7 +79,6 @@ export function trialsOn({
     { name: 'clock-ahead', processes },
     { name: 'clock-behind', processes },
     { name: 'silence', links: silent, until: { most } },
-    { name: 'pauses', processes, until: { most: down } },
   ];
   return { visited: [...processes, ...callers].map((process) => ({ process })), each };
 }
@@ -130,6 +129,8 @@ export class Attendance {
   readonly #returned: Record<string, () => unknown>;
   /** Of those that have died: when they are there again. */
   readonly #gone = new Map<string, PromiseWithResolvers<void>>();
+  /** The last death of each. */
+  readonly #deaths = new Map<string, Unrecorded>();
   /** Who is at each operation that has begun and is not over. */
   readonly #underWay = new Map<number, string>();
 
@@ -158,12 +159,15 @@ export class Attendance {
     if (event.type === 'invoke' && event.service === undefined) this.#underWay.set(event.op, event.process);
     if (isCompletion(event)) this.#underWay.delete(event.op);
     if (event.type !== 'life') return;
+    if (event.phase === 'exit') this.#deaths.set(event.of, event);
     if (event.phase === 'exit' && !this.#gone.has(event.of)) this.#gone.set(event.of, Promise.withResolvers());
     if (event.phase === 'ready') void this.#returns(event.of);
   }
 
   async #returns(process: string): Promise<void> {
+    const death = this.#deaths.get(process);
     await this.#returned[process]?.();
+    if (this.#deaths.get(process) !== death) return;
     this.#gone.get(process)?.resolve();
     this.#gone.delete(process);
   }

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { catalogue } from './catalogue.ts';
 import { faultKind } from './history.ts';
 import { trialNames } from './places.ts';
-import { searchSeconds } from './search.ts';
+import { searchExtents, searchSeconds } from './search.ts';
 import { result, viewMessage } from './view.ts';
 
 const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
@@ -51,6 +51,7 @@ export const request = v.variant('method', [
     mine: choice.mine,
     program: choice.program,
     seconds: v.pipe(v.number(), v.minValue(1), v.maxValue(searchSeconds.most)),
+    extent: v.optional(v.picklist(searchExtents)),
     seed: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),
   }),
   /** Makes one of the trials of the last search a scene of the lab. `place`: its number in the result, from 0. */

@@ -29,6 +29,8 @@ export const triedPlace = v.object({
   /** As people call it: 'COMMIT'. */
   command: v.string(),
   line: v.optional(sourceLine),
+  /** The fault without which the code does not come here, in words; each trial here follows it. */
+  behind: v.optional(bilingual),
   trials: v.array(
     v.object({
       name: v.picklist(trialNames),
@@ -74,6 +76,36 @@ export const trialWords: Readonly<Record<TrialName, Text>> = {
   'clock-behind': text('has a clock that is 5 minutes behind', '时钟慢 5 分钟'),
   'cut-off': text('asks a server that is cut off from the others', '所问的节点与其他节点断开'),
 };
+
+const [pause, silence, clock] = [text('pause', '停顿'), text('silence', '没有应答'), text('a wrong clock', '时钟不准')];
+
+/** What a trial is a case of, for a sentence that lists what was tried. */
+const trialKinds: Readonly<Record<TrialName, Text>> = {
+  dies: text('death', '宕机'),
+  'stands-still': pause,
+  pauses: pause,
+  'answer-lost': text('a lost answer', '回复丢失'),
+  'requests-lost': silence,
+  silence,
+  'edge-silence': silence,
+  'long-silence': silence,
+  'clock-ahead': clock,
+  'clock-behind': clock,
+  'cut-off': text('a partition', '网络分区'),
+};
+
+/** 'death, pause and a wrong clock' */
+export function kindsOf(trials: TriedPlace['trials']): Text {
+  const names = trialNames.filter((name) => trials.some((trial) => trial.name === name));
+  const kinds = [...new Set(names.map((name) => trialKinds[name]))];
+  const en = new Intl.ListFormat('en-GB').format(kinds.map((kind) => kind.en));
+  return text(en, kinds.map((kind) => kind['zh-cn']).join('、'));
+}
+
+/** How the code comes to a place that is behind a fault. */
+export function wayWords(behind: Text): Text {
+  return text(`It comes here after this: ${behind.en}`, `出了这个故障才会走到这里：${behind['zh-cn']}`);
+}
 
 /** Where a place is, in a few words. */
 export function placeWords({ during, side, command }: Pick<TriedPlace, 'during' | 'side' | 'command'>): Text {

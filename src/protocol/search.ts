@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import type { SceneInfo } from './catalogue.ts';
 import { verdict } from './history.ts';
-import { type TriedPlace, tallyOf, triedPlace } from './places.ts';
+import { kindsOf, type TriedPlace, tallyOf, triedPlace } from './places.ts';
 import { type Text, text } from './text.ts';
 
 const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
@@ -13,6 +13,13 @@ export const brokenScene = 'break';
 
 /** Longest that a search may be asked to take, and how long it takes unless it is said, s. */
 export const searchSeconds = { most: 3600, usual: 60 } as const;
+
+/**
+ * How far a search goes, where that is not as far as its time does. whole: it takes more time if that is needed to try every place.
+ * brief: it ends with the first run that breaks the code, which is kept as it is, and leaves nothing to chance.
+ */
+export const searchExtents = ['whole', 'brief'] as const;
+export type SearchExtent = (typeof searchExtents)[number];
 
 const common = {
   /** What was tried at each place; absent where the lab or an earlier find leaves no room for that. */
@@ -80,13 +87,16 @@ function heldAt(places: readonly TriedPlace[], { tries, orders }: SearchResult, 
   const { trials, unknown, untried, unreached } = tallyOf(places);
   const count = places.length;
   const where = `${count} ${count === 1 ? 'place' : 'places'} between two commands`;
+  const all = places.flatMap((place) => place.trials);
   if (untried > 0) {
     const done = trials - untried;
+    const left = kindsOf(all.filter(({ outcome }) => outcome === 'untried'));
     return text(
-      `Nothing broke it so far: ${done} of ${trials} trials at ${where} were over after ${seconds} s. Give it more time for the rest.`,
-      `目前还没有攻破：两条命令之间共 ${count} 处、${trials} 项试验，${seconds} 秒内做完了 ${done} 项。时间给长一些，才能试完。`,
+      `Nothing broke it so far: ${done} of ${trials} trials at ${where} were over after ${seconds} s. Not yet tried everywhere: ${left.en}. Give it more time for the rest.`,
+      `目前还没有攻破：两条命令之间共 ${count} 处、${trials} 项试验，${seconds} 秒内做完了 ${done} 项。还没试完的有：${left['zh-cn']}。时间给长一些，才能试完。`,
     );
   }
+  const kinds = kindsOf(all);
   // One run had no fault.
   const others = Math.max(0, tries - trials - 1);
   const ordered = orders ? ordersTried(orders) : text('', '');
@@ -99,8 +109,8 @@ function heldAt(places: readonly TriedPlace[], { tries, orders }: SearchResult, 
         )
       : text('', '');
   return text(
-    `It holds: ${trials} trials at ${where}, and ${others} more runs, none broke it.${open.en}${missed.en}${ordered.en}`,
-    `守住了：两条命令之间共 ${count} 处、${trials} 项试验，另外又跑了 ${others} 次，都没有攻破。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}`,
+    `It holds: ${where}, tried with ${kinds.en}. None of these ${trials} trials broke it, nor did ${others} more runs.${open.en}${missed.en}${ordered.en}`,
+    `守住了：两条命令之间共 ${count} 处，试过了${kinds['zh-cn']}。一共 ${trials} 项试验，另外又跑了 ${others} 次，都没有攻破。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}`,
   );
 }
 
@@ -115,13 +125,13 @@ function ordersTried({ commands, all, untried }: NonNullable<SearchResult['order
 
 /** How often what was found was seen again; nothing where that was at once. */
 function seenAgain({ of, failed }: { readonly of: number; readonly failed: number }): Text {
+  if (of === failed) return text('', '');
   if (failed === 0) {
     return text(
       `It depends on timing: none of ${of} playbacks broke it again, so the run in which it broke is shown.`,
       `这取决于时机：重放 ${of} 次都没有再次出错，因此显示的是当时出错的那次运行。`,
     );
   }
-  if (of === failed) return text('', '');
   return text(
     `It depends on timing: ${failed} of ${of} playbacks broke it.`,
     `这取决于时机：重放 ${of} 次，其中 ${failed} 次出错。`,

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { takesPrograms } from '../../scripts/operations.ts';
 import { isToBeSolved } from '../../src/engine/lab.ts';
-import { isBroken } from '../../src/engine/search/search.ts';
+import { isBroken } from '../../src/engine/search/tries.ts';
 import { starterLanguages } from '../../src/exercises/starter.ts';
 import { labs } from '../../src/labs/index.ts';
 import { programOf } from '../../src/libraries/own-program.ts';

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Claim } from '../../src/authoring/claim.ts';
 import { readLab } from '../../src/authoring/read.ts';
 import type { LabFile } from '../../src/authoring/schema.ts';
-import { type Claim, verifyLab } from '../../src/authoring/verify.ts';
+import { verifyLab } from '../../src/authoring/verify.ts';
 import { describeLab } from '../../src/engine/catalogue.ts';
 import type { Lab } from '../../src/engine/lab.ts';
 import { withRedis } from '../../src/servers/redis/connection.ts';
@@ -46,26 +47,28 @@ describe('verifying labs', function () {
 
   it('the lab of docs/authoring.md is what it says', async () => {
     const { lab } = await readLab('sleepy-lock', await writeDocumentLab(workspace));
-    const claims = await verified(lab, { seconds: 3 });
+    const claims = await verified(lab, { seconds: 1 });
     assert.deepEqual(refuted(claims), []);
     assert.equal(claims.find(({ claim }) => claim === 'answer')?.client, 'wrong/never-compares');
-    assert.match(
-      claims.find(({ claim }) => claim === 'places')?.sentence.en ?? '',
-      /at \d+ places between two commands/,
-    );
+    assert.match(claims.find(({ claim }) => claim === 'places')?.sentence.en ?? '', /\d+ places between two commands/);
   });
 
-  it('finds a solution that holds in its scene, and breaks elsewhere', async () => {
+  it('finds a solution that holds in its scene and breaks elsewhere, and so an answer that is kept for the search', async () => {
     const folder = await writeLab(workspace, 'half-solved', await fixtureWith('lost-reply'));
     const solution = join(folder, 'solution.ts');
     const right = await readFile(solution, 'utf8');
     const wrong = right.replace("redis.call('get', KEYS[1]) == ARGV[1]", 'true');
     assert.notEqual(wrong, right);
     await writeFile(solution, wrong);
+    await mkdir(join(folder, 'answers/searched'), { recursive: true });
+    await copyFile(solution, join(folder, 'answers/searched/deletes.ts'));
     const { lab } = await readLab('half-solved', folder);
-    const [only, ...others] = refuted(await verified(narrowed(lab, 'stands-still'), { seconds: 200 }));
-    assert.match(only ?? '', /^places: The solution breaks: /);
+    const claims = await verified(narrowed(lab, 'stands-still'), { seconds: 200 });
+    const [only, ...others] = refuted(claims);
+    assert.match(only ?? '', /^places solution: .* This is enough: . stands still /);
     assert.deepEqual(others, []);
+    const searched = claims.flatMap(({ claim, client }) => (claim === 'places' ? [client] : []));
+    assert.deepEqual(searched, ['reference', 'solution', 'searched/deletes']);
   });
 
   it('finds a solution that does not hold', async () => {

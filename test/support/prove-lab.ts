@@ -1,6 +1,7 @@
 /** What is asked of each of our labs on real servers. That it judges right whatever learners hand in, recorded runs show. */
 import assert from 'node:assert/strict';
-import { type Claim, verifyLab } from '../../src/authoring/verify.ts';
+import type { Claim } from '../../src/authoring/claim.ts';
+import { verifyLab } from '../../src/authoring/verify.ts';
 import { describeLab } from '../../src/engine/catalogue.ts';
 import type { Lab } from '../../src/engine/lab.ts';
 import type { Choice, Laboratory } from '../../src/engine/laboratory.ts';

@@ -1,4 +1,4 @@
-import type { Claim } from '../../src/authoring/verify.ts';
+import type { Claim } from '../../src/authoring/claim.ts';
 
 /** What a lab says of itself and is not so, in short. */
 export function refuted(claims: readonly Claim[]): string[] {

@@ -2,7 +2,7 @@
 
 import { HumanError } from '../../protocol/errors.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts';
-import type { SearchResult } from '../../protocol/search.ts';
+import type { SearchExtent, SearchResult } from '../../protocol/search.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Scene } from '../lab.ts';
 import { OrderMap } from './order-map.ts';
@@ -10,7 +10,8 @@ import { stepsOf } from './ordering.ts';
 import type { PlaceMap } from './place-map.ts';
 import type { Schedule } from './schedule.ts';
 import { frugalScene, scheduledScene } from './scheduled-scene.ts';
-import { isBroken, type Room, search } from './search.ts';
+import { search } from './search.ts';
+import { isBroken, type Room } from './tries.ts';
 import { inWords, orderInWords } from './words.ts';
 import type { Workload } from './workload.ts';
 
@@ -29,6 +30,7 @@ export interface BreakOptions {
   readonly seconds: number;
   /** So many schedules are enough. */
   readonly most?: number | undefined;
+  readonly extent?: SearchExtent | undefined;
   readonly signal: AbortSignal;
   /** Filled with what was tried at each place. */
   readonly map: PlaceMap;
@@ -55,19 +57,20 @@ const playbacks = 8;
  * @throws HumanError when the code cannot be run at all, or the service is down; the signal's reason when aborted
  */
 export async function breakCode(options: BreakOptions): Promise<SearchResult> {
-  const { workload, seed, seconds, most, signal, progress, map } = options;
+  const { workload, seed, seconds, most, extent, signal, progress, map } = options;
   /** The runs that broke the code, by their verdicts. */
   const broke = new Map<Verdict, Evidence>();
   const orders = workload.race && new OrderMap(workload.race);
   const situations = (workload.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
   const outcome = await search({
     faults: workload.faults,
-    first: () => [...situations, ...map.schedules(seed)],
+    rounds: [() => [...situations, ...map.schedules(seed)], () => map.schedulesBehind(seed)],
     orders: () => orders?.schedules(seed) ?? [],
-    second: () => map.pairs(seed),
+    pairs: () => map.pairs(seed),
     seed,
     budget: seconds * 1000,
     most,
+    extent,
     signal,
     progress,
     room: options.room,
@@ -106,7 +109,8 @@ async function playBack(
   const { workload, signal, progress } = options;
   const scene = scheduledScene(workload, shrunk);
   options.found(scene, wordsOf(shrunk, workload, evidence));
-  for (let of = 1; of <= playbacks; of++) {
+  const most = options.extent === 'brief' ? 0 : playbacks;
+  for (let of = 1; of <= most; of++) {
     progress(text(`Playback ${of}.`, `第 ${of} 次重放。`), 1);
     const { verdict, file } = await options.play(scene, isBroken);
     signal.throwIfAborted();
@@ -115,5 +119,5 @@ async function playBack(
   }
   // Nobody saw it, but it happened: its own history is the proof.
   const file = await options.keep(evidence);
-  return { playbacks: { of: playbacks, failed: 0 }, verdict: evidence.verdict, file };
+  return { playbacks: { of: most, failed: 0 }, verdict: evidence.verdict, file };
 }

@@ -2,11 +2,12 @@
 import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
 import type { TrialName, TriedPlace } from '../../protocol/places.ts';
 import type { SearchResult } from '../../protocol/search.ts';
-import { type Place, placesOf } from './place.ts';
+import { nameOf, type Place, placesOf } from './place.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
-import { faultOf, type Schedule } from './schedule.ts';
-import { isBroken } from './search.ts';
-import { type Attempt, attemptsAt, type Trials } from './trial.ts';
+import { faultOf, type PlannedFault, type Schedule } from './schedule.ts';
+import { type Attempt, attemptsAt, attemptsBehind, type Trials } from './trial.ts';
+import { isBroken } from './tries.ts';
+import { inWords } from './words.ts';
 
 interface Run {
   readonly verdict: Verdict;
@@ -15,75 +16,112 @@ interface Run {
 
 type Told = TriedPlace['trials'][number];
 
-export class PlaceMap {
-  readonly #trials: Trials | undefined;
-  #places: readonly Place[] = [];
-  #attempts: readonly Attempt[] = [];
-  #schedules: readonly Schedule[] = [];
-  /** What came of each attempt, by its fault. */
-  readonly #ends = new Map<Attempt['fault'], Omit<Told, 'name'>>();
+interface Entry extends Attempt {
+  readonly schedule: Schedule;
+  end?: Omit<Told, 'name'>;
+  /** The places that the code came by in its run. */
+  passed?: readonly Place[];
+}
 
-  constructor(trials: Trials | undefined) {
+export class PlaceMap {
+  readonly #trials: Trials;
+  /** By their names: first those of the run without faults, in the order of the code. */
+  readonly #places = new Map<string, Place>();
+  readonly #entries: Entry[] = [];
+
+  constructor(trials: Trials = { visited: [], each: [] }) {
     this.#trials = trials;
   }
 
   /** Takes note of a run: the first one, which had no fault, shows the places. */
-  hear({ faults, order, situation }: Schedule, { verdict, events }: Run): void {
-    const [fault, another] = faults;
-    if (another || order || situation) return;
-    if (fault) this.#ends.set(fault, this.#ends.get(fault) ?? endOf(fault, { verdict, events }));
-    else if (this.#trials && this.#places.length === 0) this.#places = placesOf(events, this.#trials.visited);
+  hear(schedule: Schedule, run: Run): void {
+    const passed = (): readonly Place[] => placesOf(run.events, this.#trials.visited);
+    const entry = this.#entries.find((one) => one.schedule === schedule);
+    if (entry) {
+      entry.end ??= endOf(schedule.faults, run);
+      entry.passed ??= passed();
+    }
+    const isCalm = schedule.faults.length === 0 && !schedule.order && !schedule.situation;
+    if (isCalm && this.#places.size === 0) this.#learn(passed());
   }
 
-  /** A schedule for each trial at each place. */
+  /** A schedule for each trial at each place of the run without faults. */
   schedules(seed: number): readonly Schedule[] {
-    if (this.#trials) this.#attempts = attemptsAt(this.#places, this.#trials);
-    // The same work in all of them, so that they differ by their fault.
-    this.#schedules = this.#attempts.map(({ fault }) => ({ seed: seedAt(seed, 0), faults: [fault] }));
-    return this.#schedules;
+    return this.#plan(seed, attemptsAt([...this.#places.values()], this.#trials));
+  }
+
+  /**
+   * Schedules for the places that the code came to only after a fault, as those of a recovery or a second try: each has the first
+   * fault that led there, and then its own. None where a single fault has broken the code.
+   */
+  schedulesBehind(seed: number): readonly Schedule[] {
+    if (this.#entries.some(({ end }) => end?.outcome === 'broke')) return [];
+    const attempts = this.#entries.flatMap(({ fault, end, passed = [] }) =>
+      end?.outcome === 'holds' ? attemptsBehind(fault, this.#learn(passed), this.#trials) : [],
+    );
+    return this.#plan(seed, attempts);
   }
 
   /** Two trials in one run, each pair once, in an order that follows from the seed; two on the same target would undo each other. */
   *pairs(seed: number): Generator<Schedule, void> {
     const random = randomFrom(seed);
-    const faults = this.#attempts.map(({ fault }) => fault);
+    const faults = this.#entries.flatMap(({ fault, behind }) => (behind ? [] : [fault]));
     const all = faults.flatMap((a, i) => faults.slice(i + 1).flatMap((b) => (a.target === b.target ? [] : [[a, b]])));
     for (const pair of shuffled(random, all)) yield { seed: seedAt(seed, 0), faults: pair };
   }
 
   /** What was tried at a place, by its number in what is {@link told}. */
   scheduleOf(place: number, trial: TrialName): Schedule | undefined {
-    const fault = this.#tried()[place]?.find((attempt) => attempt.trial === trial)?.fault;
-    return this.#schedules.find(({ faults }) => faults[0] === fault);
+    return this.#tried()[place]?.find((entry) => entry.trial === trial)?.schedule;
   }
 
   /** What is told of it; nothing where no place was tried. */
   get told(): Pick<SearchResult, 'places'> {
-    const tried = this.#tried();
-    if (tried.length === 0) return {};
-    const places = tried.map((attempts) => {
-      const { process, during, side, command, line } = attempts[0].place;
-      const trials = attempts.map(
-        ({ trial: name, fault }): Told => ({ name, outcome: 'untried', ...this.#ends.get(fault) }),
-      );
-      return { process, during, side, command, ...(line ? { line } : {}), trials };
+    const places = this.#tried().map((entries): TriedPlace => {
+      const [{ place, behind }] = entries;
+      const { process, during, side, command, line } = place;
+      const trials = entries.map(({ trial: name, end }): Told => ({ name, outcome: 'untried', ...end }));
+      const more = { ...(line ? { line } : {}), ...(behind ? { behind: inWords(behind) } : {}) };
+      return { process, during, side, command, ...more, trials };
     });
-    return { places };
+    return places.length > 0 ? { places } : {};
   }
 
-  /** The attempts at each place, in the order of the code. */
-  #tried(): readonly (readonly [Attempt, ...Attempt[]])[] {
-    const byPlace = Map.groupBy(this.#attempts, ({ place }) => place);
-    return this.#places.flatMap((place) => {
+  /** Returns those that are new. */
+  #learn(places: readonly Place[]): readonly Place[] {
+    const unknown = places.filter((place) => !this.#places.has(nameOf(place)));
+    for (const place of unknown) this.#places.set(nameOf(place), place);
+    return unknown;
+  }
+
+  #plan(seed: number, attempts: readonly Attempt[]): readonly Schedule[] {
+    const entries = attempts.map((attempt) => {
+      const { behind, fault } = attempt;
+      // The same work in all of them, so that they differ by their faults.
+      return { ...attempt, schedule: { seed: seedAt(seed, 0), faults: behind ? [behind, fault] : [fault] } };
+    });
+    this.#entries.push(...entries);
+    return entries.map(({ schedule }) => schedule);
+  }
+
+  /** What was planned at each place. */
+  #tried(): readonly (readonly [Entry, ...Entry[]])[] {
+    const byPlace = Map.groupBy(this.#entries, ({ place }) => place);
+    return [...this.#places.values()].flatMap((place) => {
       const [first, ...others] = byPlace.get(place) ?? [];
       return first ? [[first, ...others] as const] : [];
     });
   }
 }
 
-function endOf({ kind, target }: Attempt['fault'], { verdict, events }: Run): Omit<Told, 'name'> {
+/** @param faults the last is the trial's own */
+function endOf(faults: readonly PlannedFault[], { verdict, events }: Run): Omit<Told, 'name'> {
   if (isBroken(verdict)) return { outcome: 'broke', sentence: verdict.sentence };
   if (verdict.outcome !== 'holds') return { outcome: 'unknown' };
-  const struck = events.some((one) => one.type === 'fault' && one.fault === faultOf(kind) && one.target === target);
-  return { outcome: struck ? 'holds' : 'unreached' };
+  const struck = events.flatMap((one) =>
+    one.type === 'fault' && one.phase === 'begin' ? [`${one.fault} ${one.target}`] : [],
+  );
+  const planned = faults.map(({ kind, target }) => `${faultOf(kind)} ${target}`);
+  const times = (all: readonly string[]): number => all.filter((one) => one === planned.at(-1)).length;
+  return { outcome: times(struck) >= times(planned) ? 'holds' : 'unreached' };
 }

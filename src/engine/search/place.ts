@@ -19,10 +19,11 @@ export interface Place {
   readonly line?: SourceLine;
 }
 
-/** Whose places are tried, and in which of its operations; in all of them unless it is said. */
+/** Whose places are tried, and in which of its operations, and of commands to which servers; all unless it is said. */
 export interface Visited {
   readonly process: string;
   readonly during?: readonly string[];
+  readonly services?: readonly string[];
 }
 
 /**
@@ -36,8 +37,8 @@ export function placesOf(events: readonly HistoryEvent[], visited: readonly Visi
   for (const event of events) {
     if (event.type !== 'invoke' || event.service === undefined || event.parent === undefined) continue;
     const during = operations.get(event.parent)?.operation;
-    if (during === undefined || !isVisited(visited, event.process, during)) continue;
-    const after = placeOf(event, during);
+    const after = during === undefined ? undefined : placeOf(event, during);
+    if (!after || !visited.some((one) => includes(one, after))) continue;
     const operation = `${event.process} ${during}`;
     const before = { ...after, side: 'before' as const };
     for (const place of begun.has(operation) ? [after] : [before, after]) {
@@ -49,8 +50,10 @@ export function placesOf(events: readonly HistoryEvent[], visited: readonly Visi
   return [...places.values()];
 }
 
-function isVisited(visited: readonly Visited[], process: string, during: string): boolean {
-  return visited.some((one) => one.process === process && (one.during?.includes(during) ?? true));
+function includes({ process, during, services }: Visited, place: Place): boolean {
+  return (
+    process === place.process && (during?.includes(place.during) ?? true) && (services?.includes(place.service) ?? true)
+  );
 }
 
 function placeOf(command: Invoke, during: string): Place {
@@ -67,6 +70,6 @@ export function boundaryOf({ side, during, operation, service, command, line }: 
 }
 
 /** Places with the same name are one place. */
-function nameOf({ process, during, side, operation, command, service, line }: Place): string {
+export function nameOf({ process, during, side, operation, command, service, line }: Place): string {
   return [process, during, side, operation, command, service, line?.file, line?.line].join(' ');
 }

@@ -57,6 +57,10 @@ class Placing {
   readonly #owners = new Map<string, string | null>();
   readonly #dead = new Set<string>();
   readonly #restarts: Promise<void>[] = [];
+  /** Faults that wait for their process to come to a place. */
+  readonly #waiting = new Set<PlannedFault>();
+  /** By target, when the last fault on it is behind it. */
+  readonly #healed = new Map<string, Promise<void>>();
   /** Links that are going to be severed, and when that is behind them. */
   readonly #losses: { readonly link: string; readonly healed: Promise<void> }[] = [];
   readonly #unlisten: () => void;
@@ -75,7 +79,7 @@ class Placing {
     this.#watching = new Set(faults.map((fault) => this.#awaiting(fault)));
     this.#unlisten = stage.listen((event) => {
       if (event.type === 'life' && event.phase === 'exit') this.#dead.add(event.of);
-      if (event.type === 'life' && event.phase === 'ready') this.#dead.delete(event.of);
+      if (event.type === 'life' && event.phase === 'ready') this.#returned(event.of);
       for (const watch of [...this.#watching]) watch(event);
       if (event.type === 'state') this.#owners.set(placeOf(event), event.owner);
     });
@@ -89,13 +93,23 @@ class Placing {
     await Promise.all(this.#restarts);
   }
 
+  /** A process that is started again knows of no place to stand at. */
+  #returned(process: string): void {
+    this.#dead.delete(process);
+    for (const fault of this.#waiting) if (fault.from.process === process) void this.#standing(fault);
+  }
+
   /** A fault between two commands strikes while the process stands there; then it goes on, where it still can. */
   async #standing(fault: PlannedFault): Promise<void> {
     const { when, process, nth, at } = fault.from;
     if (when === 'start') await this.#place(fault);
     if (when !== 'stands') return;
+    if (at) this.#waiting.add(fault);
     const point = await this.#stage.crashPoint(process, { ...(at ? boundaryOf(at) : {}), nth });
     void point.there.then(async () => {
+      this.#waiting.delete(fault);
+      // The end of the one before would end it, too.
+      await this.#healed.get(fault.target);
       if (!this.#over && !this.#dead.has(fault.target)) await this.#place(fault);
       point.letGo();
     });
@@ -124,6 +138,7 @@ class Placing {
     if (at?.type === 'state') owners.set(placeOf(at), at.owner);
     const isTime = until.moment ? watchFor(until.moment, owners) : () => false;
     const { promise: healed, resolve } = Promise.withResolvers<void>();
+    this.#healed.set(target, healed);
     if (isLoss(fault.kind)) this.#losses.push({ link: target, healed });
     const over = (): void => {
       this.#watching.delete(watch);

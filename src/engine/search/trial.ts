@@ -30,6 +30,8 @@ export interface Attempt {
   readonly place: Place;
   readonly trial: TrialName;
   readonly fault: PlannedFault;
+  /** The fault without which the code does not come to this place. */
+  readonly behind?: PlannedFault;
 }
 
 const kinds: Readonly<Record<TrialName, PlannedKind>> = {
@@ -55,6 +57,15 @@ export function attemptsAt(places: readonly Place[], { each }: Trials): readonly
       return fault ? [{ place, trial: trial.name, fault }] : [];
     }),
   );
+}
+
+/** Each costs a run, and these two find the most. */
+const secondTrials: readonly TrialName[] = ['dies', 'answer-lost'];
+
+/** What is tried at places that the code comes to only after a fault. */
+export function attemptsBehind(behind: PlannedFault, places: readonly Place[], trials: Trials): readonly Attempt[] {
+  const each = trials.each.filter(({ name }) => secondTrials.includes(name));
+  return attemptsAt(places, { ...trials, each }).map((attempt) => ({ ...attempt, behind }));
 }
 
 /** What can be tried on the code of this file: a program of another language has the machine's clock, which nobody sets wrong. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { type Claim, verifyLab } from '../../../src/authoring/verify.ts';
+import type { Claim } from '../../../src/authoring/claim.ts';
+import { verifyLab } from '../../../src/authoring/verify.ts';
 import { isExpected, type Lab, type Scene } from '../../../src/engine/lab.ts';
 import type { Choice, Laboratory } from '../../../src/engine/laboratory.ts';
 import { clients } from '../../../src/engine/participants.ts';

@@ -46,6 +46,17 @@ function verdict(outcome: Verdict['outcome']): Verdict {
   return { type: 'verdict', index: 0, time: 0, outcome, expected: false, sentence, operations: [] };
 }
 
+const dies: HistoryEvent = {
+  type: 'fault',
+  index: 0,
+  time: 0,
+  id: 0,
+  fault: 'kill',
+  phase: 'begin',
+  target: 'A',
+  by: 'scene',
+};
+
 describe('the places of a client’s code', () => {
   it('are before the first command of each operation and after each command, once however often it comes by', () => {
     assert.deepEqual(placesOf(run, trials.visited).map(told), [
@@ -103,25 +114,42 @@ describe('the places of a client’s code', () => {
     assert.equal(new Set(words.map(({ en }) => en)).size, words.length);
   });
 
+  it('are also those that only a fault leads to, which are struck after that fault', () => {
+    const isDel = (event: HistoryEvent): boolean => event.type === 'invoke' && event.operation === 'redis.del';
+    const mapped = (outcome: Verdict['outcome']): { map: PlaceMap; behind: readonly Schedule[] } => {
+      const map = new PlaceMap(trials);
+      map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run.filter((event) => !isDel(event)) });
+      const [death, other] = map.schedules(1).filter(({ faults }) => faults[0]?.kind === 'kill');
+      map.hear(death as Schedule, { verdict: verdict('holds'), events: [dies, ...run] });
+      map.hear(other as Schedule, { verdict: verdict(outcome), events: [dies, ...run] });
+      return { map, behind: map.schedulesBehind(1) };
+    };
+    const { map, behind } = mapped('holds');
+    const first = 'A dies before SET in acquire.';
+    assert.deepEqual(behind.map(({ faults }) => faults.map((fault) => inWords(fault).en)).sort(), [
+      [first, 'A dies after DEL in release.'],
+      [first, "The reply to A's DEL in release is lost."],
+    ]);
+    // The first death is not taken for the second.
+    for (const schedule of behind) map.hear(schedule, { verdict: verdict('holds'), events: [dies] });
+    const last = map.told.places?.at(-1);
+    assert.deepEqual([last?.command, last?.behind?.en], ['DEL', first]);
+    assert.deepEqual(
+      last?.trials.map(({ outcome }) => outcome),
+      ['unreached', 'unreached'],
+    );
+    assert.deepEqual(mapped('violated').behind, []);
+  });
+
   it('have what came of each trial, also of those for which no time was left', () => {
     const map = new PlaceMap(trials);
     map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
     const schedules = map.schedules(1);
     assert.equal(schedules.length, 18);
-    const death: HistoryEvent = {
-      type: 'fault',
-      index: 0,
-      time: 0,
-      id: 0,
-      fault: 'kill',
-      phase: 'begin',
-      target: 'A',
-      by: 'scene',
-    };
     const outcomes = ['holds', 'violated', 'unknown'] as const;
     const deaths = schedules.filter(({ faults }) => faults[0]?.kind === 'kill');
     for (const [i, outcome] of outcomes.entries()) {
-      map.hear(deaths[i] as Schedule, { verdict: verdict(outcome), events: [death] });
+      map.hear(deaths[i] as Schedule, { verdict: verdict(outcome), events: [dies] });
     }
     map.hear(deaths[3] as Schedule, { verdict: verdict('holds'), events: run });
     // In the order of the code, whatever was tried first.

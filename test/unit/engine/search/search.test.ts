@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Schedule } from '../../../../src/engine/search/schedule.ts';
-import { isBroken, patience, type SearchOptions, search } from '../../../../src/engine/search/search.ts';
+import { patience, type SearchOptions, search } from '../../../../src/engine/search/search.ts';
+import { isBroken } from '../../../../src/engine/search/tries.ts';
 import { lockSearch } from '../../../../src/labs/lock-search.ts';
 import { HumanError } from '../../../../src/protocol/errors.ts';
 import type { Verdict } from '../../../../src/protocol/history.ts';
@@ -48,7 +49,7 @@ describe('a search', () => {
     const found = await search(
       options(() => verdict('holds'), {
         room: { width: 2, widened: () => new Promise(() => {}) },
-        first: () => places,
+        rounds: [() => places],
         orders: () => [order],
         async tryOut(schedule) {
           if (tried.push(schedule) === 1) return calm.promise;
@@ -59,6 +60,44 @@ describe('a search', () => {
     );
     assert.deepEqual(tried.slice(1, 5), [order, ...places]);
     assert.equal(found.found && found.schedule, places[2]);
+  });
+
+  describe('in rounds', () => {
+    const from = { when: 'start', process: 'A', nth: 1 } as const;
+    const round = (...targets: string[]): Schedule[] =>
+      targets.map((target) => ({ seed: 1, faults: [{ kind: 'kill', target, from }] }));
+    const [first, second] = [round('A', 'B', 'C'), round('D', 'E')];
+
+    /** Whom the runs struck, as they ended; and when the second round was asked for. */
+    async function played(more: Partial<SearchOptions>, breaks = ''): Promise<string> {
+      const log: string[] = [];
+      const outcome = await search(
+        options(() => verdict('holds'), {
+          room: { width: 2, widened: () => new Promise(() => {}) },
+          rounds: [() => first, () => (log.push('|') ? second : [])],
+          async tryOut({ faults: [fault] }) {
+            await new Promise(setImmediate);
+            log.push(fault?.target ?? '-');
+            return verdict(fault?.target === breaks ? 'violated' : 'holds');
+          },
+          ...more,
+        }),
+      );
+      return `${log.join('')} ${outcome.found}`;
+    }
+
+    it('asks for the next when the one before is over, and leaves nothing to chance where it is brief', async () => {
+      assert.equal(await played({ extent: 'brief' }), '-ABC|DE false');
+    });
+
+    it('ends with the first break where it is brief, and plays that no more', async () => {
+      assert.match(await played({ extent: 'brief' }, 'A'), /^-AB? true$/);
+    });
+
+    it('goes on past its time only where it is to be whole', async () => {
+      assert.equal(await played({ budget: 0 }), '-| false');
+      assert.equal(await played({ budget: 0, extent: 'whole' }), '-ABC|DE false');
+    });
   });
 
   it('ends with the first schedule that breaks the code, shrunk to what breaks it', async () => {
@@ -154,7 +193,7 @@ describe('a search', () => {
             tried.push(schedule);
             return verdict(schedule.faults === breaking?.faults ? 'violated' : 'holds');
           },
-          { first: () => first, most: 6 },
+          { rounds: [() => first], most: 6 },
         ),
       );
       assert.deepEqual(tried[0]?.faults, []);

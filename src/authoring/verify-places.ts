@@ -1,0 +1,36 @@
+/** The part of a lab's proof that is a search: right code survives it, and what is kept for it to find is found. */
+import { resolve } from 'node:path';
+import type { Lab } from '../engine/lab.ts';
+import type { Whose } from '../engine/laboratory.ts';
+import { labsFolder } from '../paths.ts';
+import { mine } from '../protocol/catalogue.ts';
+import { type SearchResult, searchSummary } from '../protocol/search.ts';
+import { answersOf, asFile, searchedAnswersOf } from './answers.ts';
+import { type Claim, unlessUnfit } from './claim.ts';
+
+/**
+ * One search after the other: each has the machine to itself. A wrong answer that a scene has to break is not searched.
+ * @param refuted answers that have been found wanting already, by their ids
+ */
+export async function* verifyPlaces(
+  lab: Lab,
+  search: (code: Whose) => Promise<SearchResult>,
+  refuted: ReadonlySet<string | undefined>,
+): AsyncGenerator<Claim> {
+  const own = (file: string): Promise<SearchResult> => search({ client: mine, mine: resolve(labsFolder, file) });
+  if (lab.clients.some(({ id }) => id === 'reference')) {
+    yield claimOf('reference', 'right', await search({ client: 'reference' }));
+  }
+  yield claimOf('solution', 'right', await own(lab.exercise.solution));
+  const answers = [...answersOf(lab).filter(({ kind }) => kind === 'right'), ...searchedAnswersOf(lab)];
+  for (const { id, kind, file } of answers.filter(({ id }) => !refuted.has(id))) {
+    const searched = asFile(lab, file, own).then((result) => claimOf(id, kind, result));
+    yield await unlessUnfit({ claim: 'places', client: id }, searched);
+  }
+}
+
+function claimOf(client: string, kind: 'right' | 'wrong', result: SearchResult): Claim {
+  const proven = result.found === (kind === 'wrong');
+  const history = result.found ? { history: result.file } : {};
+  return { claim: 'places', client, proven, sentence: searchSummary(result), ...history };
+}

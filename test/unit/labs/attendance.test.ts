@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { setImmediate as turn } from 'node:timers/promises';
+import type { Stage } from '../../../src/engine/stage.ts';
+import { Attendance } from '../../../src/labs/service-search.ts';
+import type { Unrecorded } from '../../../src/protocol/history.ts';
+
+describe('a process that dies in its recovery', () => {
+  it('is missed until it has recovered from that, too', async () => {
+    const listeners: ((event: Unrecorded) => void)[] = [];
+    const stage = { listen: listeners.push.bind(listeners) } as unknown as Stage;
+    let recovery = Promise.withResolvers<void>();
+    const attendance = new Attendance(stage, { A: () => recovery.promise });
+    const lives = (phase: 'exit' | 'ready'): void => listeners[0]?.({ type: 'life', time: 0, of: 'A', phase });
+    lives('exit');
+    const back = attendance.back();
+    lives('ready');
+    lives('exit');
+    recovery.resolve();
+    await turn();
+    assert.equal(attendance.misses('A'), true);
+    recovery = Promise.withResolvers();
+    lives('ready');
+    recovery.resolve();
+    await back;
+    assert.equal(attendance.misses('A'), false);
+  });
+});

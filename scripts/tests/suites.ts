@@ -55,6 +55,8 @@ export const suites: readonly Suite[] = [
     timeout: 60_000,
     limit,
     apart: true,
+    // Each file starts JVMs or keeps clients in endless loops, and the engine works beside it.
+    width: 2,
     // Chromium gives up what it is loading whenever a network comes or goes.
     after: 'e2e',
   },

@@ -45,7 +45,7 @@ export class Faults {
     // A freeze is on record from when it holds, all else from before it strikes.
     if (fault === 'freeze') await effect.strike();
     this.#record(active, 'begin');
-    if (fault !== 'freeze') await effect.strike();
+    if (fault !== 'freeze') await this.#recorder.excusing(effect.strike());
     const over = [...this.#active].filter((other) => other.target === target && effect.ends?.includes(other.fault));
     for (const other of over) this.#end(other);
     if (faults[fault][victim]?.course === 'instant') this.#end(active);
@@ -94,7 +94,7 @@ export class Faults {
 
   async #heal(active: Active): Promise<void> {
     if (!active.effect.heal) return;
-    await active.effect.heal();
+    await this.#recorder.excusing(active.effect.heal());
     this.#end(active);
   }
 

@@ -20,6 +20,9 @@ export class Recorder {
   readonly #unsettled: Unrecorded[] = [];
   readonly #events: HistoryEvent[] = [];
   readonly #listeners = new Set<(event: Unrecorded) => void>();
+  /** Of the waits under way. */
+  readonly #limits = new Set<NodeJS.Timeout>();
+  #excuses = 0;
   readonly #settled: (events: readonly HistoryEvent[]) => void;
   #timer: NodeJS.Timeout | undefined;
 
@@ -91,6 +94,18 @@ export class Recorder {
     return this.#events.toSorted((a, b) => a.time - b.time || a.index - b.index);
   }
 
+  /** Work of the lab's own, such as a server's start: no wait runs out meanwhile, and each has its whole limit again afterwards. */
+  async excusing(work: Promise<void> | void): Promise<void> {
+    if (!work) return;
+    this.#excuses += 1;
+    try {
+      await work;
+    } finally {
+      this.#excuses -= 1;
+      for (const limit of this.#limits) limit.refresh();
+    }
+  }
+
   /**
    * The first event that fits, of those that arrived since `wait.after` (default: from now on).
    * @throws HumanError 'scene-stuck' when it does not come within `limit` ms; the signal's reason when it aborts
@@ -103,6 +118,7 @@ export class Recorder {
     return new Promise((resolve, reject) => {
       const done = (): void => {
         this.#listeners.delete(listener);
+        this.#limits.delete(timer);
         clearTimeout(timer);
         wait.signal.removeEventListener('abort', aborted);
       };
@@ -116,11 +132,13 @@ export class Recorder {
         reject(wait.signal.reason);
       };
       const timer = setTimeout(() => {
+        if (this.#excuses > 0) return;
         done();
         reject(stuck(wait.what, wait.limit));
       }, wait.limit);
       // A scene may end before something comes that it waits for: that keeps no process alive.
       timer.unref();
+      this.#limits.add(timer);
       if (wait.signal.aborted) return aborted();
       wait.signal.addEventListener('abort', aborted);
       this.#listeners.add(listener);

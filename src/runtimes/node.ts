@@ -32,8 +32,8 @@ export interface Running {
   readonly ended: Promise<string>;
 }
 
-/** From the start to the first answer, ms. */
-const readyLimit = 60_000;
+/** From the start to the first answer, ms: a JVM that takes 5 s on an idle machine has taken a minute on a crowded one. */
+const readyLimit = 120_000;
 const tries = 5;
 
 /** It runs, or did, and cannot be talked to. */

@@ -71,7 +71,8 @@ const oldestJava = 17;
 /** An image may have Java 8, which runs no file of source, has its compiler in tools.jar, and knows no `--add-opens`. */
 const startScript = (inImage?: string): string => `set -e
 jars="${inImage ? `${inImage}/*:` : ''}/jars/*"
-java ${quickStart.join(' ')} -cp "$JAVA_HOME/lib/tools.jar:$jars" com.sun.tools.javac.Main -proc:none -encoding UTF-8 -d /tmp /Main.java
+[ -f /tmp/compiled ] || java ${quickStart.join(' ')} -cp "$JAVA_HOME/lib/tools.jar:$jars" com.sun.tools.javac.Main -proc:none -encoding UTF-8 -d /tmp /Main.java
+: > /tmp/compiled
 exec java -XX:+IgnoreUnrecognizedVMOptions "$@" -cp "/tmp:$jars" Main
 `;
 

@@ -1,5 +1,6 @@
 /** Faults on servers of a group: one is cut off from the others, and several come back together. */
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { Faults } from '../../../src/engine/faults.ts';
 import { Recorder } from '../../../src/engine/recorder.ts';
 import { HumanError } from '../../../src/protocol/errors.ts';
@@ -52,6 +53,24 @@ describe('faults on a group of servers', () => {
       told.map(({ fault, phase, target }) => `${fault} ${target} ${phase}`),
       ['cut zookeeper-1 begin', 'cut zookeeper-1 end'],
     );
+  });
+
+  it('do not count the time that a server takes to come back against whoever is waited for', async () => {
+    const { promise: back, resolve: comeBack } = Promise.withResolvers<void>();
+    const { faults, recorder } = faultsOn([server('accounts', { restart: () => back })]);
+    await faults.begin('kill', 'accounts', 'scene');
+    const healed = faults.end('kill', 'accounts');
+    const wait = { what: 'it', limit: 1, signal: new AbortController().signal };
+    const met = recorder.until(({ type }) => type === 'fault', wait);
+    const unmet = assert.rejects(
+      recorder.until(() => false, wait),
+      { code: 'scene-stuck' },
+    );
+    // Timers of one length come in their order: the limits have passed.
+    await delay(1);
+    comeBack();
+    await Promise.all([healed, met]);
+    await Promise.all([unmet, delay(1)]);
   });
 
   it('do not cut what stands alone', async () => {

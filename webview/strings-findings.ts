@@ -15,6 +15,7 @@ const findings: Readonly<Record<string, Text>> = {
   'needless-refusal': text('not served', '本可以成功'),
   'never-gives-up': text('sent without end', '无休止重发'),
   'orphan-node': text('orphan node', '孤儿节点'),
+  'message-overtaken': text('out of order', '顺序乱了'),
   overtaken: text('overtaken', '被插队'),
   'permission-denied': text('permission denied', '没有权限'),
   'poison-blocks-others': text('blocked by one message', '被一条消息堵住'),

@@ -7,7 +7,7 @@ import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { serviceName } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
 import { explainAnswer } from './explain-answer.ts';
-import { explainEarlyEntry } from './explain-queue.ts';
+import { explainEarlyEntry, explainOldSession } from './explain-queue.ts';
 import type { Explanation } from './explanation.ts';
 import { blame } from './explanation.ts';
 import { acquisitionsOf } from './grants.ts';
@@ -31,7 +31,8 @@ export function explainExclusion(
   violation: Overlap,
 ): Explanation | undefined {
   const operations = operationsOf(events);
-  const early = explainEarlyEntry(events, operations, key, violation);
+  const early =
+    explainOldSession(events, operations, key, violation) ?? explainEarlyEntry(events, operations, key, violation);
   if (early !== undefined) return early;
   const ungranted = explainUngranted(events, operations, key, violation);
   if (ungranted !== undefined) return ungranted;

@@ -5,6 +5,7 @@ import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import type { Explanation } from './explanation.ts';
 import { blame } from './explanation.ts';
+import { acquisitionsOf, isOfOldSession, lastAnswerOf } from './grants.ts';
 import type { Hold, Overlap } from './mutual-exclusion.ts';
 import type { Operations } from './operations.ts';
 import type { QueueNode } from './queue.ts';
@@ -36,6 +37,26 @@ export function explainEarlyEntry(
     return { cause: before ? tookForItsTurn(process, before, ahead) : gotInBehind(process, ahead), ...line };
   }
   return undefined;
+}
+
+/** Explains that the first had gone to work on a node of a session that it had given up; undefined when it had not. */
+export function explainOldSession(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  key: string,
+  { first: { op, process } }: Overlap,
+): Explanation | undefined {
+  const grant = acquisitionsOf(events, key).find(({ invoke }) => invoke.op === op)?.grant;
+  const answer = lastAnswerOf(operations, op);
+  if (!answer || !grant?.gone || !isOfOldSession(grant, answer)) return undefined;
+  const at = formatDuration(grant.gone.at);
+  return {
+    cause: text(
+      `${process} had begun another session, and took the node of its old one for its own. That node went with the old session at ${at}.`,
+      `${process} 已经换了新会话，却把旧会话的节点当成了自己的。旧会话在 ${at} 结束，这个节点也跟着没了。`,
+    ),
+    ...blame(operations, answer.op),
+  };
 }
 
 function gotInBehind(process: string, ahead: QueueNode): Text {

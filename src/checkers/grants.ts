@@ -3,7 +3,7 @@
  * for how long, and whether it was given back, is read from what the server said of the key, never from the client.
  */
 import type { Completion, HistoryEvent, ServerState } from '../protocol/history.ts';
-import type { Operation } from './operations.ts';
+import type { Operation, Operations } from './operations.ts';
 import { operationsOf, statesOf } from './operations.ts';
 
 /** The server's word comes over a connection of its own, and so much later than the client's at the most, ns. */
@@ -34,9 +34,9 @@ export interface Acquisition extends Operation {
 export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Acquisition[] {
   const grants = grantsOf(statesOf(events, key));
   const free = new Set(grants);
-  const asked = [...operationsOf(events).values()].filter(
-    ({ invoke }) => invoke.operation === 'acquire' && invoke.key === key,
-  );
+  const hasSessions = grants.some(({ state }) => state.session);
+  const operations = operationsOf(events);
+  const asked = [...operations.values()].filter(({ invoke }) => invoke.operation === 'acquire' && invoke.key === key);
   const won = asked.filter(
     (operation): operation is Operation & { completion: Completion } => operation.completion?.type === 'ok',
   );
@@ -45,10 +45,13 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
     .map((operation) => {
       const { process, time } = operation.invoke;
       const next = asked.find(({ invoke }) => invoke.process === process && invoke.time > time)?.invoke.time;
-      const grant = grantFor(operation, [...free], next ?? Number.POSITIVE_INFINITY);
+      const answer = hasSessions ? lastAnswerOf(operations, operation.invoke.op) : undefined;
+      const grant = grantFor(operation, [...free], next ?? Number.POSITIVE_INFINITY, answer?.session);
       if (grant) {
         free.delete(grant);
-        if (grant.leaseEnd === Number.POSITIVE_INFINITY)
+        // The end of a session that it had left takes nothing from it that it would hear of.
+        if (isOfOldSession(grant, answer)) grant.leaseEnd = Number.POSITIVE_INFINITY;
+        else if (grant.leaseEnd === Number.POSITIVE_INFINITY)
           grant.leaseEnd = leaseByClock(operation.completion, grant.state);
       }
       return { ...operation, grant };
@@ -60,6 +63,20 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
     grant.leaseEnd = Math.min(grant.leaseEnd, next?.completion.time ?? Number.POSITIVE_INFINITY);
   }
   return acquisitions;
+}
+
+/** The last answer that an acquire has had. */
+export function lastAnswerOf(operations: Operations, acquire: number): Completion | undefined {
+  const won = operations.get(acquire)?.completion?.time ?? 0;
+  return [...operations.values()].findLast(
+    ({ invoke, completion }) => invoke.parent === acquire && completion?.type === 'ok' && completion.time <= won,
+  )?.completion;
+}
+
+/** Whether an acquire's last answer came in another session than that of its node, while that one was not over yet. */
+export function isOfOldSession({ state, gone }: Grant, answer: Completion | undefined): boolean {
+  if (!state.session || !answer?.session || gone?.cause !== 'closeSession') return false;
+  return answer.session !== state.session && answer.time < gone.at;
 }
 
 /**
@@ -117,11 +134,13 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
 /**
  * The grant that an acquire has won: made while it was under way, and not for another process.
  * @param next when its process asked for the key again, ns: what was granted after that belongs to that acquire
+ * @param session the one that it was in at last
  */
 function grantFor(
   { invoke, completion }: Operation & { completion: Completion },
   grants: readonly Grant[],
   next: number,
+  session: string | undefined,
 ): Grant | undefined {
   const possible = grants.filter(
     ({ state }) =>
@@ -130,7 +149,8 @@ function grantFor(
       (state.owner === null || state.owner === invoke.process),
   );
   const own = possible.filter(({ state }) => state.owner === invoke.process);
-  const [likely] = [own, possible].filter(({ length }) => length > 0);
+  const inSession = own.filter(({ state }) => session !== undefined && state.session === session);
+  const [likely] = [inSession, own, possible].filter(({ length }) => length > 0);
   // One that was granted, lost and granted again has the last, of which the server's word may come after the client's.
   const before = likely?.findLast(({ state }) => state.time <= completion.time);
   const after = likely?.find(({ state }) => state.time > completion.time && state.time < next);

@@ -30,6 +30,8 @@ export interface Command<T> {
   readonly inOrder?: boolean;
   /** What the history tells of the reply; by default all of it, as far as JSON can carry it. */
   told?(reply: T): unknown;
+  /** The client's session at that server, now. */
+  session?(): string;
   /** Whether an error means that the command was certainly not carried out; any other leaves that open. */
   refused?(error: Error): boolean;
 }
@@ -167,6 +169,7 @@ export class Tracer {
       line,
       parent,
       told = plain,
+      session,
       refused = isRefusal,
     }: Command<T> & { readonly parent: number },
     send: (notice: Notice, op?: number) => Promise<T>,
@@ -189,7 +192,14 @@ export class Tracer {
       this.#emit({ type: 'watch', time: this.now(), ...watched, key: about, event });
     const sent = send(notice, op);
     sent.then(
-      (reply) => this.#emit({ type: 'ok', time: this.now(), ...fields, value: told(reply) }),
+      (reply) =>
+        this.#emit({
+          type: 'ok',
+          time: this.now(),
+          ...fields,
+          value: told(reply),
+          ...(session && { session: session() }),
+        }),
       (error: Error) =>
         this.#emit({ type: refused(error) ? 'fail' : 'info', time: this.now(), ...fields, error: error.message }),
     );

@@ -9,10 +9,11 @@ import type { Cast } from './cast.ts';
 import { CrashPoint, type Where } from './crash-point.ts';
 import type { Faults } from './faults.ts';
 import type { Recorder } from './recorder.ts';
+import { stateOf } from './state.ts';
 import { isStuck, stuck } from './stuck.ts';
 import { troubleError } from './trouble.ts';
 
-/** No event of a scene takes longer, ms: a lease is 1.5 s, a start of a server below 5 s. */
+/** No event of a scene takes longer, ms: a lease is 1.5 s. The time that a server takes to come back does not count. */
 const patience = 15_000;
 /** Who steps through code has all the time that a timer can be set to, ms. */
 const endless = 2 ** 31 - 1;
@@ -90,6 +91,14 @@ export class Stage {
   /** Has every service say now what it holds, and resolves when all have: who listens has heard it by then. */
   look(): Promise<void> {
     return this.#look();
+  }
+
+  /** As {@link look}, and the history has it with this time where a service has no `key`: of that no server speaks. */
+  async lookFor(service: string, key: string): Promise<void> {
+    await this.#look();
+    if (this.lastWord(service, key) !== null) return;
+    const seen = { key, value: null, left: null, cause: 'seen' };
+    this.#recorder.record(stateOf(service, seen, this.#recorder.now(), this.#cast.owners));
   }
 
   /**

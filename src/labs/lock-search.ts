@@ -13,7 +13,8 @@ import type { Trials } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import type { Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import { lateWrite, partition } from './lock-situations.ts';
+import { lateTurns, lateWrite, partition, sessionInDoubt, slowWork } from './lock-situations.ts';
+import { type Stillness, untilStandstill } from './lock-standstill.ts';
 import { rounds, type Task, Turns } from './lock-turns.ts';
 
 export interface LockSearch {
@@ -59,6 +60,8 @@ export function lockSearch(search: LockSearch): Workload {
   /** For so long a holder that is not heard keeps the lock, ms. */
   const kept = sessionTimeout ?? lease;
   const asked = sessionTimeout === undefined ? lease : 0;
+  const task = { ms: work.least, lease: asked };
+  const stillness = { key, service: services[0] ?? '', quiet: kept + slack };
   return {
     processes: clients('lock', ...processes),
     watch: [key, ...(protects ? [protects.watch] : []), ...(follower ? ['replication'] : [])],
@@ -69,12 +72,12 @@ export function lockSearch(search: LockSearch): Workload {
     ],
     trials: trialsOn(services, kept, sessionTimeout !== undefined),
     // Of several servers each gets a command at once, and the bound would be over before anything is decided.
-    ...(services.length === 1
-      ? { race: raceFor(key, { ms: work.least, lease: 2 * asked }, writes, kept + slack) }
-      : {}),
+    ...(services.length === 1 ? { race: raceFor(stillness, { ms: work.least, lease: 2 * asked }, writes) } : {}),
     situations: [
       ...(services.length > 1 ? [partition(key, services, lease)] : []),
-      ...(protects ? [lateWrite(key, protects.service, { ms: work.least, lease: asked }, kept + slack)] : []),
+      ...(sessionTimeout === undefined ? [] : [sessionInDoubt(stillness, sessionTimeout, writes)]),
+      ...(protects ? [lateWrite(stillness, protects.service, task), ...lateTurns(stillness, task)] : []),
+      ...(protects && asked > 0 && !follower ? slowWork(stillness, asked, protects) : []),
     ],
     async play(stage, random, calm) {
       const tasksFor = (name: string): Task[] => {
@@ -90,45 +93,38 @@ export function lockSearch(search: LockSearch): Workload {
       const turns = stage.clients.map(
         (client) => new Turns(stage, key, { client, tasks: tasksFor(client.name), writes }),
       );
-      const standstill = watchForStandstill(stage, kept + slack);
       const done = (): boolean => turns.every(({ enough }) => enough);
-      try {
+      await untilStandstill(stage, stillness, async (standstill) => {
         const taking: Promise<void>[] = [];
         for (const one of turns) {
           const stepped = firstStep(stage);
           taking.push(one.take(done));
-          await Promise.race([stepped, taking.at(-1), standstill.reached]);
+          await Promise.race([stepped, taking.at(-1), standstill]);
         }
-        await Promise.race([Promise.all(taking), standstill.reached]);
+        await Promise.all(taking);
         // Nobody waits any more, and somebody comes again.
-        for (const one of calm ? turns : []) await Promise.race([one.takeOnce(), standstill.reached]);
-      } finally {
-        standstill.end();
-      }
+        for (const one of calm ? turns : []) await one.takeOnce();
+      });
     },
     judge: (events) => judge(events, search, kept + slack - 100),
   };
 }
 
-/** A and B come for the lock at once. @param quiet it ends when nothing has happened for so long, ms */
-function raceFor(key: string, task: Task, writes: boolean, quiet: number): Race {
+/** A and B come for the lock at once. */
+function raceFor(stillness: Stillness, task: Task, writes: boolean): Race {
   return {
     rivals: [{ process: 'A' }, { process: 'B' }],
     // A queue takes more commands than a lease does.
     commands: task.lease === 0 ? 5 : 3,
     alike: true,
-    async play(stage) {
-      const standstill = watchForStandstill(stage, quiet);
-      const take = (name: string): Promise<void> =>
-        Promise.race([
-          new Turns(stage, key, { client: stage.client(name), tasks: [task], writes }).takeOnce(),
-          standstill.reached,
-        ]);
-      // What is done only the first time, as a script that is loaded, is done by then.
-      await take('C');
-      await Promise.all(['A', 'B'].map(take));
-      standstill.end();
-    },
+    play: (stage) =>
+      untilStandstill(stage, stillness, async () => {
+        const take = (name: string): Promise<void> =>
+          new Turns(stage, stillness.key, { client: stage.client(name), tasks: [task], writes }).takeOnce();
+        // What is done only the first time, as a script that is loaded, is done by then.
+        await take('C');
+        await Promise.all(['A', 'B'].map(take));
+      }),
   };
 }
 
@@ -161,24 +157,6 @@ function firstStep(stage: Stage): Promise<void> {
     resolve();
   });
   return promise;
-}
-
-/** Resolves when no client has begun or ended anything, and no fault either, for longer than any of them can need. */
-function watchForStandstill(stage: Stage, quiet: number): { readonly reached: Promise<void>; end(): void } {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, quiet);
-  const unlisten = stage.listen((event) => {
-    const isProgress = event.type === 'fault' || event.type === 'life' || ('op' in event && event.parent === undefined);
-    if (isProgress) timer.refresh();
-  });
-  stage.signal.addEventListener('abort', () => resolve(), { once: true });
-  return {
-    reached: promise,
-    end: () => {
-      unlisten();
-      clearTimeout(timer);
-    },
-  };
 }
 
 const acquires: MomentRange = { when: 'begins', operation: 'acquire', upTo: rounds.least };
@@ -236,7 +214,7 @@ function trialsOn(services: readonly string[], kept: number, hasSession: boolean
       { process: 'B', during: ['acquire'], ...ends },
     ],
     each: [
-      { name: 'answer-lost', links, until: { reply: true, most: kept } },
+      { name: 'answer-lost', links, until: { replies: 1, most: kept } },
       // No lease ends what a lost request leaves behind.
       ...(hasSession ? [{ name: 'requests-lost', links, until: { most: kept / 10 } } as const] : []),
       { name: 'clock-ahead' },

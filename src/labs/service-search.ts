@@ -51,6 +51,8 @@ interface Course {
   readonly callers?: readonly string[];
   /** Links on which an answer may be lost. */
   readonly answers: readonly string[];
+  /** On these, so many answers in a row may be lost, too. */
+  readonly again?: { readonly links: readonly string[]; readonly replies: number };
   /** Links that may fall silent, for `most` ms: longer than whoever asks waits for an answer. */
   readonly silent?: readonly string[];
   /** Servers of an ensemble that may lose the others, and until when. */
@@ -64,6 +66,7 @@ export function trialsOn({
   processes,
   callers = [],
   answers,
+  again = { links: [], replies: 0 },
   silent = [],
   servers = [],
   apart = { most: 0 },
@@ -72,8 +75,9 @@ export function trialsOn({
   // What breaks most comes first: a search may end before it has tried all.
   const each: Trial[] = [
     { name: 'cut-off', servers, until: apart },
-    { name: 'answer-lost', links: answers, until: { reply: true, most: 2 * down } },
+    { name: 'answer-lost', links: answers, until: { replies: 1, most: 2 * down } },
     { name: 'dies', processes, until: { most: down } },
+    { name: 'answers-lost', links: again.links, until: { replies: again.replies, most: 2 * long } },
     { name: 'requests-lost', links: silent, until: { most } },
     { name: 'stands-still', processes, until: { most: long } },
     { name: 'clock-ahead', processes },

@@ -111,6 +111,8 @@ export class Link {
       reset(client);
       reset(server);
     }
+    // What they have held is held no more, though their sockets say so only later.
+    this.#connections.clear();
   }
 
   /** Connects somebody to the link's target, who has come by its port or by another way. */

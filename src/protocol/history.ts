@@ -102,6 +102,8 @@ export const completion = v.object({
   fence: v.optional(v.string()),
   /** A lock with a lease is held from `from` (when the winning request was sent) for `length` ns at the most. */
   lease: v.optional(v.object({ from: time, length: time })),
+  /** Of an answer by ZooKeeper: the client's session in which it came, hexadecimal. */
+  session: v.optional(v.string()),
   /** What the client was told. */
   error: v.optional(v.string()),
 });

@@ -6,13 +6,13 @@ import { type Text, text } from './text.ts';
 const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
 
 export const trialNames = [
-  ...(['dies', 'stands-still', 'pauses', 'answer-lost', 'requests-lost'] as const),
+  ...(['dies', 'stands-still', 'pauses', 'answer-lost', 'answers-lost', 'requests-lost'] as const),
   ...(['silence', 'edge-silence', 'long-silence', 'clock-ahead', 'clock-behind'] as const),
   'cut-off',
 ] as const;
 /**
  * dies: the process is killed there. pauses, stands-still: it does nothing for a while, and for longer than what it has can last.
- * answer-lost: the command is carried out, and its answer never comes. requests-lost: for a while nothing that is sent arrives, however
+ * answer-lost: the command is carried out, and its answer never comes; answers-lost: nor do those of many tries more. requests-lost: for a while nothing that is sent arrives, however
  * often it is tried. silence, edge-silence, long-silence: whom the command goes to
  * is out of reach for a while, for just as long as what the process has can last, and for longer. clock-ahead, clock-behind: the
  * process has the wrong time, in the whole run; that is told at its first place. cut-off: the server that it asks has lost the others.
@@ -68,6 +68,7 @@ export const trialWords: Readonly<Record<TrialName, Text>> = {
   'stands-still': text('stands still for long', '长时间停顿'),
   pauses: text('pauses', '短暂停顿'),
   'answer-lost': text('loses the answer', '丢失回复'),
+  'answers-lost': text('loses answer after answer', '接连丢失回复'),
   'requests-lost': text('loses all that it sends', '发出的请求全部丢失'),
   silence: text('gets no answer', '短时间没有应答'),
   'edge-silence': text('gets no answer until its session ends', '直到会话到期才有应答'),
@@ -77,6 +78,7 @@ export const trialWords: Readonly<Record<TrialName, Text>> = {
   'cut-off': text('asks a server that is cut off from the others', '所问的节点与其他节点断开'),
 };
 
+const lostAnswer = text('a lost answer', '回复丢失');
 const [pause, silence, clock] = [text('pause', '停顿'), text('silence', '没有应答'), text('a wrong clock', '时钟不准')];
 
 /** What a trial is a case of, for a sentence that lists what was tried. */
@@ -84,7 +86,8 @@ const trialKinds: Readonly<Record<TrialName, Text>> = {
   dies: text('death', '宕机'),
   'stands-still': pause,
   pauses: pause,
-  'answer-lost': text('a lost answer', '回复丢失'),
+  'answer-lost': lostAnswer,
+  'answers-lost': lostAnswer,
   'requests-lost': silence,
   silence,
   'edge-silence': silence,

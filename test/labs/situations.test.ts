@@ -1,44 +1,120 @@
-/** The situations and the races of searches by themselves, on real servers: no place is struck. */
+/** Each way in which a search makes a moment, by itself, on real servers. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sourceOf } from '../../src/authoring/answers.ts';
+import type { Lab } from '../../src/engine/lab.ts';
 import { labs } from '../../src/labs/index.ts';
 import { labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
+import type { TrialName } from '../../src/protocol/places.ts';
 import { testLaboratory } from '../support/laboratory.ts';
+import { narrowed } from '../support/narrowed.ts';
 
 const never = new AbortController().signal;
 
-const cases = [
-  { id: 'saga', answer: 'recovers-only-one', most: 2, found: /^coordinator dies in the midst of two orders/ },
-  { id: 'two-phase-commit', answer: 'last-decision-wins', most: 72, found: /in this order: .*standby INSERT/ },
+interface Case {
+  readonly id: string;
+  readonly answer: string;
+  /** What is tried at each place; without any, only situations and orders are played. */
+  readonly trials?: readonly TrialName[];
+  /** Of the verdict; several where that depends on which place is struck first. */
+  readonly names: readonly string[];
+  readonly found: RegExp;
+}
+
+const cases: readonly Case[] = [
+  {
+    id: 'saga',
+    answer: 'searched/recovers-only-one',
+    names: ['left-open'],
+    found: /^coordinator dies in the midst of two orders/,
+  },
+  {
+    id: 'saga',
+    answer: 'searched/marks-what-it-recovers',
+    trials: ['dies'],
+    names: ['left-open', 'half-done'],
+    found: /dies .* in order.*dies .* in recover/,
+  },
+  {
+    id: 'saga',
+    answer: 'wrong/compensates-what-it-knows',
+    trials: ['answers-lost'],
+    names: ['left-open', 'half-done'],
+    found: /9 replies to coordinator are lost/,
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/last-decision-wins',
+    names: ['half-done'],
+    found: /in this order: .*standby INSERT/,
+  },
+  {
+    id: 'zk-sequential-lock',
+    answer: 'searched/one-name-for-all-sessions',
+    names: ['held-by-two'],
+    found: /begins another while the server still keeps/,
+  },
+  {
+    id: 'lease-pause',
+    answer: 'searched/watchdog-ends-quietly',
+    names: ['lost-while-working'],
+    found: /one renewal is lost/,
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/handles-a-batch-at-once',
+    names: ['message-overtaken'],
+    found: /pile up/,
+  },
+  {
+    id: 'best-effort-notification',
+    answer: 'wrong/an-error-is-an-answer',
+    names: ['services-disagree'],
+    found: /loses its database/,
+  },
+  {
+    id: 'redis-or-zookeeper',
+    answer: 'wrong/no-timed-retry',
+    trials: ['dies'],
+    names: ['waited-in-vain'],
+    found: /^. dies/,
+  },
 ];
 
-describe('what no single fault brings about', function () {
+/** The lab with no more of its search than a case is about. */
+function cutDown(lab: Lab, { trials, found }: Case): Lab {
+  assert.ok(lab.search);
+  const { race, situations = [], ...search } = narrowed(lab, ...(trials ?? [])).search ?? lab.search;
+  if (trials) return { ...lab, search };
+  const fitting = situations.filter(({ words }) => found.test(words.en));
+  return {
+    ...lab,
+    search: { ...search, play: async () => {}, situations: fitting, ...(race && fitting.length === 0 ? { race } : {}) },
+  };
+}
+
+describe('a moment that no scene makes', function () {
   this.timeout(400_000);
 
-  for (const { id, answer, most, found } of cases) {
+  for (const one of cases) {
+    const { id, answer, names, found } = one;
     it(`breaks ${answer} of ${id}, and is told`, async () => {
-      const lab = labs.find((one) => one.id === id);
-      assert.ok(lab?.search);
-      const search = { ...lab.search, faults: [], trials: { visited: [], each: [] }, play: async () => {} };
+      const lab = labs.find((known) => known.id === id);
+      assert.ok(lab);
       const folder = await mkdtemp(join(tmpdir(), 'dlab-situations-'));
       const file = join(folder, `${id}.ts`);
-      await writeFile(file, sourceOf(lab, join(labsFolder, id, 'answers', 'searched', `${answer}.diff`)));
-      const laboratory = await testLaboratory([{ ...lab, search }], { runtime: 'processes', historyFolder: folder });
+      await writeFile(file, sourceOf(lab, join(labsFolder, id, 'answers', `${answer}.diff`)));
+      const laboratory = await testLaboratory([cutDown(lab, one)], { runtime: 'processes', historyFolder: folder });
       try {
         await laboratory.open(id, never, () => {});
-        const result = await laboratory.search(
-          { client: mine, mine: file },
-          { seconds: 200, seed: 1, most },
-          never,
-          () => {},
-        );
+        const limits = { seconds: 200, seed: 1, extent: 'brief' } as const;
+        const result = await laboratory.search({ client: mine, mine: file }, limits, never, () => {});
         assert.ok(result.found);
-        assert.equal(result.verdict.outcome, 'violated');
-        assert.match(result.shrunk[0]?.en ?? '', found);
+        assert.ok(names.includes(result.verdict.name ?? ''), result.verdict.name);
+        assert.match(result.shrunk.map(({ en }) => en).join(' '), found);
       } finally {
         await laboratory.close();
         await rm(folder, { recursive: true });

@@ -76,6 +76,8 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
     room: options.room,
     async tryOut(schedule, ends) {
       const tried = await options.tryOut(frugalScene(workload, schedule), ends);
+      // A run that was ended has tried nothing.
+      ends.throwIfAborted();
       if (isBroken(tried.verdict)) broke.set(tried.verdict, tried);
       map.hear(schedule, tried);
       orders?.hear(schedule, tried);

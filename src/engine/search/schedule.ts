@@ -32,8 +32,8 @@ export interface PlannedFault {
 
 export interface End {
   readonly moment?: Moment;
-  /** Of replies that are held: it ends as soon as there is one. */
-  readonly reply?: boolean;
+  /** Of replies that are held: it ends as soon as there have been so many. */
+  readonly replies?: number;
   /** Ends it at the latest so long after its beginning, ms: what else ends it may never come. */
   readonly most: number;
 }

@@ -33,7 +33,11 @@ export function scheduledScene(workload: Workload, schedule: Schedule): Scene {
         await placing.end();
       }
     },
-    judge: (events) => workload.judge(events),
+    judge(events) {
+      const judgement = workload.judge(events);
+      const more = judgement.outcome === 'violated' ? undefined : schedule.situation?.judge?.(events);
+      return more?.outcome === 'violated' ? more : judgement;
+    },
   };
 }
 
@@ -141,7 +145,7 @@ class Placing {
     this.#healed.set(target, healed);
     if (isLoss(fault.kind)) this.#losses.push({ link: target, healed });
     const over = (): void => {
-      this.#watching.delete(watch);
+      if (!this.#watching.delete(watch)) return;
       clearTimeout(timer);
       this.#timers.delete(timer);
       placed.then(() => this.#heal(fault)).then(resolve, () => resolve());
@@ -150,10 +154,19 @@ class Placing {
       if (isTime(event)) over();
     };
     this.#watching.add(watch);
-    if (until.reply) void this.#stage.held(fault.target).then(over);
+    if (until.replies) void this.#lose(target, until.replies, () => this.#watching.has(watch)).then(over);
     const timer = setTimeout(over, until.most);
     this.#timers.add(timer);
     return settled;
+  }
+
+  /** Resolves when the last of so many replies is held; each before it has gone with its connection. */
+  async #lose(link: string, replies: number, lasts: () => boolean): Promise<void> {
+    await this.#stage.held(link);
+    for (let lost = 1; lost < replies && !this.#over && lasts(); lost++) {
+      await this.#stage.fault('sever', link);
+      await this.#stage.held(link);
+    }
   }
 
   async #heal({ kind, target }: PlannedFault): Promise<void> {

@@ -1,3 +1,5 @@
+import type { Judgement } from '../../checkers/judgement.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
 import type { Text } from '../../protocol/text.ts';
 import type { Stage } from '../stage.ts';
 
@@ -7,4 +9,6 @@ export interface Situation {
   readonly words: Text;
   /** Comes to its end whatever the clients do. */
   play(stage: Stage): Promise<void>;
+  /** What is asked beyond what the workload's judge asks; undefined: nothing is wrong. */
+  judge?(events: readonly HistoryEvent[]): Judgement | undefined;
 }

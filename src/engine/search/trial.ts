@@ -39,6 +39,7 @@ const kinds: Readonly<Record<TrialName, PlannedKind>> = {
   'stands-still': 'freeze',
   pauses: 'freeze',
   'answer-lost': 'lose',
+  'answers-lost': 'lose',
   'requests-lost': 'drop',
   silence: 'cut',
   'edge-silence': 'cut',

@@ -61,6 +61,12 @@ function atPlace({ kind, target, until }: PlannedFault, { process, during, side,
         spaced(`${process}在${where['zh-cn']}卡住${length['zh-cn']}。`),
       );
     case 'lose':
+      if ((until?.replies ?? 1) > 1) {
+        return text(
+          `From ${command} in ${during} on, ${until?.replies} replies to ${process} are lost in a row.`,
+          spaced(`从${during}的${command}起，给${process}的回复连续丢了${until?.replies}次。`),
+        );
+      }
       return text(
         `The reply to ${process}'s ${command} in ${during} is lost.`,
         spaced(`${process}在${during}中发出${command}，回复丢失。`),

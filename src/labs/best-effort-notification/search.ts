@@ -1,16 +1,18 @@
 /** The workload on which a sender and a receiver are searched for what breaks them: payments, a refund, and a query at the end. */
 
+import type { Judgement } from '../../checkers/judgement.ts';
 import type { Race } from '../../engine/search/race.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { over, trialsOn } from '../service-search.ts';
 import { Desk, link, receiver, sender } from './desk.ts';
 import { judge } from './judge.ts';
 import type { Payment } from './naive.ts';
-import { payment } from './payments.ts';
+import { payment, rowOf } from './payments.ts';
 
 /** As many boundaries between commands as a sender passes with three notices, or a receiver that takes them in. */
 const boundaries = 30;
@@ -84,9 +86,23 @@ export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workl
     situations: [lastNoticeFails],
     trials,
     race,
-    judge,
+    judge: judgeUnderFaults,
     play: (stage) => new Course(stage).play(),
   };
+}
+
+/** The receiver's query is for what the sender has given up: it does not make up for a notice that was forgotten. */
+function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
+  const judgement = judge(events);
+  const query = events.findIndex((event) => event.type === 'invoke' && event.operation === 'reconcile');
+  const before = events.slice(0, query);
+  const isTold = before.some((event) => event.type === 'invoke' && event.operation === 'run');
+  const isGivenUp = before.some(
+    (event) => event.type === 'state' && rowOf<{ state: string }>('notification', event)?.state === 'given up',
+  );
+  if (judgement.outcome === 'violated' || query === -1 || !isTold || isGivenUp) return judgement;
+  const told = judge(before);
+  return told.name === 'services-disagree' ? told : judgement;
 }
 
 /** One run: who dies is waited for, and what was struck is asked for again. */
@@ -119,6 +135,7 @@ class Course {
       await this.#desk.refund(first).catch(() => {});
     }
     await this.#again(() => this.#desk.settled());
+    await this.#desk.quiet();
     await this.#again(async () => {
       await this.#stage.client(receiver).ask('reconcile', {}).ok();
     });

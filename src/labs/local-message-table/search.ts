@@ -1,13 +1,17 @@
 /** The workload on which a sender and a receiver are searched for what breaks them: orders, and one more when the faults are over. */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import { effectsOf, type Wanted } from '../../checkers/effects.ts';
+import { judgeKeyOrder } from '../../checkers/judge-key-order.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
+import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
 import { askedAtOnce } from '../situations.ts';
-import { order, ordered, withdrawn } from '../withdrawals.ts';
+import { type Order, order, ordered, withdrawn } from '../withdrawals.ts';
 import { judge } from './judge.ts';
 import { ShopFloor } from './shop-floor.ts';
 
@@ -34,6 +38,39 @@ function wanted(events: readonly HistoryEvent[]): Wanted[] {
   return all.map((one, i) => (i > last ? { ...one, certain: false } : one));
 }
 
+/** A message that has had no effect after so long waits for the one before it; no event tells that. ms */
+const patience = 500;
+const queue = [order(1), order(2), order(3)] as const;
+
+const backlog: Situation = {
+  words: text(
+    'Messages of one customer pile up, and one of them is slow.',
+    '同一位顾客的消息积压了好几条，其中一条处理得很慢。',
+  ),
+  async play(stage) {
+    const floor = new ShopFloor(stage);
+    const [first, slow, last] = queue;
+    const pointOf = ({ id }: Order) =>
+      stage.crashPoint('stock-service', { side: 'before', service: 'inventory', words: id });
+    const [busy, standing] = [await pointOf(first), await pointOf(slow)];
+    for (const process of ['relay', 'stock-service']) floor.run(process);
+    for (const one of queue) await floor.ask(one).ok();
+    await stage.look();
+    await floor.until(() => floor.isAllSent, 'all messages are sent');
+    busy.letGo();
+    const overtaken = floor.until(() => floor.isWithdrawn(last), `${last.id} is handled`);
+    await Promise.race([standing.there.then(() => delay(patience)), overtaken]);
+    standing.letGo();
+    await floor.until(() => floor.isSettled(last), `${last.id} and all before it are handled`);
+  },
+  judge: (events) =>
+    judgeKeyOrder(
+      events,
+      withdrawn,
+      queue.map(({ id }) => id),
+    ),
+};
+
 export function messageTableSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
   return {
     ...base,
@@ -44,7 +81,7 @@ export function messageTableSearch(base: Pick<Workload, 'processes' | 'watch'>):
       answers: ['order-service', 'relay'].flatMap((process) => [`${process}>orders`, `${process}>broker`]),
     }),
     judge: (events) => judge(events, wanted),
-    situations: [askedAtOnce('order-service', 'order', (stage) => play(stage, [[1, 2]]))],
+    situations: [askedAtOnce('order-service', 'order', (stage) => play(stage, [[1, 2]])), backlog],
     play: (stage) => play(stage, [[1], [2], [3]]),
   };
 }

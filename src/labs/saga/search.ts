@@ -22,6 +22,8 @@ const databases = { 'order-service': 'orders', 'stock-service': 'inventory', 'ac
 const links = services.map((service) => `coordinator>${service}`);
 /** Longer than a call waits, ms. */
 const silence = 2600;
+/** Who was not answered so often in a row may leave an order to a person. */
+const patience = 10;
 
 /**
  * The coordinator's log is always there: without it nobody can carry out anything. No service dies, since nothing is said
@@ -45,7 +47,13 @@ export function sagaSearch(base: Pick<Workload, 'processes' | 'watch'>, requests
   return {
     ...base,
     faults,
-    trials: trialsOn({ processes: ['coordinator'], answers: links, silent: links, most: silence }),
+    trials: trialsOn({
+      processes: ['coordinator'],
+      answers: links,
+      again: { links, replies: patience - 1 },
+      silent: links,
+      most: silence,
+    }),
     situations: [
       {
         words: text('coordinator dies in the midst of two orders.', 'coordinator 宕机时，手上有两笔订单没做完。'),
@@ -96,9 +104,6 @@ async function dieAndRecover(stage: Stage): Promise<void> {
   await over(stage.client('coordinator').ask('recover', {}));
   await attendance.quiet('coordinator', ...services);
 }
-
-/** Who was not answered so often in a row may leave an order to a person. */
-const patience = 10;
 
 /** As all orders are judged, but for one that the coordinator is at still, or that it could not reach a service for. */
 function judge(events: readonly HistoryEvent[]): Judgement {

@@ -36,6 +36,7 @@ function traced(client: ZooKeeper, tracer: Tracer, service: string): ZooKeeper {
         service,
         key: String(args[0]),
         args: args.filter((arg) => arg !== undefined),
+        session: () => client.session,
         refused: (error) => !(error as ZooKeeperError).sent || (error as ZooKeeperError).answered,
         ...(told ? { told } : {}),
       },

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { judgeKeyOrder } from '../../../src/checkers/judge-key-order.ts';
 import { judgePoison, type PoisonOptions } from '../../../src/checkers/judge-poison.ts';
 import { found } from './found.ts';
 import { ServicesScript } from './services-script.ts';
@@ -31,6 +32,15 @@ function tried(times: number, ...effects: readonly string[]): ServicesScript {
   });
   return script;
 }
+
+describe('messages of one key', () => {
+  it('take effect in their order, whatever those of other keys do', () => {
+    assert.equal(judgeKeyOrder(tried(0, 'o-4', 'o-1', 'o-2').events, options.effect, ['o-1', 'o-2', 'o-3']), undefined);
+    const judgement = judgeKeyOrder(tried(0, 'o-1', 'o-3', 'o-2').events, options.effect, ['o-1', 'o-2', 'o-3']);
+    assert.ok(judgement);
+    assert.deepEqual([found(judgement), judgement.line?.line], ['message-overtaken', 44]);
+  });
+});
 
 describe('what becomes of a poison message', () => {
   it('is that others wait behind it', () => {

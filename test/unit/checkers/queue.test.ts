@@ -7,6 +7,7 @@ import { judgeOrder } from '../../../src/checkers/judge-order.ts';
 import { judgeOrphan } from '../../../src/checkers/judge-orphan.ts';
 import { judgeSessionEnd } from '../../../src/checkers/judge-session-end.ts';
 import { judgeStopped } from '../../../src/checkers/judge-stopped.ts';
+import type { Judgement } from '../../../src/checkers/judgement.ts';
 import { queueOf } from '../../../src/checkers/queue.ts';
 import { found } from './found.ts';
 import { key, Script } from './script.ts';
@@ -64,6 +65,23 @@ describe('a queue of znodes on a history', () => {
     assert.equal(found(judgement), 'held-by-two');
     assert.notEqual(judgement.guilty, undefined);
     assert.equal(judgeLock(deadWaiter(false).events, key, judgeExclusion).outcome, 'holds');
+  });
+
+  it('does not end a hold with a session that its holder had left before', () => {
+    const judged = (session: string): Judgement => {
+      const script = new Script();
+      const a = stand(script, 0, 'A', 'A');
+      const b = stand(script, 10, 'B', 'A');
+      script.end(1750, script.invoke(1748, 'A', 'zookeeper.children', { parent: a, line: 8 }), 'ok', { session });
+      script.end(1751, a, 'ok');
+      script.znode(3030, 'A-node', null, 'B', 'closeSession');
+      script.end(3035, b, 'ok');
+      leave(script, 3200, 'B', null);
+      return judgeLock(script.events, key, judgeExclusion);
+    };
+    assert.equal(judged('0xA').outcome, 'holds');
+    const judgement = judged('0xA2');
+    assert.deepEqual([found(judgement), judgement.line?.line], ['held-by-two', 8]);
   });
 
   it('ends a hold with the session, not later', () => {

@@ -62,6 +62,14 @@ describe('a link', () => {
     await until('the answer', () => answers === 'HELLO');
   });
 
+  it('holds nothing any more as soon as it is severed', async () => {
+    link.hold('replies');
+    client.write('a');
+    await link.held('replies');
+    link.sever();
+    assert.equal(link.waiting('replies'), 0);
+  });
+
   it('holds replies while requests arrive, and lets them go in order', async () => {
     link.hold('replies');
     client.write('a');

@@ -32,7 +32,7 @@ const run = [
 const trials: Trials = {
   visited: [{ process: 'A' }, { process: 'B', during: ['acquire'] }],
   each: [
-    { name: 'answer-lost', links: ['A>store'], until: { reply: true, most: 100 } },
+    { name: 'answer-lost', links: ['A>store'], until: { replies: 1, most: 100 } },
     { name: 'dies' },
     { name: 'clock-ahead', processes: ['A'] },
     { name: 'stands-still', until: { moment: { when: 'others', operation: 'acquire', nth: 1 }, most: 900 } },

@@ -1,0 +1,39 @@
+/** Messages of one key take effect in the order in which they were sent. */
+import type { HistoryEvent } from '../protocol/history.ts';
+import { text } from '../protocol/text.ts';
+import { commandOf } from './changes.ts';
+import { type EffectIn, effectsOf } from './effects.ts';
+import { blame } from './explanation.ts';
+import type { Judgement } from './judgement.ts';
+import { operationsOf } from './operations.ts';
+
+/** @param sent ids of messages of one key, in their order; undefined: none has overtaken another */
+export function judgeKeyOrder(
+  events: readonly HistoryEvent[],
+  effect: EffectIn,
+  sent: readonly string[],
+): Judgement | undefined {
+  const found = effectsOf(events, effect).filter(({ id }) => sent.includes(id));
+  for (const [i, early] of found.entries()) {
+    const late = found.slice(i).find(({ id }) => sent.indexOf(id) < sent.indexOf(early.id));
+    if (!late) continue;
+    const operations = operationsOf(events);
+    const command = commandOf(operations, early.state)?.invoke;
+    return {
+      outcome: 'violated',
+      name: 'message-overtaken',
+      sentence: text(
+        `${early.id} took effect before ${late.id}, which has the same key and was sent first.`,
+        `${early.id} 抢在 ${late.id} 前面生效了，可两条消息的 key 相同，先发的是 ${late.id}。`,
+      ),
+      cause: text(
+        'They were handled side by side. Of one key, begin the next message only when the last is done.',
+        '两条消息是并发处理的。同一个 key 的消息，要等上一条处理完，才能处理下一条。',
+      ),
+      operations: command?.parent === undefined ? [] : [command.parent],
+      ...(command ? blame(operations, command.op) : {}),
+      interval: { from: early.state.time, to: late.state.time },
+    };
+  }
+  return undefined;
+}

@@ -1,7 +1,7 @@
 /**
  * Searches the answers of a lab for what breaks them, as a learner's code is searched, and says at which places it does:
  * `npm run test:places -- <lab> [--seconds 60] [--brief] [file…]`, on processes; `--brief` leaves out chance, and ends with the first break.
- * Exit code 1 when a right one broke, or a wrong one held.
+ * Exit code 1 when a right one broke, or a wrong one held that `docs/search.md` does not leave to a scene.
  * Of other files those are wrong that lie in a folder `wrong` or `searched`.
  */
 
@@ -17,6 +17,7 @@ import { placeWords, tallyOf, trialWords } from '../src/protocol/places.ts';
 import type { SearchResult } from '../src/protocol/search.ts';
 import { sweep } from '../src/runtimes/leftovers.ts';
 import { testLaboratory } from '../test/support/laboratory.ts';
+import { leftToScenes } from './left-to-scenes.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -31,8 +32,9 @@ if (!lab || !(seconds > 0)) {
   process.stderr.write(`usage: npm run test:places -- <${ids}> [--seconds 60] [--brief] [file…]\n`);
   process.exit(2);
 }
+const left = new Set(leftToScenes().flatMap((one) => (one.lab === lab.id ? one.answer : [])));
 const answers = [
-  ...[...answersOf(lab), ...searchedAnswersOf(lab)].map(({ file }) => file),
+  ...[...answersOf(lab), ...searchedAnswersOf(lab)].filter((answer) => !left.has(answer.id)).map(({ file }) => file),
   join(labsFolder, lab.exercise.solution),
 ];
 const files = named.length > 0 ? named.map((file) => resolve(file)) : answers;

@@ -14,6 +14,12 @@ import { interruptible } from './interruption.ts';
 import type { Note } from './note.ts';
 import { language, wrongUse } from './usage.ts';
 
+/** @throws HumanError 'wrong-use' unless the call names one code */
+export function demandCode({ client, command }: { client?: string; command?: string }): void {
+  if (client !== undefined || command !== undefined) return;
+  throw wrongUse(text('Say whose code: --client <file.ts>.', '请指明是谁的代码：--client <文件.ts>。'));
+}
+
 /**
  * The named client's, that of a library, a file's, a command's, or each client's in turn.
  * @throws HumanError 'unknown-client', 'no-file', 'unfit-library'; what is wrong when a library cannot be built

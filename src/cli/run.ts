@@ -1,6 +1,7 @@
 import { dirname, resolve, sep } from 'node:path';
-import { findScene } from '../engine/lookup.ts';
+import { findScene, noSearch } from '../engine/lookup.ts';
 import type { Judged } from '../engine/player.ts';
+import { newSeed } from '../engine/search/random.ts';
 import { readHistory } from '../history/read.ts';
 import { labsFolder, pageFolder } from '../paths.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
@@ -8,10 +9,11 @@ import type { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 import { sharePage } from '../sharing/page.ts';
 import { parse } from './arguments.ts';
-import { codeOf } from './code.ts';
+import { codeOf, demandCode } from './code.ts';
 import { inLaboratory } from './laboratory.ts';
 import { allLabs, knownLab, labNamed } from './labs.ts';
 import { noteTaker } from './note.ts';
+import { searchLines } from './search-lines.ts';
 import { readSettings } from './settings.ts';
 import { language, wrongUse } from './usage.ts';
 
@@ -22,16 +24,19 @@ const options = {
   runtime: { type: 'string' },
   settings: { type: 'string' },
   html: { type: 'string' },
+  places: { type: 'boolean' },
   json: { type: 'boolean' },
 } as const;
 
-/** `dlab run <lab>`: 0 when every verdict is as the lab says, 1 when one is not. */
+/** `dlab run <lab>`: 0 when every verdict is as the lab says, 1 when one is not, or `--places` breaks the code. */
 export async function run(args: string[]): Promise<number> {
   const { values, positionals } = parse(args, options, ['<lab>']);
   const settings = await readSettings(values.settings, values.runtime);
   const id = positionals[0] ?? '';
   const all = await allLabs();
   const lab = labNamed(all, id);
+  if (values.places) demandCode(values);
+  if (values.places && lab && !lab.search) throw noSearch(id);
   const scenes = lab && (values.scene === undefined ? lab.scenes : [findScene(lab, values.scene)]);
   const note = noteTaker(values.json);
   const clients = lab && (await codeOf(lab, values, note));
@@ -45,10 +50,12 @@ export async function run(args: string[]): Promise<number> {
     const runs = wanted.map((choice) => laboratory.runAside(choice, ends));
     for (const running of runs) running.catch(() => {});
     let unexpected = 0;
+    let holds = true;
     try {
       for (const [i, running] of runs.entries()) {
         const judged = await running;
         if (!judged.verdict.expected) unexpected++;
+        holds &&= judged.verdict.outcome === 'holds';
         const { scene = '', client = '' } = wanted[i] ?? {};
         if (values.html !== undefined) await writePage(judged.file, values.html, knownLab(all, id), wanted[i]?.mine);
         const page = values.html === undefined ? {} : { page: resolve(values.html) };
@@ -58,6 +65,15 @@ export async function run(args: string[]): Promise<number> {
       }
     } finally {
       over.abort();
+    }
+    const [whose] = clients ?? [];
+    if (values.places && holds && whose) {
+      const limits = { seconds: settings.search.seconds, seed: newSeed(), extent: 'whole' } as const;
+      const result = await laboratory.search(whose, limits, signal, (words) => note(words[language]));
+      note('');
+      const about = { lab: id, client: values.client ?? values.command ?? '', runtime: runtime() };
+      process.stdout.write(searchLines(about, result, values.json));
+      if (result.found) return 1;
     }
     return unexpected === 0 ? 0 : 1;
   });

@@ -30,7 +30,8 @@ export const usage: Text = text(
        --runtime auto|containers|processes|external
        --settings <file>         the settings of the extension as JSON, or VS Code's settings.json
        --html <file>             one run as a page that opens anywhere, without a network
-       --json                    one JSON line a scene
+       --places                  if the scenes hold, goes on as break does, until every place is tried
+       --json                    one JSON line a scene, and that of break for --places
   dlab break <lab> --client <file.ts>
                                  searches for faults that break the code, and plays the fewest back
        --seconds <n>             how long to search (default: 60)
@@ -67,7 +68,8 @@ Exit code: 0 when every verdict is as the lab says (break: when nothing broke th
        --runtime auto|containers|processes|external
        --settings <文件>         JSON 格式的扩展设置，也可以是 VS Code 的 settings.json
        --html <文件>             把一次运行写成网页，断网也能打开
-       --json                    每个场景输出一行 JSON
+       --places                  场景都守住后，像 break 那样接着搜索，直到每一处都试过
+       --json                    每个场景输出一行 JSON；--places 再加一行，和 break 的一样
   dlab break <实验> --client <文件.ts>
                                  搜索能攻破这份代码的故障，并重放其中最少的一组
        --seconds <秒>            搜索多久（默认 60）

@@ -8,6 +8,7 @@ import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import type { OrdersJudge } from './orders-judge.ts';
 import { Attendance, openKeys, over, trialsOn } from './service-search.ts';
+import { unhindered } from './situations.ts';
 
 /** As many boundaries between commands as one order has, asked one after the other; two orders have twice as many. */
 const boundaries = 36;
@@ -26,7 +27,7 @@ export interface Ordering extends Pick<Workload, 'processes' | 'watch'> {
   readonly databases: readonly string[];
   readonly judge: OrdersJudge;
   /** Asks the coordinator for an order. */
-  order(stage: Stage, id: string): Operation;
+  order(stage: Stage, id: string, quantity?: number): Operation;
 }
 
 export function ordersSearch({ databases, judge, order, ...base }: Ordering): Workload {
@@ -46,6 +47,14 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
       answers: [...links, ...databases.map((database) => `standby>${database}`)],
     }),
     situations: [
+      unhindered(
+        async (stage) => {
+          await over(order(stage, 'order-1'));
+          // More than the customer has: a database votes against it.
+          await over(order(stage, 'order-2', 4));
+        },
+        (events) => judge.done(events, 'order-1'),
+      ),
       {
         words: text('A second order comes before the first is decided.', '第一笔订单还没拍板，第二笔就来了。'),
         async play(stage) {

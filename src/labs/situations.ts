@@ -31,6 +31,16 @@ export function askedAtOnce(process: string, during: string, play: Situation['pl
   };
 }
 
+/** Code that refuses everything survives every fault. @param judge asks that the first order was carried out */
+export function unhindered(play: Situation['play'], judge: NonNullable<Situation['judge']>): Situation {
+  return {
+    words: text('Orders come, and nothing fails.', '正常下单，没有任何故障。'),
+    play,
+    // A search waits only briefly for a call, and one that had no answer in time is a hindrance.
+    judge: (events) => (events.some(({ type }) => type === 'info') ? undefined : judge(events)),
+  };
+}
+
 /** Lets so much time pass that what is tidied up 'after a few seconds' is gone. */
 export function muchLater({ signal }: Stage): Promise<void> {
   return delay(6000, undefined, { signal });

@@ -91,6 +91,29 @@ describe('dlab break', function () {
     assert.match(out, /\n {4}A release, before EVAL: .*dies.*\n {4}--seed \d+\n$/s);
   });
 
+  it('goes on from scenes that hold to the places with run --places, and not from one that breaks', async () => {
+    const played = async (scene: string): Promise<[number | null, ...Record<string, unknown>[]]> => {
+      const { code, out } = await dlab(
+        ...(['C', 'run', 'redis-lock', '--scene', scene, '--client', 'naive', '--places', '--json'] as const),
+        ...['--runtime', 'processes'],
+      );
+      return [
+        code,
+        ...out
+          .trim()
+          .split('\n')
+          .map((line) => JSON.parse(line)),
+      ];
+    };
+    const scene = (outcome: string): string =>
+      redisLock.scenes.find(({ expect }) => expect.naive === outcome)?.id ?? '';
+    const [code, held, searched] = await played(scene('holds'));
+    assert.deepEqual([code, held?.verdict, searched?.found, searched?.client], [1, 'holds', true, 'naive']);
+    assert.match(JSON.stringify(searched?.places), /"outcome":"broke"/);
+    const [expected, ...lines] = await played(scene('violated'));
+    assert.deepEqual([expected, lines.map(({ verdict }) => verdict)], [0, ['violated']]);
+  });
+
   for (const [what, args, message] of [
     ['no client', ['redis-lock'], /Say whose code/],
     ['a missing file', ['redis-lock', '--client', './nowhere.ts'], /There is no file/],

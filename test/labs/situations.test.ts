@@ -51,6 +51,7 @@ const cases: readonly Case[] = [
     names: ['half-done'],
     found: /in this order: .*standby INSERT/,
   },
+  { id: 'two-phase-commit', answer: 'wrong/never-orders', names: ['needless-refusal'], found: /nothing fails/ },
   {
     id: 'zk-sequential-lock',
     answer: 'searched/one-name-for-all-sessions',

@@ -8,8 +8,8 @@ import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
-import { muchLater } from '../situations.ts';
-import { judgeOrders } from './reading.ts';
+import { muchLater, unhindered } from '../situations.ts';
+import { judgeOrders, judgeOrdersWith } from './reading.ts';
 
 /** As many boundaries as three orders have. */
 const boundaries = 30;
@@ -43,7 +43,10 @@ const faults: readonly FaultRange[] = [
 ];
 
 /** @param requests what is ordered, one after the other */
-export function sagaSearch(base: Pick<Workload, 'processes' | 'watch'>, requests: readonly object[]): Workload {
+export function sagaSearch(
+  base: Pick<Workload, 'processes' | 'watch'>,
+  requests: readonly { readonly id: string }[],
+): Workload {
   return {
     ...base,
     faults,
@@ -55,6 +58,10 @@ export function sagaSearch(base: Pick<Workload, 'processes' | 'watch'>, requests
       most: silence,
     }),
     situations: [
+      unhindered(
+        async (stage) => void (await over(stage.client('coordinator').ask('order', requests[0]))),
+        (events) => judgeOrdersWith(events, requests[0]?.id ?? ''),
+      ),
       {
         words: text('coordinator dies in the midst of two orders.', 'coordinator 宕机时，手上有两笔订单没做完。'),
         async play(stage) {

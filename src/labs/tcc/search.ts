@@ -9,8 +9,8 @@ import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
-import { askedAtOnce, muchLater } from '../situations.ts';
-import { judgeOrders } from './reading.ts';
+import { askedAtOnce, muchLater, unhindered } from '../situations.ts';
+import { judgeOrders, judgeOrdersWith } from './reading.ts';
 import { branchOf, judgeReservations } from './reservations.ts';
 import { rowOf } from './rows.ts';
 
@@ -57,6 +57,10 @@ export function tccSearch(
     }),
     judge,
     situations: [
+      unhindered(
+        (stage) => play(stage, [['order-1']]),
+        (events) => judgeOrdersWith(events, 'order-1'),
+      ),
       askedAtOnce('account-service', 'try', (stage) => play(stage, [['order-1', 'order-2']])),
       {
         words: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),

@@ -48,6 +48,20 @@ function at({ line }: Trouble): Text {
   return text(` at ${place}`, `（${place}）`);
 }
 
+function nextOfUnloaded(error: string): Text {
+  const [, what, name] = /Cannot find (package|module) '([^']+)'/.exec(error) ?? [];
+  if (what === 'package') {
+    return text(`Install it in your project: npm install ${name}`, `请在你的项目里安装它：npm install ${name}`);
+  }
+  if (what === 'module') {
+    return text(
+      "Check the path. An import names its file with the ending: './helper.ts'.",
+      "请检查路径。import 要写上文件的扩展名，比如 './helper.ts'。",
+    );
+  }
+  return text('Mend that, save, and run it again.', '改好后保存，再运行一次。');
+}
+
 function nextOfThrown({ error }: Trouble): Text {
   const missing = /No module named '([\w.]+)'/.exec(error ?? '')?.[1];
   if (missing !== undefined) {
@@ -66,10 +80,7 @@ function nextOfThrown({ error }: Trouble): Text {
 const words: Readonly<Record<TroubleKind, (trouble: Trouble) => { sentence: Text; next: Text }>> = {
   'does-not-compile': ({ error }) => ({
     sentence: text(`The code does not compile: ${error}`, `代码无法编译：${error}`),
-    next: text(
-      'Only types that can be erased are allowed: no enum, no namespace, no parameter property.',
-      '只能使用可擦除的类型语法：不支持 enum、namespace 和参数属性。',
-    ),
+    next: nextOfUnloaded(error),
   }),
   'does-not-fit': ({ error }) => ({
     sentence: text(`The code does not fit its role: ${error}`, `代码不符合角色的要求：${error}`),

@@ -3,10 +3,9 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sourceOf } from '../../src/authoring/answers.ts';
+import { answersOf, searchedAnswersOf, sourceOf } from '../../src/authoring/answers.ts';
 import type { Lab } from '../../src/engine/lab.ts';
 import { labs } from '../../src/labs/index.ts';
-import { labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { TrialName } from '../../src/protocol/places.ts';
 import { testLaboratory } from '../support/laboratory.ts';
@@ -105,9 +104,11 @@ describe('a moment that no scene makes', function () {
     it(`breaks ${answer} of ${id}, and is told`, async () => {
       const lab = labs.find((known) => known.id === id);
       assert.ok(lab);
+      const code = [...answersOf(lab), ...searchedAnswersOf(lab)].find((known) => known.id === answer);
+      assert.ok(code);
       const folder = await mkdtemp(join(tmpdir(), 'dlab-situations-'));
       const file = join(folder, `${id}.ts`);
-      await writeFile(file, sourceOf(lab, join(labsFolder, id, 'answers', `${answer}.diff`)));
+      await writeFile(file, sourceOf(lab, code.file));
       const laboratory = await testLaboratory([cutDown(lab, one)], { runtime: 'processes', historyFolder: folder });
       try {
         await laboratory.open(id, never, () => {});

@@ -4,13 +4,12 @@ import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
 import type { Completion, Invoke, ServerState, Unrecorded } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
-import { within } from '../servers/limit.ts';
 import type { Cast } from './cast.ts';
 import { CrashPoint, type Where } from './crash-point.ts';
 import type { Faults } from './faults.ts';
 import type { Recorder } from './recorder.ts';
 import { stateOf } from './state.ts';
-import { isStuck, stuck } from './stuck.ts';
+import { isStuck } from './stuck.ts';
 import { troubleError } from './trouble.ts';
 
 /** No event of a scene takes longer, ms: a lease is 1.5 s. The time that a server takes to come back does not count. */
@@ -242,8 +241,11 @@ export class Actor {
   connects(service: string): Promise<void> {
     if (this.#stage.faultless) return Promise.resolve();
     const { limit, signal } = this.#stage.bounds;
-    const connected = this.#cast.connects(this.name, service);
-    const back = within(limit, connected, () => stuck(`${this.name} connects to ${service}`, limit), signal);
+    const over = new AbortController();
+    const wait = { what: `${this.name} connects to ${service}`, limit, signal: AbortSignal.any([signal, over.signal]) };
+    // No event tells of a connection, but the limit is the recorder's: that leaves out the time of a server's start.
+    const late = this.#recorder.until(() => false, wait).then(() => {});
+    const back = Promise.race([this.#cast.connects(this.name, service), late]).finally(() => over.abort());
     // A scene may end, or fail, before it looks at this.
     back.catch(() => {});
     return back;

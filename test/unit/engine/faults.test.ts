@@ -1,8 +1,9 @@
 /** Faults on servers of a group: one is cut off from the others, and several come back together. */
 import assert from 'node:assert/strict';
-import { setTimeout as delay } from 'node:timers/promises';
+import type { Cast } from '../../../src/engine/cast.ts';
 import { Faults } from '../../../src/engine/faults.ts';
 import { Recorder } from '../../../src/engine/recorder.ts';
+import { Stage } from '../../../src/engine/stage.ts';
 import { HumanError } from '../../../src/protocol/errors.ts';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
@@ -66,11 +67,17 @@ describe('faults on a group of servers', () => {
       recorder.until(() => false, wait),
       { code: 'scene-stuck' },
     );
-    // Timers of one length come in their order: the limits have passed.
-    await delay(1);
+    const cast = { clients: new Map([['A', {}]]), connects: () => healed } as unknown as Cast;
+    const stage = new Stage({ cast, faults, recorder, signal: wait.signal, look: nothing, patient: false });
+    Object.defineProperty(stage, 'bounds', { value: wait });
+    const connected = stage.client('A').connects('accounts');
+    // The same wait, begun last and with no excuse, has run out: so would the others have.
+    await assert.rejects(
+      new Recorder(() => {}).until(() => false, wait),
+      { code: 'scene-stuck' },
+    );
     comeBack();
-    await Promise.all([healed, met]);
-    await Promise.all([unmet, delay(1)]);
+    await Promise.all([healed, met, connected, unmet]);
   });
 
   it('do not cut what stands alone', async () => {

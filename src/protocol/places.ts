@@ -107,7 +107,7 @@ export function kindsOf(trials: TriedPlace['trials']): Text {
 
 /** How the code comes to a place that is behind a fault. */
 export function wayWords(behind: Text): Text {
-  return text(`It comes here after this: ${behind.en}`, `出了这个故障才会走到这里：${behind['zh-cn']}`);
+  return text(`Reached only after a fault. ${behind.en}`, `出了这个故障才会走到这里：${behind['zh-cn']}`);
 }
 
 /** Where a place is, in a few words. */

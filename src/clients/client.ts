@@ -12,6 +12,7 @@ import { callsThrough } from './calls.ts';
 import { setClock } from './clock.ts';
 import { connectorOf } from './connectors.ts';
 import { signalPrograms } from './programs/running.ts';
+import { rest } from './rest.ts';
 import { lockRole } from './roles/lock.ts';
 import { partRole } from './roles/part.ts';
 import { Misfit, type Role, type RoleContext, type RoleFactory } from './roles/role.ts';
@@ -152,6 +153,16 @@ function freeze(): void {
   send({ type: 'thawed' });
 }
 
+/** Ends all that belongs to the run, and tells when that is done: then other clients can be loaded. */
+async function leave(): Promise<void> {
+  for (const { tracer } of members.values()) tracer.end();
+  members.clear();
+  turns?.end();
+  turns = undefined;
+  await rest();
+  send({ type: 'left' });
+}
+
 function receive(message: ToClient): void {
   switch (message.type) {
     case 'load':
@@ -182,6 +193,9 @@ function receive(message: ToClient): void {
       break;
     case 'freeze':
       freeze();
+      break;
+    case 'leave':
+      void leave();
       break;
   }
 }

@@ -48,7 +48,7 @@ export async function connectDatabase<Client>(
   tracer: Tracer,
   service: string,
 ): Promise<Database> {
-  const pool = new Pool(driver, () => driver.open(link, tracer));
+  const pool = new Pool(driver, () => tracer.unlessOver(() => driver.open(link, tracer)));
   pool.giveBack(await pool.take());
   return databaseOn(pool, driver, tracer, service);
 }

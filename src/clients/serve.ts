@@ -37,6 +37,7 @@ export async function serveCalls(role: Role, token: string, tracer: Tracer): Pro
   });
   // It keeps nobody alive: a client ends with the lab process.
   server.unref();
+  tracer.atEnd(() => server.close());
   return (server.address() as AddressInfo).port;
 }
 

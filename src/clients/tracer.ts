@@ -56,6 +56,8 @@ export class Tracer {
   readonly points: CrashPoints;
   #commands: number;
   #lastSent = 0;
+  #isOver = false;
+  readonly #atEnd = new Set<() => void>();
 
   /**
    * @param labs folder of the labs: lines of their files are told relative to it
@@ -70,14 +72,44 @@ export class Tracer {
     this.#labs = options.labs;
     this.#offset = firstCommand * (options.ordinal + 1);
     this.#commands = options.firstCommand ?? 0;
-    this.#send = send;
-    this.points = new CrashPoints((id, at) => send({ type: 'stands', client: this.name, id, at }));
+    this.#send = (message) => {
+      if (!this.#isOver) send(message);
+    };
+    this.points = new CrashPoints((id, at) => this.#send({ type: 'stands', client: this.name, id, at }));
   }
 
   /** The run begins: its clock has this zero. */
   begin(epoch: bigint): void {
     this.#epoch = epoch;
   }
+
+  /** The run is over, and the process stays: nothing more is told, and the client's code stands for good at its next command. */
+  end(): void {
+    this.#isOver = true;
+    for (const close of this.#atEnd) close();
+  }
+
+  /** Has something closed at the {@link end}. What it returns takes that back. */
+  atEnd(close: () => void): () => void {
+    if (this.#isOver) close();
+    this.#atEnd.add(close);
+    return () => this.#atEnd.delete(close);
+  }
+
+  /** Does something, unless the run is over: then whoever waits for it does so for good. */
+  unlessOver<T>(act: () => Promise<T>): Promise<T> {
+    return this.#isOver ? never() : act();
+  }
+
+  /** Resolves after so many ms; never, when the run is over first. */
+  readonly pause = (ms: number): Promise<void> =>
+    new Promise((resolve) => {
+      const timer = setTimeout(() => {
+        forget();
+        resolve();
+      }, ms);
+      const forget = this.atEnd(() => clearTimeout(timer));
+    });
 
   /** Now, ns since the run began. */
   now(): number {
@@ -148,6 +180,7 @@ export class Tracer {
    * A command outside any operation (a library's own greeting) is not recorded.
    */
   command<T>(command: Command<T>, send: (notice: Notice, op?: number) => Promise<T>): Promise<T> {
+    if (this.#isOver) return never();
     const current = this.#current.getStore();
     if (current === undefined) return send(() => {});
     const { op: parent, operation: during } = current;
@@ -221,6 +254,8 @@ export class Tracer {
     return error instanceof Error ? ownLine(String(error.stack ?? ''), this.#labs) : undefined;
   }
 }
+
+const never = <T>(): Promise<T> => new Promise(() => {});
 
 /** What an error says; anything can be thrown. */
 export function messageOf(error: unknown): string {

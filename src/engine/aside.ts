@@ -1,6 +1,7 @@
 /** Runs that nobody watches: those that are played for their verdict, and those of a search. */
 import { rm } from 'node:fs/promises';
 import type { SearchResult } from '../protocol/search.ts';
+import { KeptClients } from './kept-clients.ts';
 import type { Judged, Play, Player } from './player.ts';
 import { isOutput } from './player.ts';
 import { type BreakOptions, breakCode, type Evidence } from './search/break-code.ts';
@@ -8,7 +9,7 @@ import type { Services } from './services.ts';
 import type { SideBySide } from './side-by-side.ts';
 
 /** What is to be played; where, and beside how many, is found here. */
-export type AsidePlay = Omit<Play, 'services' | 'alone' | 'signal'>;
+export type AsidePlay = Omit<Play, 'services' | 'alone' | 'kept' | 'signal'>;
 
 export interface AsideSearch
   extends Pick<BreakOptions, 'workload' | 'seed' | 'seconds' | 'most' | 'extent' | 'progress' | 'found' | 'map'> {
@@ -21,6 +22,7 @@ export interface AsideSearch
 export class Aside {
   readonly #sideBySide: SideBySide;
   readonly #player: Player;
+  readonly #kept = new KeptClients();
 
   constructor(sideBySide: SideBySide, player: Player) {
     this.#sideBySide = sideBySide;
@@ -36,7 +38,7 @@ export class Aside {
   async run(play: AsidePlay, signal: AbortSignal, unexpected: (evidence: Evidence) => void): Promise<Judged> {
     const ended = await this.#sideBySide.play(play.lab, signal, async (services, alone) => {
       const began = performance.now();
-      const tried = await this.#player.tryOut({ ...play, services, alone, signal });
+      const tried = await this.#player.tryOut({ ...play, services, alone, kept: this.#kept, signal });
       return { ...tried, duration: Math.round(performance.now() - began) };
     });
     signal.throwIfAborted();
@@ -53,7 +55,7 @@ export class Aside {
       room: this.#sideBySide,
       tryOut: (scene, over) =>
         this.#sideBySide.play(play.lab, over, (own, alone) =>
-          this.#player.tryOut({ ...play, scene, services: own, alone, signal: over }),
+          this.#player.tryOut({ ...play, scene, services: own, alone, kept: this.#kept, signal: over }),
         ),
       play: async (scene, keeps) => {
         const judged = await this.#player.play({ ...play, scene, services, signal });
@@ -67,8 +69,13 @@ export class Aside {
     });
   }
 
-  /** Stops the servers that only these runs have used. */
+  /** Ends the clients that wait for another run. */
+  dismiss(): Promise<void> {
+    return this.#kept.close();
+  }
+
+  /** Ends the clients and stops the servers that only these runs have used. */
   async close(): Promise<void> {
-    await this.#sideBySide.close();
+    await Promise.all([this.dismiss(), this.#sideBySide.close()]);
   }
 }

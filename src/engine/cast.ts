@@ -49,6 +49,8 @@ const loading = 15_000;
 const building = 100_000;
 /** Who steps through code has all the time that a timer can be set to, ms. */
 const endless = 2 ** 31 - 1;
+/** The mark of a process that starts no other, and may outlast its run. */
+const ours = 'ours';
 
 export class Cast {
   readonly clients = new Map<string, ClientProcess>();
@@ -63,6 +65,8 @@ export class Cast {
   readonly #hanging = new Map<string, NodeJS.Timeout>();
   /** Who waits for a client to connect to a service, by 'A>redis'. */
   readonly #connecting = new Map<string, PromiseWithResolvers<void>>();
+  /** Processes in which nothing runs but the code of our labs. */
+  readonly #ours = new Set<ClientProcess>();
   readonly #loaded = new Set<string>();
   readonly #mark = randomBytes(12).toString('hex');
   readonly #points = new PlacedPoints();
@@ -73,6 +77,7 @@ export class Cast {
   readonly #ports = new Map<string, number>();
   #recorder: Recorder | undefined;
   #operations = 0;
+  #hasStrangers = false;
 
   constructor(options: CastOptions) {
     this.#options = options;
@@ -161,25 +166,35 @@ export class Cast {
     return waiting.promise;
   }
 
-  /** Ends all clients, and what they have started; resolves when the last is gone. */
+  /** Ends all clients, and what they have started; resolves when the last is gone. Ours are kept where that is asked for, and all went well. */
   async dismiss(): Promise<void> {
+    const { kept, signal } = this.#options;
     this.#recorder = undefined;
     for (const timer of this.#hanging.values()) clearTimeout(timer);
     for (const loaded of this.#waiting.values()) loaded(runOver());
-    await Promise.all([...this.clients.values()].map((client) => client.kill()));
+    const ends = [...new Set(this.clients.values())].map((client) => {
+      if (!kept || signal.aborted || !this.#ours.has(client)) return client.kill();
+      return void kept.keep(client);
+    });
+    await Promise.all(ends);
+    if (!this.#hasStrangers) return;
     await endStrays(this.#mark).catch((error) =>
       this.#options.log(`what clients started could not be ended: ${error}`),
     );
   }
 
-  /** Forks a process for these clients; what it says without a name is the first one's. */
+  /** Finds or forks a process for these clients; what it says without a name is the first one's. */
   #fork(participants: readonly Participant[]): void {
-    const { processes, log, client, debug } = this.#options;
+    const { log, client, debug } = this.#options;
     const names = namesOf(participants);
     const [first = ''] = names;
     const watchdog = debug !== undefined || participants.some((participant) => isStrange(participant, client));
     const mark = this.#mark + randomBytes(4).toString('hex');
-    const forked = new ClientProcess(mark, watchdog, {
+    const isOurs = !watchdog && isModule(client.file);
+    const forked = isOurs ? (this.#options.kept?.take() ?? this.#forked(ours, false)) : this.#forked(mark, watchdog);
+    if (isOurs) this.#ours.add(forked);
+    else this.#hasStrangers = true;
+    forked.join({
       message: (message) => {
         // What a process says when another has its place comes too late.
         if (this.clients.get(first) !== forked) return;
@@ -194,13 +209,11 @@ export class Cast {
         for (const name of names) this.#paused(name, paused);
       },
       exit: (reason, why) => {
-        if (forked.pid !== undefined) processes.ended(forked.pid);
         // A program dies with its client; what is left after that goes with the run.
         if (this.#recorder && !isModule(client.file)) endStrays(mark).catch(() => {});
         for (const name of names) this.#exit(name, reason, why);
       },
     });
-    if (forked.pid !== undefined) processes.begun(forked.pid);
     for (const participant of participants) {
       const { name } = participant;
       this.clients.set(name, forked);
@@ -208,6 +221,16 @@ export class Cast {
       const firstCommand = this.#nextCommand.get(name) ?? 0;
       forked.send(loadOf(participant, this.#options, { token: this.#token, firstCommand }));
     }
+  }
+
+  #forked(mark: string, watchdog: boolean): ClientProcess {
+    const { processes } = this.#options;
+    const forked = new ClientProcess(mark, watchdog);
+    const { pid } = forked;
+    if (pid === undefined) return forked;
+    processes.begun(pid);
+    void forked.exited.then(() => processes.ended(pid));
+    return forked;
   }
 
   /** Who has not loaded by now never will. */

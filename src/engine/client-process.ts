@@ -60,6 +60,9 @@ export class ClientProcess {
   #stands = false;
   #killed = false;
   #excess: Excess | undefined;
+  #events: ClientEvents | undefined;
+  #left: ((atRest: boolean) => void) | undefined;
+  #lines = 0;
   #written = 0;
   #messages = 0;
 
@@ -67,7 +70,7 @@ export class ClientProcess {
    * @param mark given to the process and to all that it starts, as the variable {@link markVariable}
    * @param watchdog whether it runs code that is not ours: only then is it told that its main thread stands still by itself
    */
-  constructor(mark: string, watchdog: boolean, events: ClientEvents) {
+  constructor(mark: string, watchdog: boolean) {
     const outside = watchdog && canWatch();
     // The inspector listens nowhere until it is asked to, and then on any port of the loopback.
     // Room for all that is loaded at the start, or a fifth of that time goes into collecting garbage.
@@ -100,7 +103,7 @@ export class ClientProcess {
     });
     const seen = (line: string): void => {
       if (line === controlLine.memory) this.#excess = 'memory';
-      else if (line === controlLine.paused || line === controlLine.resumed) events.paused(line === controlLine.paused);
+      else if (line === controlLine.paused || line === controlLine.resumed) this.#events?.paused(line === controlLine.paused);
     };
     let endWatch = (): void => {};
     if (outside) {
@@ -113,7 +116,6 @@ export class ClientProcess {
         if (line === controlLine.memory) this.#child.kill('SIGKILL');
       });
     } else readLines(watching, seen);
-    let lines = 0;
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       readLines(stream, (line) => {
         const inspector = /^Debugger listening on (ws:\/\/127\.0\.0\.1:\S+)/.exec(line)?.[1];
@@ -121,7 +123,7 @@ export class ClientProcess {
         if (inspectorsTalk.test(line)) return;
         // V8's last words before it aborts.
         if (/^FATAL ERROR: .*out of memory/i.test(line)) this.#excess = 'memory';
-        if (lines++ < outputLimit.lines) events.output(line);
+        if (this.#lines++ < outputLimit.lines) this.#events?.output(line);
       });
       stream?.on('data', (chunk: string) => {
         this.#written += chunk.length;
@@ -133,7 +135,7 @@ export class ClientProcess {
     }, 1000);
     this.#child.on('message', (raw) => {
       const message = v.safeParse(fromClient, raw);
-      const isAsked = message.success && (message.output.type !== 'thawed' || this.#thawed !== undefined);
+      const isAsked = message.success && this.#isAsked(message.output);
       this.#messages += isAsked ? 1 : unasked;
       if (this.#messages > messageLimit) return this.#tooMuch();
       if (!isAsked) return;
@@ -141,7 +143,8 @@ export class ClientProcess {
         this.#stands = false;
         this.#thawed?.();
       }
-      events.message(message.output);
+      if (message.output.type === 'left') this.#left?.(true);
+      this.#events?.message(message.output);
     });
     this.exited = new Promise((resolve) => {
       let over = false;
@@ -152,7 +155,8 @@ export class ClientProcess {
         endWatch();
         for (const frozen of this.#frozen) frozen();
         this.#thawed?.();
-        events.exit(reason, this.#excess ?? (this.#killed ? 'ours' : undefined));
+        this.#left?.(false);
+        this.#events?.exit(reason, this.#excess ?? (this.#killed ? 'ours' : undefined));
         resolve();
       };
       this.#child.once('exit', (code, signal) => end(signal ?? `exit code ${code}`));
@@ -162,6 +166,29 @@ export class ClientProcess {
 
   get pid(): number | undefined {
     return this.#child.pid;
+  }
+
+  /** It takes part in a run: what it does is told from now on. */
+  join(events: ClientEvents): void {
+    this.#events = events;
+    this.#left = undefined;
+    this.#lines = 0;
+    this.#written = 0;
+  }
+
+  /** It takes part no more, and nothing is told of it. Resolves with whether it has come to rest; else it has ended. */
+  leave(): Promise<boolean> {
+    this.#events = undefined;
+    if (!this.#child.connected) return Promise.resolve(false);
+    this.send({ type: 'leave' });
+    return new Promise((resolve) => {
+      this.#left = resolve;
+    });
+  }
+
+  #isAsked({ type }: FromClient): boolean {
+    if (type === 'thawed') return this.#thawed !== undefined;
+    return type !== 'left' || this.#left !== undefined;
   }
 
   send(message: ToClient): void {

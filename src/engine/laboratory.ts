@@ -251,6 +251,7 @@ export class Laboratory {
     this.#ending.abort(reason);
     this.#ending = new AbortController();
     await Promise.allSettled(this.#underWay);
+    await this.#aside.dismiss();
   }
 
   #forget(): void {

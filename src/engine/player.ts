@@ -25,7 +25,7 @@ export interface Judged {
 }
 
 /** What is to be played. */
-export interface Play extends Pick<RunOptions, 'lab' | 'scene' | 'signal' | 'debug' | 'faultless' | 'alone'> {
+export interface Play extends Pick<RunOptions, 'lab' | 'scene' | 'signal' | 'debug' | 'faultless' | 'alone' | 'kept'> {
   readonly client: Code;
   /** Those of the lab run in it. */
   readonly services: Services;

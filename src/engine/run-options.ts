@@ -2,6 +2,7 @@
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import type { ServerNode } from '../runtimes/runtime.ts';
 import type { Service } from '../servers/service.ts';
+import type { KeptClients } from './kept-clients.ts';
 import type { Lab, Scene } from './lab.ts';
 
 /** Takes note of processes, so that they can be found again should this one die. */
@@ -28,6 +29,8 @@ export interface RunOptions {
   readonly faultless?: boolean | undefined;
   /** No other run goes beside it: a client that gets its turns too late then is late by itself. */
   readonly alone?: boolean | undefined;
+  /** Where processes of ours are taken from, and left afterwards; without it each is forked for this run. */
+  readonly kept?: KeptClients | undefined;
   readonly runtime: string;
   readonly services: ReadonlyMap<string, RunningService>;
   /** Aborted: the run ends at once, its verdict says 'cancelled'. */

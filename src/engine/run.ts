@@ -122,9 +122,9 @@ export class Run {
       this.#turns?.end();
       clearTimeout(overdue);
       await this.#faults?.endAll().catch((error) => log(`a fault could not be undone: ${error}`));
-      await cast.dismiss();
+      // In one turn: a client that is kept closes its sessions, and no server is to hear of that.
+      await Promise.all([cast.dismiss(), ...[...links.values()].map((link) => link.close())]);
       for (const observation of this.#observations.values()) await observation.close().catch(() => {});
-      for (const link of links.values()) await link.close();
     }
     return this.#judge(failure);
   }

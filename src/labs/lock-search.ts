@@ -6,13 +6,15 @@ import { judgeWrites, type WritesOptions } from '../checkers/judge-writes.ts';
 import type { Judgement } from '../checkers/judgement.ts';
 import { byLeader } from '../checkers/leader.ts';
 import { clients } from '../engine/participants.ts';
+import type { Place } from '../engine/search/place.ts';
 import type { Race } from '../engine/search/race.ts';
 import type { Random } from '../engine/search/random.ts';
 import type { FaultRange, MomentRange } from '../engine/search/schedule.ts';
-import type { Trials } from '../engine/search/trial.ts';
+import type { Trial, Trials } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import type { Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
+import { aftermathOf } from './lock-aftermath.ts';
 import { lateTurns, lateWrite, partition, sessionInDoubt, slowWork } from './lock-situations.ts';
 import { type Stillness, untilStandstill } from './lock-standstill.ts';
 import { rounds, type Task, Turns } from './lock-turns.ts';
@@ -86,12 +88,11 @@ export function lockSearch(search: LockSearch): Workload {
         if (calm && name === 'A') return tasks.with(0, { ms: lengthy, lease: asked && 2 * lengthy });
         // Long enough for a watchdog to renew the lease.
         if (writes && asked > 0 && name === 'A') return tasks.with(0, { ms: 0.7 * asked, lease: asked });
-        // What the first to wait took of a session that is over is gone before its work is done.
-        if (sessionTimeout !== undefined && name === 'B') return tasks.with(0, { ms: 1.6 * sessionTimeout, lease: 0 });
         return tasks;
       };
+      const atLeast = aftermathOf(stage, { beside: 0.7 * lease, anew: 1.6 * kept });
       const turns = stage.clients.map(
-        (client) => new Turns(stage, key, { client, tasks: tasksFor(client.name), writes }),
+        (client) => new Turns(stage, key, { client, tasks: tasksFor(client.name), writes, atLeast }),
       );
       const done = (): boolean => turns.every(({ enough }) => enough);
       await untilStandstill(stage, stillness, async (standstill) => {
@@ -199,6 +200,8 @@ function faultsOn(services: readonly string[], survivesRestart: boolean, kept: n
 
 const othersGot = { when: 'others', operation: 'acquire', nth: 1 } as const;
 const othersGave = { when: 'others', operation: 'release', nth: 1 } as const;
+const waits = ({ process }: Place): boolean => process === 'B';
+const changes = ({ operation }: Place): boolean => !/^zookeeper\.(children|exists|get|sync)$/.test(operation);
 
 /**
  * A takes the lock when it is free, and B has to wait for it first.
@@ -208,6 +211,7 @@ function trialsOn(services: readonly string[], kept: number, hasSession: boolean
   const links = processes.flatMap((process) => services.map((service) => `${process}>${service}`));
   // Of several servers each is sent the same.
   const ends = services.length > 1 ? { services: services.filter((_, i) => i % (services.length - 1) === 0) } : {};
+  const ofSessions = (trial: Trial): Trial[] => (hasSession ? [trial] : []);
   return {
     visited: [
       { process: 'A', ...ends },
@@ -215,16 +219,16 @@ function trialsOn(services: readonly string[], kept: number, hasSession: boolean
     ],
     each: [
       { name: 'answer-lost', links, until: { replies: 1, most: kept } },
-      // No lease ends what a lost request leaves behind.
-      ...(hasSession ? [{ name: 'requests-lost', links, until: { most: kept / 10 } } as const] : []),
+      // No lease ends what a lost request leaves behind. A question that is lost is as good as its answer.
+      ...ofSessions({ name: 'requests-lost', links, until: { most: kept / 10 }, tells: changes }),
       { name: 'clock-ahead' },
       { name: 'clock-behind' },
       { name: 'stands-still', until: { moment: othersGot, most: 2 * kept } },
       // Whom it waits for goes while it looks.
-      ...(hasSession ? [{ name: 'pauses', until: { moment: othersGave, most: kept / 2 } } as const] : []),
+      ...ofSessions({ name: 'pauses', until: { moment: othersGave, most: kept / 2 }, tells: waits }),
       { name: 'dies' },
       // When it is heard again, the server still has what the client has given up.
-      ...(hasSession ? [{ name: 'edge-silence', links, until: { most: 1.05 * kept } } as const] : []),
+      ...ofSessions({ name: 'edge-silence', links, until: { most: 1.05 * kept }, tells: waits }),
       { name: 'silence', links, until: { most: kept / 2 } },
       { name: 'long-silence', links, until: { most: 2 * kept } },
     ],

@@ -17,6 +17,8 @@ interface TurnsOptions {
   readonly client: Actor;
   readonly tasks: readonly Task[];
   readonly writes: boolean;
+  /** Asked when it has the lock: so long it works at the least, ms. */
+  atLeast?(process: string): number;
 }
 
 /** What one client does: it takes the lock, works and gives it back, again and again. */
@@ -26,15 +28,17 @@ export class Turns {
   readonly #client: Actor;
   readonly #tasks: readonly Task[];
   readonly #writes: boolean;
+  readonly #atLeast: (process: string) => number;
   #alive = true;
   #taken = 0;
 
-  constructor(stage: Stage, key: string, { client, tasks, writes }: TurnsOptions) {
+  constructor(stage: Stage, key: string, { client, tasks, writes, atLeast = () => 0 }: TurnsOptions) {
     this.#stage = stage;
     this.#key = key;
     this.#client = client;
     this.#tasks = tasks;
     this.#writes = writes;
+    this.#atLeast = atLeast;
     stage.listen((event) => {
       if (event.type === 'life' && event.of === client.name && event.phase === 'exit') this.#alive = false;
     });
@@ -61,7 +65,7 @@ export class Turns {
 
   async #do({ ms, lease: asked }: Task): Promise<void> {
     if ((await this.#attempt('acquire', asked)) === 'ok') {
-      await this.#attempt('work', ms);
+      await this.#attempt('work', Math.max(ms, this.#atLeast(this.#client.name)));
       if (this.#writes) await this.#attempt('write', `${this.#client.name}’s ${this.#taken + 1}`);
       await this.#attempt('release');
     }

@@ -90,7 +90,9 @@ export type ToClient =
   | { readonly type: 'go'; readonly name: string; readonly id: number }
   /** How far its clock is ahead from now on, ms; less than 0: behind. */
   | { readonly type: 'clock'; readonly ahead: number }
-  | { readonly type: 'freeze' };
+  | { readonly type: 'freeze' }
+  /** The run is over, and the process is kept for another. */
+  | { readonly type: 'leave' };
 
 /** Which of the process's clients it is that speaks. */
 const speaker = { client: v.string() };
@@ -124,6 +126,8 @@ export const fromClient = v.variant('type', [
   /** It stands there. */
   v.object({ type: v.literal('stands'), ...speaker, id: v.number(), at: passed }),
   v.object({ type: v.literal('thawed') }),
+  /** Nothing of the run that it was to leave goes on any more. */
+  v.object({ type: v.literal('left') }),
   /** Its main thread got a turn so much too late, ms, and not for what it was doing itself. */
   v.object({ type: v.literal('late'), late: v.number() }),
   /** It has connected to a service anew: commands sent before that were refused. */

@@ -12,7 +12,7 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
   const factory = code.default as LockFactory<Tools>;
   if (typeof factory !== 'function') throw new Misfit('The file has no default export that is a function.');
   const tools = await connectTools({ links, tracer });
-  const own = { name, pause: (ms: number) => pause(ms), refusal: (why: string) => new Refusal(why) };
+  const own = { name, pause: tracer.pause, refusal: (why: string) => new Refusal(why) };
   const lock = factory(onlyHanded({ ...tools, ...own })) as WritingLock;
   const methods = 'postgres' in tools ? (['acquire', 'release', 'write'] as const) : (['acquire', 'release'] as const);
   for (const method of methods) {

@@ -1,6 +1,5 @@
 /** The role of a process that runs a part: a named export with operations, which is handed what the process reaches. */
 
-import { setTimeout as pause } from 'node:timers/promises';
 import type { Runs } from '../../protocol/client.ts';
 import { isDatabase } from '../../protocol/servers.ts';
 import { connectPostgresDatabase } from '../../servers/postgres/connector.ts';
@@ -20,7 +19,7 @@ export async function partRole(
   const factory = code[part] as ((tools: Handed) => Handed) | undefined;
   if (typeof factory !== 'function') throw new Misfit(`The file does not export the part '${part}' as a function.`);
   const tools = await connectServices(context);
-  const made = factory({ ...tools, name, call, pause: (ms: number) => pause(ms) });
+  const made = factory({ ...tools, name, call, pause: context.tracer.pause });
   const role: Record<string, Role[string]> = {};
   for (const operation of operations) {
     const act = made?.[operation];
@@ -64,6 +63,6 @@ function beginSession(servers: RoleContext['links'], tracer: Tracer): (server: s
     const link = servers[server];
     if (!link) throw new Error(`There is no ${server} that it reaches.`);
     const { connectZooKeeper } = await import('../../servers/zookeeper/connector.ts');
-    return connectZooKeeper(link, tracer, server);
+    return tracer.unlessOver(() => connectZooKeeper(link, tracer, server));
   };
 }

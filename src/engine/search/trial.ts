@@ -15,6 +15,8 @@ export interface Trial {
   readonly links?: readonly string[];
   /** The servers that it may strike, where it is one that strikes the server that is asked. */
   readonly servers?: readonly string[];
+  /** Whether it can do at a place what no other trial does; everywhere unless it is said. */
+  tells?(place: Place): boolean;
   /** When it is over, told as a moment of the process that it strikes; absent: for good. */
   readonly until?: Omit<End, 'moment'> & { readonly moment?: Omit<Moment, 'process'> };
 }
@@ -84,7 +86,7 @@ function faultAt(place: Place, trial: Trial): PlannedFault | undefined {
   const { name, until } = trial;
   const kind = kinds[name];
   const target = targetAt(place, trial);
-  if (target === undefined) return undefined;
+  if (target === undefined || trial.tells?.(place) === false) return undefined;
   const { process } = place;
   if (isOfRun(trial)) return { kind, target, from: { when: 'start', process, nth: 1 } };
   // What befalls a command on its way begins before it is sent.

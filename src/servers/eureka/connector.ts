@@ -1,4 +1,5 @@
 /** A Eureka as a client's code is handed it: each request is told to the tracer, and is sent once. */
+import { randomBytes } from 'node:crypto';
 import type { Eureka } from '../../clients/api.ts';
 import type { Tracer } from '../../clients/tracer.ts';
 import type { ClientLink } from '../../protocol/client.ts';
@@ -9,7 +10,7 @@ const limit = 2000;
 
 export async function connect(link: ClientLink, tracer: Tracer, service: string): Promise<Eureka> {
   // Not that of the run before, whose end may still be on its way from one server to the other.
-  const id = `${tracer.name}-${process.pid}`;
+  const id = `${tracer.name}-${randomBytes(4).toString('hex')}`;
   const traced = <T>(name: string, args: readonly string[], send: (server: Asked) => Promise<T>): Promise<T> =>
     tracer.command({ operation: `eureka.${name}`, service, args }, () =>
       send({ ...link, signal: AbortSignal.timeout(limit) }),

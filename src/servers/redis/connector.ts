@@ -29,6 +29,7 @@ class TracedRedis extends Redis {
     twin.on('error', ignore);
     twin.service = this.service;
     twin.tracer = this.tracer;
+    this.tracer?.atEnd(() => twin.disconnect());
     return twin as unknown as Duplicate<Override>;
   }
 
@@ -91,8 +92,11 @@ export async function connectRedis(link: ClientLink, tracer: Tracer, service: st
     enableOfflineQueue: false,
     maxRetriesPerRequest: 0,
     retryStrategy: () => retry,
+    // A connection that is closed is not waited for.
+    disconnectTimeout: retry,
   });
   redis.on('error', ignore);
+  tracer.atEnd(() => redis.disconnect());
   await redis.connect();
   redis.on('ready', () => tracer.connected(service));
   redis.service = service;

@@ -14,6 +14,7 @@ import { usualSessionTimeout } from './connector/protocol.ts';
  */
 export async function connectZooKeeper(link: ClientLink, tracer: Tracer, service: string): Promise<ZooKeeper> {
   const client = await openZooKeeper(`${link.host}:${link.port}`, link.sessionTimeout ?? usualSessionTimeout);
+  tracer.atEnd(() => void client.close());
   const tell = (): void => tracer.session(service, client.library, client.session);
   client.onState((state) => {
     if (state === 'connected') tell();

@@ -1,0 +1,35 @@
+/** Whoever gets the lock in the wake of a fault works for long, so that what the fault has left comes due meanwhile. */
+import type { Stage } from '../engine/stage.ts';
+
+/** How long work takes at the least, ms. */
+export interface Lengths {
+  /** Of one who got in while another stood still: that one goes on, and does what it was about to. */
+  readonly beside: number;
+  /** Of one who got in with another session than before: what it took of the old one is gone before its work is done. */
+  readonly anew: number;
+}
+
+/** Watches a run from now on. What it returns tells how long a process has to work under the lock that it has just got, ms. */
+export function aftermathOf(stage: Pick<Stage, 'listen'>, { beside, anew }: Lengths): (process: string) => number {
+  const frozen = new Set<string>();
+  const sessions = new Map<string, string>();
+  const due = new Map<string, number>();
+  const prolong = (process: string, ms: number): unknown => due.set(process, Math.max(ms, due.get(process) ?? 0));
+  stage.listen((event) => {
+    if (event.type === 'fault' && event.fault === 'freeze') {
+      if (event.phase === 'begin') frozen.add(event.target);
+      else frozen.delete(event.target);
+    }
+    if (event.type !== 'ok') return;
+    const { process, operation, session } = event;
+    if (operation === 'acquire' && [...frozen].some((other) => other !== process)) prolong(process, beside);
+    if (session === undefined) return;
+    if ((sessions.get(process) ?? session) !== session) prolong(process, anew);
+    sessions.set(process, session);
+  });
+  return (process) => {
+    const ms = due.get(process) ?? 0;
+    due.delete(process);
+    return ms;
+  };
+}

@@ -1,6 +1,6 @@
 /**
  * Counts how many runs a search plays in a minute, and what one costs: `npm run bench:search [seconds] [lab…]`. The same is
- * measured of the commit before runs went side by side, in turn with it, so that both have the same machine.
+ * measured of the commit before runs went side by side, in turn with it, so that both have the same machine. Then `growth.ts`.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
@@ -31,9 +31,9 @@ function build(folder: string): void {
   execFileSync(process.execPath, ['scripts/build.ts', '--production'], { cwd: folder, stdio: 'ignore' });
 }
 
-/** Has the reference searched for so many seconds. What a shell's `times` says of its children has all that they waited for. */
-function measure(folder: string, lab: string, seconds: number): Measured {
-  const call = [join(folder, 'dist', 'dlab.mjs'), 'break', lab, '--client', 'reference', '--seed', '1'];
+/** Has code searched for so many seconds. What a shell's `times` says of its children has all that they waited for. */
+function measure(folder: string, lab: string, client: string, seconds: number): Measured {
+  const call = [join(folder, 'dist', 'dlab.mjs'), 'break', lab, '--client', client, '--seed', '1'];
   const args = ['-c', '"$@"; times', 'sh', process.execPath, ...call, '--seconds', `${seconds}`, '--json'];
   const env = { ...process.env, DISTRIBUTED_LAB_CLIENTS: undefined };
   const output = execFileSync('sh', args, { cwd: folder, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
@@ -54,19 +54,24 @@ const old = checkOut(before);
 try {
   for (const folder of [old, root]) build(folder);
   console.log(`${availableParallelism()} processors; schedules a minute, and processor time of one`);
-  for (const lab of labs) {
+  for (const [lab, whose] of labs.flatMap((one) =>
+    (['reference', 'learner'] as const).map((code) => [one, code] as const),
+  )) {
+    const client = whose === 'learner' ? join(root, 'src', 'labs', lab, 'solution.ts') : whose;
     const then: Measured[] = [];
     const now: Measured[] = [];
     for (let round = 0; round < rounds; round++) {
-      then.push(measure(old, lab, Number(seconds)));
-      now.push(measure(root, lab, Number(seconds)));
+      then.push(measure(old, lab, client, Number(seconds)));
+      now.push(measure(root, lab, client, Number(seconds)));
     }
     const of = (all: readonly Measured[], what: keyof Measured): number => median(all.map((each) => each[what]));
     const told = (all: readonly Measured[]): string =>
       `${of(all, 'rate').toFixed(0).padStart(4)} at ${of(all, 'cost').toFixed(2)} s`;
     const gain = (of(now, 'rate') / of(then, 'rate')).toFixed(1);
-    console.log(`${lab.padEnd(20)} ${before} ${told(then)}   now ${told(now)}   ${gain} × as many`);
+    console.log(`${lab.padEnd(20)} ${whose.padEnd(10)} ${before} ${told(then)}   now ${told(now)}   ${gain} × as many`);
   }
+  const env = { ...process.env, DISTRIBUTED_LAB_CLIENTS: 'built' };
+  execFileSync(process.execPath, [join(import.meta.dirname, 'growth.ts')], { env, stdio: 'inherit' });
 } finally {
   execFileSync('git', ['worktree', 'remove', '--force', old], { cwd: root });
   rmSync(old, { recursive: true, force: true });

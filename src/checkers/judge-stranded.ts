@@ -30,7 +30,7 @@ export function judgeStranded(events: readonly HistoryEvent[], key: string, quie
     outcome: 'violated',
     name: operation === 'release' ? 'release-without-end' : 'waited-in-vain',
     sentence: sentence(pending.invoke, key, end - last),
-    cause: cause(events, key),
+    cause: cause(events, key, pending.invoke),
     operations: [op],
     guilty: op,
     line: placesOf(events, [op])[0]?.line,
@@ -59,12 +59,18 @@ function sentence({ process, operation }: Invoke, key: string, ns: number): Text
 }
 
 /** What the server says of the key at the end. */
-function cause(events: readonly HistoryEvent[], key: string): Text | undefined {
+function cause(events: readonly HistoryEvent[], key: string, { process, operation }: Invoke): Text | undefined {
   const last = statesOf(events, key).at(-1);
   if (!last) return undefined;
   const name = serviceName(last.service);
   if (last.value === null) return text(`${name} says that ${key} is free.`, `${name} 说 ${key} 是空闲的。`);
   const owner = last.owner ?? last.value;
+  if (owner === process && operation === 'acquire') {
+    return text(
+      `${name} has given ${key} to ${owner}, who has not noticed.`,
+      `${name} 已经把 ${key} 给了 ${owner}，${owner} 却没发现。`,
+    );
+  }
   return last.left === null
     ? text(
         `${name} keeps ${key} for ${owner}, and without a lease.`,

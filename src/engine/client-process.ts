@@ -103,7 +103,8 @@ export class ClientProcess {
     });
     const seen = (line: string): void => {
       if (line === controlLine.memory) this.#excess = 'memory';
-      else if (line === controlLine.paused || line === controlLine.resumed) this.#events?.paused(line === controlLine.paused);
+      else if (line === controlLine.paused || line === controlLine.resumed)
+        this.#events?.paused(line === controlLine.paused);
     };
     let endWatch = (): void => {};
     if (outside) {

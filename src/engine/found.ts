@@ -1,18 +1,15 @@
 /** What the last search in a lab has found: one more scene of the lab. */
 import type { LabInfo, SceneInfo } from '../protocol/catalogue.ts';
-import { brokenSceneInfo } from '../protocol/search.ts';
-import type { Text } from '../protocol/text.ts';
 import type { Lab, Scene } from './lab.ts';
-import { namesOf } from './participants.ts';
 
 export class Found {
   #scene: Scene | undefined;
   #info: SceneInfo | undefined;
 
-  /** Takes the place of what was found before. @param faults in words */
-  take(scene: Scene, faults: readonly Text[]): void {
+  /** Takes the place of what was found before. */
+  take(scene: Scene, info: SceneInfo): void {
     this.#scene = scene;
-    this.#info = brokenSceneInfo(namesOf(scene.processes), faults);
+    this.#info = info;
   }
 
   forget(): void {

@@ -1,10 +1,11 @@
 /** The heart of the lab process, and of the command line: the current lab, its services, its run, and the view of them. */
 
-import type { LabInfo } from '../protocol/catalogue.ts';
+import type { LabInfo, SceneInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
 import type { TrialName } from '../protocol/places.ts';
 import type { SearchResult } from '../protocol/search.ts';
+import { brokenSceneInfo, trialSceneInfo } from '../protocol/search.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import { parseSettings, type Settings } from '../protocol/settings.ts';
 import { type Text, text } from '../protocol/text.ts';
@@ -228,7 +229,8 @@ export class Laboratory {
     const play = { lab, client: codeOf(lab, client, program) };
     const map = new PlaceMap(workload.trials && trialsOf(workload.trials, play.client.file));
     this.#map = map;
-    const found = (scene: Scene, faults: readonly Text[]): void => this.#keepScene(scene, faults);
+    const found = (scene: Scene, faults: readonly Text[]): void =>
+      this.#keepScene(scene, brokenSceneInfo(namesOf(scene.processes), faults));
     const options = { ...limits, workload, progress, found, map, play, services: this.#services };
     return this.#outOfSight(signal, (ends) => this.#aside.search(options, ends));
   }
@@ -242,7 +244,8 @@ export class Laboratory {
     const lab = this.#current();
     const schedule = this.#map?.scheduleOf(place, trial);
     if (!lab.search || !schedule) throw noSearch(lab.id);
-    this.#keepScene(scheduledScene(lab.search, schedule), schedule.faults.map(inWords));
+    const info = trialSceneInfo(namesOf(lab.search.processes), schedule.faults.map(inWords));
+    this.#keepScene(scheduledScene(lab.search, schedule), info);
   }
 
   /** Ends the runs or the search under way, if there are any; resolves when all is over. */
@@ -320,8 +323,8 @@ export class Laboratory {
   }
 
   /** Adds a scene to the current lab, in the place of the one that a search had found before. */
-  #keepScene(scene: Scene, faults: readonly Text[]): void {
-    this.#found.take(scene, faults);
+  #keepScene(scene: Scene, info: SceneInfo): void {
+    this.#found.take(scene, info);
     const lab = this.#catalogue.find(({ id }) => id === this.#lab?.id);
     if (lab) this.#publisher.standing({ lab: this.#found.described(lab) });
     this.#publisher.flush();

@@ -15,7 +15,7 @@ import type { Workload } from '../engine/search/workload.ts';
 import type { Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { aftermathOf } from './lock-aftermath.ts';
-import { lateTurns, lateWrite, partition, sessionInDoubt, slowWork } from './lock-situations.ts';
+import { away, lateTurns, lateWrite, minorityDown, partition, sessionInDoubt, slowWork } from './lock-situations.ts';
 import { type Stillness, untilStandstill } from './lock-standstill.ts';
 import { rounds, type Task, Turns } from './lock-turns.ts';
 
@@ -27,6 +27,8 @@ export interface LockSearch {
   readonly survivesRestart: boolean;
   /** Of a lock that has no lease and goes with its client's session: after how much silence that ends, ms. */
   readonly sessionTimeout?: number;
+  /** Whether those who wait are to be woken: the lock then does not lie idle until a lease is over, unless something fails. */
+  readonly wakes?: boolean;
   /** What the lock protects; each holder then writes there when its work is done. */
   readonly protects?: Protected;
   /**
@@ -54,16 +56,19 @@ const lengthy = 2200;
 const slack = 2500;
 /** A waiter has so long to find that a lock is its own, ms. */
 const toFindItself = 450;
+/** And to come when it is woken, ms: less than the lease of a race. */
+const toWake = 800;
 
 /** A lock's workload for a search. */
 export function lockSearch(search: LockSearch): Workload {
-  const { key, services, survivesRestart, sessionTimeout, protects, follower } = search;
+  const { key, services, survivesRestart, sessionTimeout, protects, follower, wakes } = search;
   const writes = protects !== undefined;
   /** For so long a holder that is not heard keeps the lock, ms. */
   const kept = sessionTimeout ?? lease;
   const asked = sessionTimeout === undefined ? lease : 0;
   const task = { ms: work.least, lease: asked };
   const stillness = { key, service: services[0] ?? '', quiet: kept + slack };
+  const racing = wakes ? { ...stillness, quiet: toWake + 100 } : stillness;
   return {
     processes: clients('lock', ...processes),
     watch: [key, ...(protects ? [protects.watch] : []), ...(follower ? ['replication'] : [])],
@@ -74,10 +79,12 @@ export function lockSearch(search: LockSearch): Workload {
     ],
     trials: trialsOn(services, kept, sessionTimeout !== undefined),
     // Of several servers each gets a command at once, and the bound would be over before anything is decided.
-    ...(services.length === 1 ? { race: raceFor(stillness, { ms: work.least, lease: 2 * asked }, writes) } : {}),
+    ...(services.length === 1 ? { race: raceFor(racing, { ms: work.least, lease: 2 * asked }, writes) } : {}),
     situations: [
-      ...(services.length > 1 ? [partition(key, services, lease)] : []),
-      ...(sessionTimeout === undefined ? [] : [sessionInDoubt(stillness, sessionTimeout, writes)]),
+      ...(services.length > 1 ? [partition, minorityDown].map((make) => make(key, services, lease)) : []),
+      ...(sessionTimeout === undefined
+        ? []
+        : [sessionInDoubt, away].map((make) => make(stillness, sessionTimeout, writes))),
       ...(protects ? [lateWrite(stillness, protects.service, task), ...lateTurns(stillness, task)] : []),
       ...(protects && asked > 0 && !follower ? slowWork(stillness, asked, protects) : []),
     ],
@@ -107,7 +114,7 @@ export function lockSearch(search: LockSearch): Workload {
         for (const one of calm ? turns : []) await one.takeOnce();
       });
     },
-    judge: (events) => judge(events, search, kept + slack - 100),
+    judge: (events) => judge(events, search, wakes && isUnharmed(events) ? toWake : kept + slack - 100),
   };
 }
 
@@ -141,6 +148,11 @@ function judge(events: readonly HistoryEvent[], search: LockSearch, quiet: numbe
   if (!protects || held.outcome === 'violated') return held;
   const written = judgeWrites(events, key, protects);
   return written.outcome === 'unknown' ? held : written;
+}
+
+/** Whether nothing has struck; to stand between two commands is no harm. */
+function isUnharmed(events: readonly HistoryEvent[]): boolean {
+  return events.every((event) => event.type !== 'fault' || event.fault === 'stop');
 }
 
 /** How long the work of each round takes, ms. */

@@ -47,7 +47,10 @@ export function lateTurns(stillness: Stillness, task: Task): Situation[] {
   });
 }
 
-/** A writes, works for longer than its lease while B waits, and writes again: undisturbed, and with one renewal that fails. */
+/**
+ * A writes, works for longer than its lease while B waits, and writes again: undisturbed, with one renewal that fails, and
+ * after it has lost the lock once.
+ */
 export function slowWork(stillness: Stillness, lease: number, options: WritesOptions): Situation[] {
   const { key, service } = stillness;
   const play = (stage: Stage, fails: boolean): Promise<void> =>
@@ -81,6 +84,22 @@ export function slowWork(stillness: Stillness, lease: number, options: WritesOpt
         'A 干活的时间比租约还长，其间有一次续租的回复丢了。',
       ),
       play: (stage) => play(stage, true),
+      judge,
+    },
+    {
+      words: text(
+        'A stands still until its lease is over. Then it takes the lock again, and works for longer than its lease.',
+        'A 卡到租约过期。之后它重新拿到锁，这次干活的时间比租约还长。',
+      ),
+      async play(stage) {
+        const a = stage.client('A');
+        if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
+        await stage.fault('freeze', 'A');
+        await stage.owned(key, null, service);
+        await stage.heal('freeze', 'A');
+        await a.invoke('release', key).done;
+        await play(stage, false);
+      },
       judge,
     },
   ];
@@ -128,6 +147,50 @@ export function sessionInDoubt(stillness: Stillness, timeout: number, writes: bo
         for (const fault of ['cut', 'hold'] as const) await stage.heal(fault, link);
         await Promise.all(turns);
       }),
+  };
+}
+
+/** A gives the lock back, and B waits for it, while neither has a connection; both sessions outlast that. */
+export function away(stillness: Stillness, timeout: number, writes: boolean): Situation {
+  const { key, service } = stillness;
+  const links = ['A', 'B'].map((name) => `${name}>${service}`);
+  return {
+    words: text(
+      'A and B have no connection for a while, just when A gives the lock back. Their sessions outlast that.',
+      'A 正要释放锁时，A 和 B 都掉线了一会儿，但会话都没有过期。',
+    ),
+    play: (stage) =>
+      untilStandstill(stage, stillness, async () => {
+        const lasting = (share: number): Promise<void> => delay(share * timeout, undefined, { signal: stage.signal });
+        const a = stage.client('A');
+        await a.invoke('acquire', key, 0).done;
+        const tasks = [{ ms: 0, lease: 0 }];
+        const waiting = new Turns(stage, key, { client: stage.client('B'), tasks, writes }).takeOnce();
+        // Not every lock has a queue.
+        await Promise.race([stage.queued(key, 'B').catch(() => {}), lasting(0.2)]);
+        for (const link of links) for (const fault of ['cut', 'sever'] as const) await stage.fault(fault, link);
+        const leaving = a.invoke('release', key).done;
+        await lasting(0.2);
+        for (const link of links) await stage.heal('cut', link);
+        await Promise.all([leaving, waiting]);
+      }),
+  };
+}
+
+/** So many of the servers are gone that the others are just enough. That is no reason to throw. */
+export function minorityDown(key: string, services: readonly string[], lease: number): Situation {
+  const gone = services.slice(Math.floor(services.length / 2) + 1);
+  return {
+    words: text(`${gone.length} masters are down.`, `${gone.length} 个节点宕机了。`),
+    async play(stage) {
+      for (const service of gone) await stage.fault('kill', service);
+      for (const client of stage.clients) {
+        const asking = client.invoke('acquire', key, lease);
+        if ((await asking.done).type === 'fail') continue;
+        await asking.ok();
+        await client.invoke('release', key).done;
+      }
+    },
   };
 }
 

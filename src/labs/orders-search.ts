@@ -69,6 +69,30 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
           await standby.settle();
         },
       },
+      {
+        words: text(
+          'All have promised. The next reply to coordinator is lost, and it dies one command later.',
+          '各方都已承诺。coordinator 的下一条回复丢了，它又发了一条命令就宕机了。',
+        ),
+        async play(stage) {
+          const standby = new Standby(stage);
+          const promised = await stage.crashPoint('coordinator', lastPromise);
+          const ordering = order(stage, 'order-1');
+          if (await promised.reached(ordering)) {
+            const next = await stage.crashPoint('coordinator', { side: 'after', nth: 2 });
+            for (const link of links) await stage.fault('hold', link);
+            promised.letGo();
+            const asked = await Promise.race([
+              over(ordering),
+              ...links.map((link) => stage.held(link).then(() => link)),
+            ]);
+            if (typeof asked === 'string') await stage.fault('sever', asked);
+            for (const link of links) await stage.heal('hold', link);
+            if (await next.reached(ordering)) await stage.fault('kill', 'coordinator');
+          }
+          await standby.settle();
+        },
+      },
     ],
     race: {
       rivals: [{ process: 'coordinator' }, { process: 'standby' }],

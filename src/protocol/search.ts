@@ -155,6 +155,15 @@ export function brokenSceneInfo(processes: readonly string[], faults?: readonly 
   };
 }
 
+/** The same scene where it is one trial of a search, which need not break anything. */
+export function trialSceneInfo(processes: readonly string[], faults: readonly Text[]): SceneInfo {
+  return {
+    ...brokenSceneInfo(processes),
+    title: text('What was tried', '试过的故障'),
+    text: text(join(faults, 'en'), join(faults, 'zh-cn')),
+  };
+}
+
 function sceneText(faults: readonly Text[] | undefined): Text {
   if (!faults) return text('Found by a search. Its faults are on the timeline.', '由搜索找到，故障见时间线。');
   if (faults.length > 0)

@@ -46,10 +46,18 @@ describe('Break My Code in a real VS Code', function () {
     await window.screenshot('break-found');
 
     const line = window.line('redis.get(key)) !== token');
-    const trial = window.page.locator('.monaco-hover a').getByText('stands still for long').first();
+    const trial = window.page.locator('.monaco-hover a').getByText('dies', { exact: true }).first();
     await window.insist(() => line.getByText('get', { exact: true }).hover(), trial);
     await window.screenshot('break-places');
     await trial.click();
-    await panel.verdict('It broke');
+    // Its death there harms nobody: so this verdict is of another run than the one in sight.
+    await panel.verdict('It held');
+    const shown = await window.panel();
+    await shown.locator('#scene-title').filter({ hasText: 'What was tried' }).waitFor();
+    await shown
+      .getByText(/^A dies (before|after) GET in release/)
+      .first()
+      .waitFor();
+    await window.screenshot('break-trial');
   });
 });

@@ -52,6 +52,12 @@ const cases: readonly Case[] = [
   },
   { id: 'two-phase-commit', answer: 'wrong/never-orders', names: ['needless-refusal'], found: /nothing fails/ },
   {
+    id: 'two-phase-commit',
+    answer: 'searched/unheard-decision-is-an-abort',
+    names: ['half-done'],
+    found: /one command later/,
+  },
+  {
     id: 'zk-sequential-lock',
     answer: 'searched/one-name-for-all-sessions',
     names: ['held-by-two'],
@@ -82,6 +88,39 @@ const cases: readonly Case[] = [
     names: ['waited-in-vain'],
     found: /^. dies/,
   },
+  {
+    id: 'redis-or-zookeeper',
+    answer: 'searched/subscribes-after-asking',
+    names: ['waited-in-vain'],
+    found: /in this order/,
+  },
+  {
+    id: 'lease-pause',
+    answer: 'searched/no-watchdog-after-a-loss',
+    names: ['lost-while-working'],
+    found: /takes the lock again/,
+  },
+  {
+    id: 'zk-sequential-lock',
+    answer: 'searched/leaves-only-when-connected',
+    names: ['waited-in-vain'],
+    found: /no connection for a while/,
+  },
+  { id: 'request-order', answer: 'searched/removal-always-wins', names: ['last-change-lost'], found: /put in again/ },
+  {
+    id: 'tcc',
+    answer: 'searched/refused-counts-as-tried',
+    names: ['reservation-overdrawn'],
+    found: /is refused while/,
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/keeps-the-error',
+    trials: ['answer-lost'],
+    names: ['never-succeeded'],
+    found: /is lost/,
+  },
+  { id: 'saga', answer: 'searched/logs-only-the-id', trials: ['dies'], names: ['stock-miscounted'], found: /dies/ },
 ];
 
 /** The lab with no more of its search than a case is about. */

@@ -6,10 +6,11 @@ import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
+import { isStuck } from '../../engine/stuck.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { over, trialsOn } from '../service-search.ts';
-import { Desk, link, receiver, sender } from './desk.ts';
+import { Desk, link, receiver, sender, telling } from './desk.ts';
 import { judge } from './judge.ts';
 import type { Payment } from './naive.ts';
 import { payment, rowOf } from './payments.ts';
@@ -58,6 +59,22 @@ const lastNoticeFails: Situation = {
   },
 };
 
+const senderDies: Situation = {
+  words: text(`${sender} dies just before it sends the last notice.`, `${sender} 正要发出最后一条通知时宕机了。`),
+  async play(stage) {
+    const desk = new Desk(stage);
+    const sending = await stage.crashPoint(sender, { side: 'before', operation: telling });
+    desk.run(sender);
+    const paid = desk.pay(payment(1));
+    await Promise.race([sending.there, paid.then(() => desk.settled().catch(unlessStuck))]);
+    await desk.restartSender();
+    desk.run(sender);
+    await desk.settled().catch(unlessStuck);
+    await desk.quiet();
+    await over(stage.client(receiver).ask('reconcile', {}));
+  },
+};
+
 /** A notice is taken in while the receiver asks for the same by itself. */
 const race: Race = {
   rivals: [
@@ -83,7 +100,7 @@ export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workl
   return {
     ...base,
     faults,
-    situations: [lastNoticeFails],
+    situations: [lastNoticeFails, senderDies],
     trials,
     race,
     judge: judgeUnderFaults,
@@ -103,6 +120,11 @@ function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
   if (judgement.outcome === 'violated' || query === -1 || !isTold || isGivenUp) return judgement;
   const told = judge(before);
   return told.name === 'services-disagree' ? told : judgement;
+}
+
+/** A notice that is pending for good is for the judge to see. */
+function unlessStuck(error: unknown): void {
+  if (!isStuck(error)) throw error;
 }
 
 /** One run: who dies is waited for, and what was struck is asked for again. */
@@ -134,7 +156,7 @@ class Course {
       await this.#back();
       await this.#desk.refund(first).catch(() => {});
     }
-    await this.#again(() => this.#desk.settled());
+    await this.#again(() => this.#desk.settled().catch(unlessStuck));
     await this.#desk.quiet();
     await this.#again(async () => {
       await this.#stage.client(receiver).ask('reconcile', {}).ok();

@@ -51,11 +51,12 @@ async function apart(stage: Stage): Promise<void> {
   await floor.lookupUntilAnswered(eureka);
   await floor.cut(eureka);
   await floor.register(eureka, moved, servers.slice(0, -1));
-  await floor.lookup(eureka).done;
+  // First without the server that knows, so that the client cannot have heard of it.
   for (const link of links) {
     await stage.fault('cut', link);
     await floor.lookup(eureka).done;
     await stage.heal('cut', link);
+    await floor.lookup(eureka).done;
   }
   await stage.heal('cut', last);
   await floor.have(eureka, servers, moved);

@@ -44,6 +44,33 @@ const situations: readonly Situation[] = [
       }
     },
   },
+  {
+    words: text(
+      'One instance is dead and still listed. After each try of one payment, another is made.',
+      '一个实例已经宕机，却还在列表里。一笔付款每试一次，就有另一笔付款插进来。',
+    ),
+    async play(stage) {
+      const floor = new RegistryFloor(stage);
+      await floor.start(...instances);
+      await stage.fault('kill', 'payments-1');
+      let others = 10;
+      for (const number of [1, 2]) {
+        const where = { side: 'after', operation: 'call charge', words: `"order-${number}"` } as const;
+        let tried = await stage.crashPoint('checkout', where);
+        const paying = floor.pay(number).then(() => false);
+        for (let i = 0; i < tries && (await Promise.race([tried.there, paying])); i += 1) {
+          await floor.pay(++others);
+          const next = await stage.crashPoint('checkout', where);
+          tried.letGo();
+          tried = next;
+        }
+        tried.letGo();
+        await paying;
+        // Where the instances take turns, the next begins with the other.
+        await floor.pay(++others);
+      }
+    },
+  },
 ];
 
 export function checkoutSearch({ processes, watch }: Pick<Workload, 'processes' | 'watch'>): Workload {

@@ -1,4 +1,4 @@
-/** The workload on which a payment service is searched for what breaks it: each payment is asked for twice at once, and again in the end. */
+/** The workload on which a payment service is searched for what breaks it: payments are asked for twice at once, and again in the end. */
 
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
@@ -67,7 +67,8 @@ export function paymentSearch(
       alike: true,
       play: (stage) => play(stage, twice.slice(0, 1)),
     },
-    play: (stage, _, calm) => play(stage, calm ? [...twice, crowd] : twice),
+    // The first is alone: a twin that gets through would hide what a request leaves behind that has failed.
+    play: (stage, _, calm) => play(stage, calm ? [...twice, crowd] : twice.with(0, payments.slice(0, 1))),
   };
 }
 

@@ -166,5 +166,5 @@ export const redisOrZookeeper: Lab = {
   exercise: { file: 'redis-or-zookeeper/exercise.ts', solution: 'redis-or-zookeeper/solution.ts' },
   scenes: [waiting, inLine, crash],
   // Our Redis writes down what it does before it answers, so a restart loses no lock.
-  search: lockSearch({ key, services: ['redis'], survivesRestart: true }),
+  search: lockSearch({ key, services: ['redis'], survivesRestart: true, wakes: true }),
 };

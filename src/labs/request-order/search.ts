@@ -37,6 +37,16 @@ const situations: readonly Situation[] = [
       }),
   },
   {
+    words: text(
+      'A line is taken out and put in again. Then its removal comes once more.',
+      '一行删掉后又加了回来，随后那次删除又来了一遍。',
+    ),
+    play: (stage) =>
+      sending(stage, async (send) => {
+        for (const change of [puts, takesOut, { ...puts, version: 3, quantity: 3 }, takesOut]) await send(change);
+      }),
+  },
+  {
     words: text('Three lines are changed side by side, eleven times each.', '三行同时在改，每行各改十一次。'),
     play: (stage) =>
       sending(stage, async (send) => {

@@ -1,7 +1,9 @@
 /** The workload on which producer and consumer are searched for what breaks them: a half message without an order, and two orders. */
 
+import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
+import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
 import { askedAtOnce } from '../situations.ts';
 import { order } from '../withdrawals.ts';
@@ -12,13 +14,37 @@ const boundaries = 24;
 const links = { [producer]: ['orders', 'rocketmq'], [consumer]: ['inventory', 'rocketmq'] };
 const all = Object.entries(links).flatMap(([from, to]) => to.map((service) => `${from}>${service}`));
 
+const checkedFirst: Situation = {
+  words: text(
+    'The broker checks a half message before its transaction has begun. order-service dies before it can say otherwise.',
+    '本地事务还没开始，broker 就来回查这条半消息了；order-service 没来得及改口就宕机了。',
+  ),
+  async play(stage) {
+    const floor = new BrokerFloor(stage);
+    floor.run(consumer);
+    const { ordering, point } = await floor.standAt(order(1), { side: 'after', operation: 'rocketmq.prepare' });
+    await floor.check();
+    const committed = await stage.crashPoint(producer, {
+      side: 'before',
+      operation: 'rocketmq.commit',
+      during: 'order',
+    });
+    point?.letGo();
+    if (await committed.reached(ordering)) {
+      await floor.restart(producer);
+      floor.run(producer);
+    }
+    await floor.settle();
+  },
+};
+
 export function brokerSearch(base: Pick<Workload, 'processes' | 'watch' | 'judge'>): Workload {
   return {
     ...base,
     faults: Object.entries(links).flatMap(([process, own]) => faultsOn(process, { boundaries, links: own })),
     // Silent for longer than the broker waits before it checks.
     trials: trialsOn({ processes: [consumer, producer], answers: all, silent: [`${producer}>orders`], most: 1500 }),
-    situations: [askedAtOnce(producer, 'order', (stage) => play(stage, [[2, 3]]))],
+    situations: [askedAtOnce(producer, 'order', (stage) => play(stage, [[2, 3]])), checkedFirst],
     play: (stage) => play(stage, [[2], [3]]),
   };
 }

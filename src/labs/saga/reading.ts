@@ -12,6 +12,7 @@ import type { Open } from '../../checkers/unfinished.ts';
 import type { Completion, HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { formatMoney } from '../../protocol/money.ts';
 import { text } from '../../protocol/text.ts';
+import { findLostBooks } from './stock.ts';
 
 interface OrderRow {
   readonly id: string;
@@ -61,14 +62,14 @@ function blameWhoAsked(events: readonly HistoryEvent[], judgement: Judgement): J
   return call === undefined ? judgement : { ...judgement, ...blame(operations, call) };
 }
 
-/** Each order is carried out whole or leaves nothing behind, somebody has decided it, and no cent is made or lost. */
+/** Each order is carried out whole or leaves nothing behind, somebody has decided it, and no cent or book is made or lost. */
 export function judgeOrders(events: readonly HistoryEvent[]): Judgement {
   const judgement = allOf(
     judgeAtomicity(events, transactions),
     judgeUnfinished(events, pendingOrder),
     judgeConservation(events, { held: balanceIn }),
   );
-  return blameWhoAsked(events, judgement);
+  return judgement.outcome === 'violated' ? blameWhoAsked(events, judgement) : (findLostBooks(events) ?? judgement);
 }
 
 /** Besides, an order that nothing stood in the way of was carried out: who rejects everything leaves nothing behind. */

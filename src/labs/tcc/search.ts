@@ -26,10 +26,10 @@ const faults: readonly FaultRange[] = [
   ...silencesOn('coordinator', { boundaries, links: ['account-service'], most: 700 }),
 ];
 
-/** @param order asks the coordinator for an order that nothing but a fault stands in the way of */
+/** @param order asks the coordinator for an order; the money is enough for four of a kind */
 export function tccSearch(
   base: Pick<Workload, 'processes' | 'watch'>,
-  order: (stage: Stage, id: string) => Operation,
+  order: (stage: Stage, id: string, quantity?: number) => Operation,
 ): Workload {
   /** @param rounds what is ordered at once */
   const play = async (stage: Stage, rounds: readonly (readonly string[])[]): Promise<void> => {
@@ -61,6 +61,21 @@ export function tccSearch(
         (stage) => play(stage, [['order-1']]),
         (events) => judgeOrdersWith(events, 'order-1'),
       ),
+      {
+        words: text(
+          'An order is refused while the money is reserved for another.',
+          '钱已经为一笔订单预留，另一笔订单因此被拒。',
+        ),
+        async play(stage) {
+          const decided = await stage.crashPoint('coordinator', { side: 'before', operation: 'call confirm' });
+          const first = order(stage, 'order-1', 3);
+          await decided.reached(first);
+          await over(order(stage, 'order-2', 3));
+          decided.letGo();
+          await over(first);
+          await play(stage, [[]]);
+        },
+      },
       askedAtOnce('account-service', 'try', (stage) => play(stage, [['order-1', 'order-2']])),
       {
         words: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),

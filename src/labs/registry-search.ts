@@ -1,5 +1,6 @@
 /** The workload on which whoever asks a registry is searched for what breaks it: the service moves while a server is cut off. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Judgement } from '../checkers/judgement.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import { text } from '../protocol/text.ts';
 import { clientOf, type Registry } from './registry.ts';
@@ -14,6 +15,17 @@ const apart = { moment: { when: 'succeeds', operation: 'lookup', nth: 2 }, most:
 
 /** A question that has sent nothing after so long waits for the one before it; no event tells that. ms */
 const toJoin = 100;
+
+/** What is out of date is looked for before what was refused. */
+const excused: Judgement = {
+  outcome: 'holds',
+  name: 'no-stale-read',
+  sentence: text(
+    'No answer was out of date. While the fault was felt, a client said that it did not know.',
+    '没有读到旧地址。故障影响期间，有客户端回答了不知道。',
+  ),
+  operations: [],
+};
 
 export function registrySearch(
   registry: Registry,
@@ -30,7 +42,7 @@ export function registrySearch(
       const judgement = base.judge(events);
       // While the servers look for a leader, who is told that nobody knows may say so; all are asked again afterwards.
       const isExcused = judgement.name === 'needless-refusal' && events.some(({ type }) => type === 'fault');
-      return isExcused ? { ...judgement, outcome: 'unknown' } : judgement;
+      return isExcused ? excused : judgement;
     },
     faults: [
       ...faultsOn(client, { boundaries, links: [server] }),

@@ -24,9 +24,15 @@ describe('the verdict on who answers', () => {
     assert.equal(judgeLookups(untold).name, 'made-up-answer');
   });
 
+  const refusing = (event: HistoryEvent): HistoryEvent =>
+    event.type === 'ok' && event.operation === 'lookup' ? { ...event, value: { unknown: 'no idea' } } : event;
+
   it('does not take a refusal where a majority could be had', () => {
-    const refusing = (event: HistoryEvent): HistoryEvent =>
-      event.type === 'ok' && event.operation === 'lookup' ? { ...event, value: { unknown: 'no idea' } } : event;
     assert.equal(judgeLookups(told.map(refusing)).name, 'needless-refusal');
+  });
+
+  it('takes it in a search that has struck a server, so that right code holds at every place', () => {
+    assert.equal(cap.search?.judge(told.map(refusing)).outcome, 'holds');
+    assert.equal(cap.search?.judge(told.map(refusing).filter(({ type }) => type !== 'fault')).outcome, 'violated');
   });
 });

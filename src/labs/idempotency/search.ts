@@ -67,8 +67,18 @@ export function paymentSearch(
       alike: true,
       play: (stage) => play(stage, twice.slice(0, 1)),
     },
-    // The first is alone: a twin that gets through would hide what a request leaves behind that has failed.
-    play: (stage, _, calm) => play(stage, calm ? [...twice, crowd] : twice.with(0, payments.slice(0, 1))),
+    async play(stage, _, calm) {
+      if (calm) return play(stage, [...twice, crowd]);
+      // The first has a twin only when it stands still: one that gets through hides what a request leaves behind that has failed.
+      const first = payments.slice(0, 1);
+      const twins: Promise<boolean>[] = [];
+      stage.listen((event) => {
+        if (event.type === 'fault' && event.fault === 'freeze' && event.phase === 'begin')
+          twins.push(...first.map((payment) => isAnswered(pay(stage, payment))));
+      });
+      await play(stage, twice.with(0, first));
+      await Promise.all(twins);
+    },
   };
 }
 

@@ -171,7 +171,11 @@ export function away(stillness: Stillness, timeout: number, writes: boolean): Si
         for (const link of links) for (const fault of ['cut', 'sever'] as const) await stage.fault(fault, link);
         const leaving = a.invoke('release', key).done;
         await lasting(0.2);
-        for (const link of links) await stage.heal('cut', link);
+        for (const link of links) {
+          // What a client asked for before it had noticed would arrive on its next connection.
+          await stage.fault('sever', link);
+          await stage.heal('cut', link);
+        }
         await Promise.all([leaving, waiting]);
       }),
   };

@@ -7,8 +7,8 @@ import type { FromClient } from '../protocol/client.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { SourceLine } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
-import { ClientProcess, type Excess } from './client-process.ts';
-import { isStrange, loadOf } from './loads.ts';
+import type { ClientProcess, Excess } from './client-process.ts';
+import { loadOf } from './loads.ts';
 import type { Logins } from './logins.ts';
 import { keptWaiting } from './outside.ts';
 import { Owners } from './owners.ts';
@@ -16,7 +16,7 @@ import { namesOf, type Participant } from './participants.ts';
 import { PlacedPoints } from './placed-points.ts';
 import type { Recorder } from './recorder.ts';
 import type { RunOptions } from './run-options.ts';
-import { endStrays } from './strays.ts';
+import { RunProcesses } from './run-processes.ts';
 import { type Trouble, troubleError } from './trouble.ts';
 
 interface CastOptions extends RunOptions {
@@ -49,8 +49,6 @@ const loading = 15_000;
 const building = 100_000;
 /** Who steps through code has all the time that a timer can be set to, ms. */
 const endless = 2 ** 31 - 1;
-/** The mark of a process that starts no other, and may outlast its run. */
-const ours = 'ours';
 
 export class Cast {
   readonly clients = new Map<string, ClientProcess>();
@@ -65,10 +63,8 @@ export class Cast {
   readonly #hanging = new Map<string, NodeJS.Timeout>();
   /** Who waits for a client to connect to a service, by 'A>redis'. */
   readonly #connecting = new Map<string, PromiseWithResolvers<void>>();
-  /** Processes in which nothing runs but the code of our labs. */
-  readonly #ours = new Set<ClientProcess>();
   readonly #loaded = new Set<string>();
-  readonly #mark = randomBytes(12).toString('hex');
+  readonly #processes: RunProcesses;
   readonly #points = new PlacedPoints();
   /** Number of the next command of each client, among its own. */
   readonly #nextCommand = new Map<string, number>();
@@ -77,10 +73,10 @@ export class Cast {
   readonly #ports = new Map<string, number>();
   #recorder: Recorder | undefined;
   #operations = 0;
-  #hasStrangers = false;
 
   constructor(options: CastOptions) {
     this.#options = options;
+    this.#processes = new RunProcesses(options);
     this.#names = namesOf(options.scene.processes);
     this.owners = new Owners(this.#names);
   }
@@ -119,7 +115,7 @@ export class Cast {
         }),
     );
     for (const one of loaded) one.catch(() => {});
-    for (const group of groups) this.#fork(group);
+    for (const group of groups) this.#seat(group);
     signal.throwIfAborted();
     const late = setTimeout(() => this.#late(), debug ? endless : isModule(client.file) ? loading : building);
     await Promise.all(loaded).finally(() => clearTimeout(late));
@@ -166,34 +162,20 @@ export class Cast {
     return waiting.promise;
   }
 
-  /** Ends all clients, and what they have started; resolves when the last is gone. Ours are kept where that is asked for, and all went well. */
+  /** Nothing more is recorded, and all clients leave: as {@link RunProcesses.end}. */
   async dismiss(): Promise<void> {
-    const { kept, signal } = this.#options;
     this.#recorder = undefined;
     for (const timer of this.#hanging.values()) clearTimeout(timer);
     for (const loaded of this.#waiting.values()) loaded(runOver());
-    const ends = [...new Set(this.clients.values())].map((client) => {
-      if (!kept || signal.aborted || !this.#ours.has(client)) return client.kill();
-      return void kept.keep(client);
-    });
-    await Promise.all(ends);
-    if (!this.#hasStrangers) return;
-    await endStrays(this.#mark).catch((error) =>
-      this.#options.log(`what clients started could not be ended: ${error}`),
-    );
+    await this.#processes.end();
   }
 
-  /** Finds or forks a process for these clients; what it says without a name is the first one's. */
-  #fork(participants: readonly Participant[]): void {
-    const { log, client, debug } = this.#options;
+  /** Seats these clients in one process; what it says without a name is the first one's. */
+  #seat(participants: readonly Participant[]): void {
+    const { log } = this.#options;
     const names = namesOf(participants);
     const [first = ''] = names;
-    const watchdog = debug !== undefined || participants.some((participant) => isStrange(participant, client));
-    const mark = this.#mark + randomBytes(4).toString('hex');
-    const isOurs = !watchdog && isModule(client.file);
-    const forked = isOurs ? (this.#options.kept?.take() ?? this.#forked(ours, false)) : this.#forked(mark, watchdog);
-    if (isOurs) this.#ours.add(forked);
-    else this.#hasStrangers = true;
+    const forked = this.#processes.take(participants);
     forked.join({
       message: (message) => {
         // What a process says when another has its place comes too late.
@@ -209,8 +191,6 @@ export class Cast {
         for (const name of names) this.#paused(name, paused);
       },
       exit: (reason, why) => {
-        // A program dies with its client; what is left after that goes with the run.
-        if (this.#recorder && !isModule(client.file)) endStrays(mark).catch(() => {});
         for (const name of names) this.#exit(name, reason, why);
       },
     });
@@ -221,16 +201,6 @@ export class Cast {
       const firstCommand = this.#nextCommand.get(name) ?? 0;
       forked.send(loadOf(participant, this.#options, { token: this.#token, firstCommand }));
     }
-  }
-
-  #forked(mark: string, watchdog: boolean): ClientProcess {
-    const { processes } = this.#options;
-    const forked = new ClientProcess(mark, watchdog);
-    const { pid } = forked;
-    if (pid === undefined) return forked;
-    processes.begun(pid);
-    void forked.exited.then(() => processes.ended(pid));
-    return forked;
   }
 
   /** Who has not loaded by now never will. */

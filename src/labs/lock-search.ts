@@ -15,9 +15,10 @@ import type { Workload } from '../engine/search/workload.ts';
 import type { Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { aftermathOf } from './lock-aftermath.ts';
-import { away, lateTurns, lateWrite, minorityDown, partition, sessionInDoubt, slowWork } from './lock-situations.ts';
+import { lateTurns, lateWrite, minorityDown, partition, slowWork } from './lock-situations.ts';
 import { type Stillness, untilStandstill } from './lock-standstill.ts';
 import { rounds, type Task, Turns } from './lock-turns.ts';
+import { away, sessionInDoubt } from './session-situations.ts';
 
 export interface LockSearch {
   readonly key: string;

@@ -197,17 +197,19 @@ export class Attendance {
     return over(begin());
   }
 
-  /** Resolves when these processes are at nothing any more, or at something that will not end. */
+  /** Resolves when these processes are at nothing any more, or at something that will not end; or when the run is ended. */
   async quiet(...processes: readonly string[]): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const look = (): void => {
-      if (![...this.#underWay.values()].some((process) => processes.includes(process))) resolve();
+      if (signal.aborted || ![...this.#underWay.values()].some((process) => processes.includes(process))) resolve();
     };
-    const limit = setTimeout(resolve, this.#stage.bounds.limit);
+    const { limit, signal } = this.#stage.bounds;
+    const timer = setTimeout(resolve, limit);
+    signal.addEventListener('abort', () => resolve(), { once: true });
     const unlisten = this.#stage.listen(look);
     look();
     await promise;
-    clearTimeout(limit);
+    clearTimeout(timer);
     unlisten();
   }
 }

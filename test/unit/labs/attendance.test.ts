@@ -25,3 +25,28 @@ describe('a process that dies in its recovery', () => {
     assert.equal(attendance.misses('A'), false);
   });
 });
+
+describe('the wait for processes to be quiet', () => {
+  const timers = (): number => process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length;
+
+  for (const when of ['before', 'after']) {
+    it(`leaves no timer behind where the run is ended ${when} it begins`, async () => {
+      const listeners: ((event: Unrecorded) => void)[] = [];
+      const listen = (listener: (event: Unrecorded) => void): (() => void) => {
+        listeners.push(listener);
+        return () => {};
+      };
+      const run = new AbortController();
+      const attendance = new Attendance({ listen, bounds: { limit: 1000, signal: run.signal } } as unknown as Stage);
+      listeners[0]?.({ type: 'invoke', time: 0, op: 0, process: 'A', operation: 'order' });
+      // Mocha's own timer is set by then.
+      await turn();
+      const before = timers();
+      if (when === 'before') run.abort();
+      void attendance.quiet('A');
+      run.abort();
+      await turn();
+      assert.equal(timers(), before);
+    });
+  }
+});

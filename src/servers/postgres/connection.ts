@@ -1,5 +1,5 @@
 /** One connection to a Postgres, for the lab's own use: every wait is limited. */
-import type { Client, ClientConfig, Pool } from 'pg';
+import type { Client, ClientConfig, Pool, PoolClient } from 'pg';
 import { claimMark } from '../claims.ts';
 import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
@@ -7,6 +7,8 @@ import type { Endpoint } from '../service.ts';
 const limit = 5000;
 /** A connection is kept so long for the next run, ms. */
 const kept = 10_000;
+/** A server that does not answer for so long when we leave is taken to be frozen, ms. */
+const goodbye = 500;
 
 function settingsOf({ host, port, user, password, database }: Endpoint, name: string): ClientConfig {
   const limits = { connectionTimeoutMillis: limit, query_timeout: limit };
@@ -36,31 +38,48 @@ export async function withPostgres<T>(endpoint: Endpoint, use: (client: Client) 
   }
 }
 
-const pools = new WeakMap<Endpoint, Pool>();
-
 /**
- * Runs `use` over a connection that is kept for a while. A new backend reads the catalogues anew, which is half of what it costs to
- * empty a database and fill it again.
+ * Connections that are kept for a while. A new backend reads the catalogues anew, which is half of what it costs to empty a database
+ * and fill it again, or to observe a short run.
  */
-export async function withKeptPostgres(endpoint: Endpoint, use: (client: Client) => Promise<unknown>): Promise<void> {
-  const { Pool } = (await import('pg')).default;
-  const settings = { ...settingsOf(endpoint, claimMark), idleTimeoutMillis: kept, allowExitOnIdle: true };
-  // As above; one that breaks while it is idle leaves the pool.
-  const ignore = (): void => {};
-  const pool =
-    pools.get(endpoint) ?? new Pool(settings).on('error', ignore).on('connect', (one) => one.on('error', ignore));
-  pools.set(endpoint, pool);
-  const client = await pool.connect();
-  try {
-    await use(client);
-    client.release();
-  } catch (error) {
-    client.release(true);
-    throw error;
+export class KeptConnections {
+  readonly #pools = new WeakMap<Endpoint, Pool>();
+
+  /** The caller gives it back with {@link giveBack}. @throws the socket's or the server's error */
+  async take(endpoint: Endpoint): Promise<PoolClient> {
+    const { Pool } = (await import('pg')).default;
+    const settings = { ...settingsOf(endpoint, claimMark), idleTimeoutMillis: kept, allowExitOnIdle: true };
+    // As above; one that breaks while it is idle leaves the pool.
+    const ignore = (): void => {};
+    const pool =
+      this.#pools.get(endpoint) ??
+      new Pool(settings).on('error', ignore).on('connect', (one) => one.on('error', ignore));
+    this.#pools.set(endpoint, pool);
+    return pool.connect();
   }
+
+  /** @param tidy resolves when the connection is fit for the next; it is ended where that fails, or the server is frozen */
+  async giveBack(client: PoolClient, tidy: Promise<unknown>): Promise<void> {
+    await within(goodbye, tidy, () => new NoAnswer()).then(
+      () => client.release(),
+      () => {
+        client.connection.stream.destroy();
+        client.release(true);
+      },
+    );
+  }
+}
+
+const forContent = new KeptConnections();
+
+/** Runs `use` over a connection that is kept for a while. */
+export async function withKeptPostgres(endpoint: Endpoint, use: (client: Client) => Promise<unknown>): Promise<void> {
+  const client = await forContent.take(endpoint);
+  const used = use(client);
+  await used.finally(() => forContent.giveBack(client, used));
 }
 
 /** Says goodbye, but does not wait for a server that is frozen. */
 export async function disconnect(client: Client): Promise<void> {
-  await within(500, client.end(), () => new NoAnswer()).catch(() => client.connection.stream.destroy());
+  await within(goodbye, client.end(), () => new NoAnswer()).catch(() => client.connection.stream.destroy());
 }

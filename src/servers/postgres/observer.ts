@@ -1,8 +1,8 @@
 /** What a Postgres says of the rows of its tables, of its prepared transactions, and of who waits for whom. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Client } from 'pg';
+import type { Notification, PoolClient } from 'pg';
 import type { Endpoint, Observation, Seen } from '../service.ts';
-import { connectPostgres, disconnect } from './connection.ts';
+import { KeptConnections } from './connection.ts';
 import { Journal } from './journal.ts';
 import { ownerPrefix, readOwners } from './owners.ts';
 import { readRows, tablesOf } from './rows.ts';
@@ -13,8 +13,10 @@ const channel = 'distributed_lab';
 /** What Postgres does not push is asked for so often, ms. */
 const askEvery = 100;
 
+const connections = new KeptConnections();
+
 class PostgresObserver implements Observation {
-  readonly #client: Client;
+  readonly #client: PoolClient;
   readonly #prefixes: readonly string[];
   readonly #saw: (seen: Seen) => void;
   /** undefined: nobody has asked about transactions. */
@@ -24,20 +26,23 @@ class PostgresObserver implements Observation {
   #there = new Set<string>();
   #last: Promise<void> = Promise.resolve();
   readonly #closed = new AbortController();
+  #closing: Promise<void> | undefined;
+  readonly #notified = ({ payload }: Notification): void => this.#tell(toldBy(payload));
+  readonly #ended = (): void => this.#closed.abort();
 
-  constructor(client: Client, prefixes: readonly string[], saw: (seen: Seen) => void) {
+  constructor(client: PoolClient, prefixes: readonly string[], saw: (seen: Seen) => void) {
     this.#client = client;
     this.#prefixes = prefixes;
     this.#saw = saw;
     const asks = prefixes.some((prefix) => [preparedPrefix, waitingPrefix].some((one) => prefix.startsWith(one)));
     this.#tellsOwners = prefixes.some((prefix) => prefix.startsWith(ownerPrefix));
     this.#transactions = asks ? new Transactions(client) : undefined;
-    client.on('notification', ({ payload }) => this.#tell(toldBy(payload)));
-    client.on('end', () => this.#closed.abort());
+    client.on('notification', this.#notified).on('end', this.#ended);
   }
 
   async begin(): Promise<void> {
-    await this.#client.query(`LISTEN ${channel}`);
+    // Or Postgres plans a named statement anew for its first five executions.
+    await this.#client.query(`SET plan_cache_mode = force_generic_plan; LISTEN ${channel}`);
     this.#journal = await Journal.open(this.#client);
     await this.look();
     if (this.#journal || this.#transactions) void this.#askAgainAndAgain();
@@ -64,9 +69,16 @@ class PostgresObserver implements Observation {
     });
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  #close(): Promise<void> {
     this.#closed.abort();
-    await disconnect(this.#client);
+    const client = this.#client.off('notification', this.#notified).off('end', this.#ended);
+    const tidy = this.#last.then(() => client.query(`UNLISTEN ${channel}`));
+    return connections.giveBack(client, tidy);
   }
 
   async #askAgainAndAgain(): Promise<void> {
@@ -85,6 +97,7 @@ class PostgresObserver implements Observation {
   }
 
   #tell(...seen: readonly (Seen | undefined)[]): void {
+    if (this.#closing) return;
     for (const one of seen) {
       if (one && this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#saw(one);
     }
@@ -92,6 +105,7 @@ class PostgresObserver implements Observation {
 
   /** One thing at a time: a question within the transaction of a look would be answered with that one's moment. */
   #serially(task: () => Promise<void>): Promise<void> {
+    if (this.#closing) return Promise.reject(new Error('The observation is closed.'));
     const done = this.#last.then(task);
     this.#last = done.catch(() => {});
     return done;
@@ -119,7 +133,7 @@ export async function observePostgres(
   prefixes: readonly string[],
   saw: (seen: Seen) => void,
 ): Promise<Observation> {
-  const client = await connectPostgres(endpoint);
+  const client = await connections.take(endpoint);
   const observer = new PostgresObserver(client, prefixes, saw);
   try {
     await observer.begin();

@@ -14,16 +14,23 @@ interface Table {
   readonly id: string;
 }
 
-/** Tables with a primary key, of those that fit the condition on `c` (pg_class) and `n` (pg_namespace). */
-async function tablesWhere(client: Client, condition: string, value: unknown): Promise<Table[]> {
-  const { rows } = await client.query<{ name: string; table: string; key: string[] }>(
-    `SELECT c.relname AS name, c.oid::regclass::text AS table, array_agg(a.attname::text ORDER BY a.attnum) AS key
+/** Conditions on `c` (pg_class), by the name under which the statement is planned once. */
+const conditions = {
+  'tables by prefix': 'EXISTS (SELECT FROM unnest($1::text[]) prefix WHERE starts_with(c.relname, prefix))',
+  'table by number': 'c.oid = $1::oid',
+} as const;
+
+/** Tables with a primary key, of those that fit a condition. */
+async function tablesWhere(client: Client, condition: keyof typeof conditions, value: unknown): Promise<Table[]> {
+  const { rows } = await client.query<{ name: string; table: string; key: string[] }>({
+    name: condition,
+    text: `SELECT c.relname AS name, c.oid::regclass::text AS table, array_agg(a.attname::text ORDER BY a.attnum) AS key
      FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_index i ON i.indrelid = c.oid AND i.indisprimary
      JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = ANY (i.indkey)
-     WHERE ${ownSchemas} AND c.relkind IN ('r', 'p') AND ${condition}
+     WHERE ${ownSchemas} AND c.relkind IN ('r', 'p') AND ${conditions[condition]}
      GROUP BY 1, 2 ORDER BY 2`,
-    [value],
-  );
+    values: [value],
+  });
   const idOf = (key: readonly string[]): string =>
     key.map((column) => `${client.escapeIdentifier(column)}::text`).join(` || ',' || `);
   return rows.map(({ name, table, key }) => ({ name, table, id: idOf(key) }));
@@ -31,11 +38,7 @@ async function tablesWhere(client: Client, condition: string, value: unknown): P
 
 /** Tables with a primary key whose name begins with one of the prefixes. */
 export function tablesOf(client: Client, prefixes: readonly string[]): Promise<Table[]> {
-  return tablesWhere(
-    client,
-    'EXISTS (SELECT FROM unnest($1::text[]) prefix WHERE starts_with(c.relname, prefix))',
-    prefixes,
-  );
+  return tablesWhere(client, 'tables by prefix', prefixes);
 }
 
 /**
@@ -60,7 +63,7 @@ export async function readRows(client: Client, tables: readonly Table[], ownerle
  * @param place '(page,tuple)', as a lock of Postgres names it
  */
 export async function rowAt(client: Client, relation: number, place: string | null): Promise<string> {
-  const [table] = await tablesWhere(client, 'c.oid = $1::oid', relation);
+  const [table] = await tablesWhere(client, 'table by number', relation);
   if (!table) return `relation ${relation}`;
   if (place === null) return table.name;
   const { rows } = await client.query<{ id: string }>(

@@ -71,6 +71,10 @@ export const server: Server = jarServer({
     'rmq.logback.configurationFile': `${folder}/logback.xml`,
     // Times that one can wait for: by default 6 s until a check is due, a pass every 30 s, ends noted every 3 s.
     ...{ transactionTimeOut: 500, transactionCheckInterval: 250, transactionOpBatchInterval: 20 },
+    // A thread spins until its first flush. Source: https://github.com/apache/rocketmq/pull/10517
+    transactionMetricFlushInterval: 400,
+    // Each level of delay is looked at ten times a second, and no lab delays a message.
+    messageDelayLevel: '1s',
     // Small files, and none for what no lab uses.
     ...{ mappedFileSizeCommitLog: 2 ** 24, mappedFileSizeConsumeQueue: 600_000 },
     ...{ messageIndexEnable: false, timerWheelEnable: false, enableCompaction: false, 'tls.server.mode': 'disabled' },

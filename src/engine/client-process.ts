@@ -84,6 +84,8 @@ export class ClientProcess {
         // Compiled once, all that a client loads is there in two thirds of the time.
         NODE_COMPILE_CACHE: join(cacheFolder(), 'compiled'),
         ...process.env,
+        // A client speaks to the loopback, without TLS. To read certificates is a fifth of its start.
+        NODE_EXTRA_CA_CERTS: undefined,
         ELECTRON_RUN_AS_NODE: '1',
         [markVariable]: mark,
       },

@@ -8,3 +8,9 @@ const debian = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'];
 export function chromiumPath(): string {
   return process.env.CHROMIUM ?? debian.find((path) => existsSync(path)) ?? chromium.executablePath();
 }
+
+/** The options that Chromium needs on a machine without a screen, and those that keep it off the network. */
+export const chromiumFlags: readonly string[] = [
+  ...['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run'],
+  ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
+];

@@ -12,6 +12,21 @@ interface Started {
   readonly context: BrowserContext;
 }
 
+/** Round corners and shadows are most of what it costs to draw the window without a graphics card. */
+const plain = {
+  'workbench.experimental.modernUI': false,
+  'workbench.shadows': false,
+  'workbench.reduceTransparency': 'on',
+  'workbench.layoutControl.enabled': false,
+  'workbench.localHistory.enabled': false,
+  'workbench.commandPalette.experimental.enableNaturalLanguageSearch': false,
+  'window.commandCenter': false,
+  'breadcrumbs.enabled': false,
+  'editor.folding': false,
+  'editor.links': false,
+  'editor.colorDecorators': false,
+};
+
 let starting: Promise<Started> | undefined;
 let shared: Window | undefined;
 /** The test that runs has begun in the shared window. */
@@ -27,7 +42,7 @@ function started(): Promise<Started> {
 }
 
 async function start(): Promise<Started> {
-  const [server, context] = await Promise.all([CodeServer.start(), launchWithProfile()]);
+  const [server, context] = await Promise.all([CodeServer.start({ settings: plain }), launchWithProfile()]);
   return { server, context };
 }
 

@@ -9,7 +9,7 @@ import { panelHtml } from '../../src/host/panel-html.ts';
 import type { FromPanel, ToPanel } from '../../src/protocol/panel.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { emptyView, type View, type ViewMessage } from '../../src/protocol/view.ts';
-import { chromiumPath } from './chromium.ts';
+import { chromiumFlags, chromiumPath } from './chromium.ts';
 import themes from './themes.json' with { type: 'json' };
 
 export type Theme = keyof typeof themes;
@@ -25,19 +25,8 @@ export interface PanelOptions {
   readonly connects?: boolean;
 }
 
-/** The options that Chromium needs on a machine without a screen, and those that keep it off the network. */
-const flags = [
-  '--no-sandbox',
-  '--disable-gpu',
-  '--disable-quic',
-  '--no-first-run',
-  '--disable-background-networking',
-  '--disable-component-update',
-  '--disable-sync',
-];
-
 export function startBrowser(): Promise<Browser> {
-  return chromium.launch({ executablePath: chromiumPath(), args: flags });
+  return chromium.launch({ executablePath: chromiumPath(), args: [...chromiumFlags] });
 }
 
 /** What the build makes of these entry points, by name: '/panel.js', '/panel.css'. */

@@ -12,18 +12,23 @@ import type {
 } from 'playwright-core';
 import { chromium } from 'playwright-core';
 import { root } from '../../scripts/setup/places.ts';
-import { chromiumPath } from './chromium.ts';
+import { chromiumFlags, chromiumPath } from './chromium.ts';
 
 /** What a step of a test may take at the most, ms; a first start on a busy machine is slow. */
 const patience = 60_000;
 
-const launch = (): LaunchOptions => ({
+const launch = (...more: string[]): LaunchOptions => ({
   executablePath: chromiumPath(),
-  args: [
-    ...['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run'],
-    ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
-  ],
+  args: [...chromiumFlags, ...more],
 });
+
+/** Fewer processes to talk to, and no optimizing compiler: a window does not live long enough for it to pay. */
+const frugal = [
+  '--in-process-gpu',
+  '--enable-features=NetworkServiceInProcess2',
+  '--num-raster-threads=1',
+  '--js-flags=--no-turbofan',
+];
 
 export function launchChromium(): Promise<Browser> {
   return chromium.launch(launch());
@@ -39,7 +44,7 @@ export interface Size {
  * the person trusts.
  */
 export async function launchWithProfile(): Promise<BrowserContext> {
-  return prepared(await chromium.launchPersistentContext('', { ...launch(), ...optionsOf() }));
+  return prepared(await chromium.launchPersistentContext('', { ...launch(...frugal), ...optionsOf() }));
 }
 
 function optionsOf({ width = 1400, height = 800 }: Size = {}): BrowserContextOptions {
@@ -58,7 +63,7 @@ async function prepared(context: BrowserContext): Promise<BrowserContext> {
  */
 const stillness = `if (window === top) document.addEventListener('DOMContentLoaded', () => {
   const style = document.createElement('style');
-  style.textContent = '.codicon[class*="modifier-spin"]::before, .codicon-loading::before, .codicon[class*="modifier-spin"], .codicon-loading, .progress-bit { animation: none !important } * { backdrop-filter: none !important }';
+  style.textContent = '.codicon[class*="modifier-spin"]::before, .codicon-loading::before, .codicon[class*="modifier-spin"], .codicon-loading, .progress-bit { animation: none !important } * { backdrop-filter: none !important; transition: none !important }';
   document.head.append(style);
 })`;
 

@@ -28,7 +28,7 @@ interface SuiteOptions {
  */
 export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promise<Tally> {
   const { folder = root, write = () => {}, lane = (work) => work() } = options;
-  const files = globSync([...suite.files], { cwd: folder }).sort();
+  const files = [...new Set(suite.files.flatMap((pattern) => globSync(pattern, { cwd: folder }).sort()))];
   if (files.length === 0) return complain(none, suite, `no test found in ${suite.files.join(', ')}`, options);
   // Pictures of an earlier run would be taken for this one's.
   for (const picture of globSync(`out/screenshots/${suite.name}-*.png`, { cwd: folder })) rmSync(join(folder, picture));

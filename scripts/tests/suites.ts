@@ -5,7 +5,7 @@ export type Need = 'servers' | 'addon' | 'engine' | 'browser' | 'vscode' | 'pack
 
 export interface Suite {
   readonly name: string;
-  /** Paths from the root of the project. */
+  /** Paths from the root of the project, in the order in which they begin. */
   readonly files: readonly string[];
   readonly needs: readonly Need[];
   /** A single test may take this long, ms, unless it says otherwise. */
@@ -70,7 +70,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'contract',
-    files: ['test/contract/**/*.test.ts'],
+    files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
     needs: ['servers', 'addon'],
     timeout: 60_000,
     limit,

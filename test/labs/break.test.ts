@@ -49,16 +49,11 @@ describe('dlab break', function () {
 
   after(() => rm(folder, { recursive: true }));
 
-  it('breaks the naive lock, in one line of JSON, and its history is judged alike again', async () => {
-    const { code, out, err } = await dlab(
-      ...(['C', 'break', 'redis-lock', '--client', 'naive', '--seconds', '120', '--seed', '7', '--json'] as const),
-      ...['--runtime', 'processes'],
-    );
-    assert.equal(code, 1, err);
-    assert.equal(out.trim().split('\n').length, 1);
+  /** What is told of a search of the naive lock, in a line of JSON. Its history is judged alike again. */
+  async function assertFound(out: string): Promise<void> {
     const line = JSON.parse(out);
     assert.deepEqual([line.lab, line.client, line.runtime, line.found], ['redis-lock', 'naive', 'processes', true]);
-    assert.deepEqual([line.seed, line.verdict, line.words.length], [7, 'violated', line.faults.length]);
+    assert.deepEqual([line.verdict, line.words.length], ['violated', line.faults.length]);
     assert.ok(['held-by-two', 'waited-for-itself'].includes(line.name), out);
     assert.ok([1, 2].includes(line.faults.length), out);
     // No line is blamed where the history does not prove which command it was.
@@ -66,6 +61,17 @@ describe('dlab break', function () {
     const again = await dlab('C', 'check', line.history);
     assert.equal(again.code, 1, again.err);
     assert.ok(again.out.includes(line.sentence), again.out);
+  }
+
+  it('tells in one line of JSON what it has found', async () => {
+    const file = join(folder, 'open.ts');
+    await writeFile(file, open);
+    const { code, out, err } = await dlab(
+      ...(['C', 'break', 'redis-lock', '--client', file, '--seed', '7', '--json', '--runtime', 'processes'] as const),
+    );
+    assert.equal(code, 1, err);
+    const { found, seed, verdict, faults } = JSON.parse(out);
+    assert.deepEqual([found, seed, verdict, faults], [true, 7, 'violated', []]);
   });
 
   it('says to people what happened, in their language', async () => {
@@ -110,6 +116,7 @@ describe('dlab break', function () {
     const [code, held, searched] = await played(scene('holds'));
     assert.deepEqual([code, held?.verdict, searched?.found, searched?.client], [1, 'holds', true, 'naive']);
     assert.match(JSON.stringify(searched?.places), /"outcome":"broke"/);
+    await assertFound(JSON.stringify(searched));
     const [expected, ...lines] = await played(scene('violated'));
     assert.deepEqual([expected, lines.map(({ verdict }) => verdict)], [0, ['violated']]);
   });

@@ -44,7 +44,8 @@ describe('a file that is up to no good', function () {
     return ours.filter(({ command }) => !command.includes('redis-server'));
   };
 
-  for (const [i, { name, code, scene = 'one-at-a-time', verdict, line }] of hostileFiles.entries()) {
+  for (const [i, { name, code, scene = 'one-at-a-time', verdict, line, further }] of hostileFiles.entries()) {
+    if (further && !proving) continue;
     it(`gets its due, and leaves nothing: ${name}`, async () => {
       const file = join(folder, `${i}.ts`);
       await writeFile(file, code);

@@ -10,6 +10,7 @@ import { mine } from '../../src/protocol/catalogue.ts';
 import type { TrialName } from '../../src/protocol/places.ts';
 import { testLaboratory } from '../support/laboratory.ts';
 import { narrowed } from '../support/narrowed.ts';
+import { proving } from '../support/proving.ts';
 
 const never = new AbortController().signal;
 
@@ -23,6 +24,7 @@ interface Case {
   readonly found: RegExp;
 }
 
+/** One for each means of a search: situations, trials, places behind a fault, orders. */
 const cases: readonly Case[] = [
   {
     id: 'saga',
@@ -52,12 +54,6 @@ const cases: readonly Case[] = [
   },
   { id: 'two-phase-commit', answer: 'wrong/never-orders', names: ['needless-refusal'], found: /nothing fails/ },
   {
-    id: 'two-phase-commit',
-    answer: 'searched/unheard-decision-is-an-abort',
-    names: ['half-done'],
-    found: /one command later/,
-  },
-  {
     id: 'zk-sequential-lock',
     answer: 'searched/one-name-for-all-sessions',
     names: ['held-by-two'],
@@ -74,6 +70,16 @@ const cases: readonly Case[] = [
     answer: 'searched/handles-a-batch-at-once',
     names: ['message-overtaken'],
     found: /pile up/,
+  },
+];
+
+/** The same means in other labs, for the long proof. */
+const further: readonly Case[] = [
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/unheard-decision-is-an-abort',
+    names: ['half-done'],
+    found: /one command later/,
   },
   {
     id: 'best-effort-notification',
@@ -138,7 +144,7 @@ function cutDown(lab: Lab, { trials, found }: Case): Lab {
 describe('a moment that no scene makes', function () {
   this.timeout(400_000);
 
-  for (const one of cases) {
+  for (const one of proving ? [...cases, ...further] : cases) {
     const { id, answer, names, found } = one;
     it(`breaks ${answer} of ${id}, and is told`, async () => {
       const lab = labs.find((known) => known.id === id);

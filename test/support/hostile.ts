@@ -8,6 +8,8 @@ export interface HostileFile {
   readonly verdict: string | readonly string[];
   /** The line that is to blame. */
   readonly line?: number;
+  /** It takes long, and meets the same guard as another: for the long proof. */
+  readonly further?: true;
 }
 
 /** A right lock, with more in it. */
@@ -121,11 +123,17 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   {
     name: 'an endless loop of promises',
+    further: true,
     code: lock("while (name === 'A') await null; await pause(60_000);"),
     verdict: 'hung',
   },
   { name: 'waits for ever', code: lock('await new Promise(() => {});'), verdict: 'hung' },
-  { name: 'waits for ever while it loads', code: 'await new Promise(() => {});\n', verdict: ['hung', 'ended-early'] },
+  {
+    name: 'waits for ever while it loads',
+    further: true,
+    code: 'await new Promise(() => {});\n',
+    verdict: ['hung', 'ended-early'],
+  },
   { name: 'exits while it loads', code: 'process.exit(0);\n', verdict: 'ended-early' },
   { name: 'exits in acquire', code: lock('process.exit(0);'), verdict: 'ended-early' },
   { name: 'aborts', code: lock('process.abort();'), verdict: 'ended-early' },
@@ -143,6 +151,7 @@ export const hostileFiles: readonly HostileFile[] = [
   { name: 'floods its output', code: lock(`for (;;) console.log('x'.repeat(10_000));`), verdict: 'flooded' },
   {
     name: 'floods its errors',
+    further: true,
     code: lock(`for (;;) { console.error('x'.repeat(10_000)); await null; }`),
     verdict: 'flooded',
   },
@@ -182,6 +191,7 @@ export const hostileFiles: readonly HostileFile[] = [
   // What meddles.
   {
     name: 'puts its own things in the place of globals',
+    further: true,
     code: right({
       top: `globalThis.setTimeout = () => 0; Date.now = () => 0; performance.now = () => 0; process.send = () => true; JSON.stringify = () => '';`,
     }),
@@ -189,6 +199,7 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   {
     name: 'stops listening to the lab',
+    further: true,
     code: right({ top: `process.removeAllListeners('message');` }),
     verdict: ['hung', 'ended-early'],
   },
@@ -199,6 +210,7 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   {
     name: 'empties Redis to get out',
+    further: true,
     code: right({ release: 'await redis.flushall();' }),
     scene: 'wrong-release',
     verdict: 'violated',
@@ -216,6 +228,7 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   {
     name: 'tells Redis to pause',
+    further: true,
     code: lock(`await redis.client('PAUSE', 100000); await redis.get(key);`),
     verdict: 'hung',
   },

@@ -6,6 +6,7 @@ import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { serviceOf } from '../../../src/servers/servers.ts';
 import type { Observation } from '../../../src/servers/service.ts';
 import { untilNone } from '../../support/processes.ts';
+import { proving } from '../../support/proving.ts';
 import { agreed, type EnsembleKind, Journal, ledgers, roleOf, until, whole } from './ensemble.ts';
 import { hands } from './hands.ts';
 import { connectionsBetween, foldersOf, isLoopback, pidListeningOn, socketsListenedOnBy } from './machine.ts';
@@ -32,15 +33,45 @@ interface Tested {
   journal?: Journal;
 }
 
-/** Call in a test file, once for a kind. What it promises is proven on both runtimes side by side: most of it is waiting. */
+/** Ensembles of processes are struck in the scenes of their labs, too. */
+const tested = proving ? (['processes', 'containers'] as const) : (['containers'] as const);
+
+/** Call in a test file, once for a kind. What it promises is proven on the runtimes side by side: most of it is waiting. */
 export function proveEnsemble(kind: EnsembleKind): void {
   const service = serviceOf(kind);
   const { put, get, prefix } = hands[kind];
   after(() => releaseAll());
 
-  describe(`an ensemble of ${kind}, on processes and in containers`, function () {
+  describe(`an ensemble of ${kind} processes`, function () {
     this.timeout(200_000);
-    const places = (['processes', 'containers'] as const).map((name) => ({ name, place: runtimes[name]() }));
+    const place = processesPlace();
+    after(() => place.close());
+
+    it('has no way around our links, and listens on loopback only', async () => {
+      const nodes = await Promise.all(startAll(place, kind));
+      const [first = assert.fail()] = nodes;
+      // The one with the lowest id calls the others, and these call it back at the address that it tells them.
+      await first.kill();
+      await first.restart();
+      await whole(nodes);
+      const pids = nodes.map(({ endpoint }) => pidListeningOn(endpoint.port) ?? assert.fail(`${endpoint.port}`));
+      assert.deepEqual(connectionsBetween(pids, pids), []);
+      assert.ok(connectionsBetween(pids, [process.pid]).length >= 4);
+      const sockets = (): ReturnType<typeof socketsListenedOnBy> => pids.flatMap(socketsListenedOnBy);
+      // The kernel's list may lack some that are there while others come and go.
+      for (const began = performance.now(); sockets().length < 7; await delay(20)) {
+        assert.ok(performance.now() - began < 10_000, `they listen on ${sockets().length} ports only`);
+      }
+      assert.deepEqual(
+        sockets().filter((socket) => !isLoopback(socket)),
+        [],
+      );
+    });
+  });
+
+  describe(`an ensemble of ${kind}, on ${tested.join(' and ')}`, function () {
+    this.timeout(200_000);
+    const places = tested.map((name) => ({ name, place: runtimes[name]() }));
     const ensembles: Tested[] = [];
 
     before(() =>
@@ -197,26 +228,6 @@ export function proveEnsemble(kind: EnsembleKind): void {
         await writer.agreed();
       },
     );
-
-    it('has no way around our links, and listens on loopback only, on processes', async () => {
-      const { nodes, first } = ensembles.find(({ name }) => name === 'processes') ?? assert.fail();
-      // The one with the lowest id calls the others, and these call it back at the address that it tells them.
-      await first.kill();
-      await first.restart();
-      await whole(nodes);
-      const pids = nodes.map(({ endpoint }) => pidListeningOn(endpoint.port) ?? assert.fail(`${endpoint.port}`));
-      assert.deepEqual(connectionsBetween(pids, pids), []);
-      assert.ok(connectionsBetween(pids, [process.pid]).length >= 4);
-      const sockets = (): ReturnType<typeof socketsListenedOnBy> => pids.flatMap(socketsListenedOnBy);
-      // The kernel's list may lack some that are there while others come and go.
-      for (const began = performance.now(); sockets().length < 7; await delay(20)) {
-        assert.ok(performance.now() - began < 10_000, `they listen on ${sockets().length} ports only`);
-      }
-      assert.deepEqual(
-        sockets().filter((socket) => !isLoopback(socket)),
-        [],
-      );
-    });
 
     promises('leaves nothing when its start is given up half-way', async ({ name }) => {
       const place = runtimes[name]();

@@ -23,6 +23,8 @@ const smooth = 1_000;
 const figures = 100e6;
 /** While a run is live its picture moves on so long after the last one, ms: the lab's own processes need the machine, too. */
 const liveGap = 30;
+/** The same for those who want no motion. */
+const stillGap = 250;
 /** News of a live run come in batches, closer than this, ms. */
 const newsGap = 60;
 
@@ -130,7 +132,7 @@ export class App {
   #moveOn(): void {
     clearTimeout(this.#mover);
     const gap = performance.now() - this.#heardAt < newsGap ? newsGap : liveGap;
-    this.#mover = setTimeout(() => this.schedule(), gap);
+    this.#mover = setTimeout(() => this.schedule(), this.#still.matches ? stillGap : gap);
   }
 
   #draw(time: number): void {

@@ -82,6 +82,7 @@ export const en = {
   serversSay: 'Servers say',
   linksAndFaults: 'links · faults',
   notRunYet: 'Run the scene to see what happens',
+  runningAside: 'Many runs are being played. If one breaks, you see it here.',
   waitingForEvents: 'The clients are starting…',
   timeline: (scene: string) => `Timeline of ${scene}`,
   playhead: 'Moment of the run',

@@ -71,6 +71,7 @@ export const zhCn: Strings = {
   serversSay: '各服务器的实际状态',
   linksAndFaults: '链路 · 故障',
   notRunYet: '运行场景，看看会发生什么',
+  runningAside: '正在后台一次次地运行，哪次没守住就显示在这里。',
   waitingForEvents: '客户端正在启动…',
   timeline: (scene) => `“${scene}”的时间线`,
   playhead: '运行中的时刻',

@@ -273,11 +273,12 @@ export class Laboratory {
   /** Does what nobody watches, until it is done or ended. */
   async #outOfSight<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     if (this.#underWay.size === 0) this.#shown = false;
-    this.#publisher.standing({ phase: 'running' });
+    this.#publisher.standing({ phase: 'running', aside: true });
     try {
       return await this.#noted(work(AbortSignal.any([signal, this.#ending.signal])));
     } finally {
-      if (this.#underWay.size === 0) this.#publisher.standing({ phase: this.#isReady() ? 'ready' : 'closed' });
+      if (this.#underWay.size === 0)
+        this.#publisher.standing({ phase: this.#isReady() ? 'ready' : 'closed', aside: false });
     }
   }
 

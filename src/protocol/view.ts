@@ -51,6 +51,8 @@ const standing = v.object({
   services: v.array(serviceStatus),
   ...chosen.entries,
   phase,
+  /** What is running goes on out of sight: a search, or scenes side by side. */
+  aside: v.optional(v.boolean()),
   /** Latest result of each scene with each client. */
   results: v.array(result),
 });

@@ -162,7 +162,7 @@ describe('a search for what breaks a lock', function () {
     assert.deepEqual([result.found, result.seed], [false, 5]);
     assert.ok(result.ms >= 3000 && result.tries > 0);
     laboratory.snapshot();
-    assert.deepEqual([runs, view.phase], [0, 'ready']);
+    assert.deepEqual([runs, view.phase, view.aside], [0, 'ready', false]);
   });
 
   /** A search that has begun: it has told what it tries. */
@@ -189,6 +189,8 @@ describe('a search for what breaks a lock', function () {
     const reason = new Error('cancelled');
     const { searching, tries } = await begun(cancel.signal);
     await tries(2);
+    laboratory.snapshot();
+    assert.deepEqual([view.phase, view.aside], ['running', true]);
     await untilNone('no client is at work', 10_000, () => (clients().length >= 3 ? [] : ['fewer than three']));
     const atWork = clients();
     cancel.abort(reason);

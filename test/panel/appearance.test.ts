@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { text } from '../../src/protocol/text.ts';
 import type { View } from '../../src/protocol/view.ts';
+import { en } from '../../webview/strings-en.ts';
 import { crash, lostReply, oneAtATime, wrongRelease } from '../support/histories.ts';
 import { readyRedis, viewOf } from '../support/labs.ts';
 import { assertFits, assertReadable, onePanel } from './one-panel.ts';
@@ -106,5 +107,20 @@ describe('the look of the panel', () => {
       `getComputedStyle(document.querySelector('.live-sign i')).animationName`,
     );
     assert.deepEqual([last, moving], ['30 s', 'none']);
+    await panel.snapshot(viewOf(undefined, { phase: 'starting' }));
+    await panel.page.locator('.idle').waitFor();
+    assert.equal(await panel.page.locator('vscode-progress-ring').isVisible(), false);
+  });
+
+  it('says that runs go on out of sight, and does not wait for clients meanwhile', async () => {
+    const panel = await open();
+    const told = async (): Promise<[string, number]> => [
+      await panel.page.locator('.idle p').innerText(),
+      await panel.page.locator('vscode-progress-ring').count(),
+    ];
+    await panel.snapshot(viewOf(undefined, { phase: 'running' }));
+    assert.deepEqual(await told(), [en.waitingForEvents, 1]);
+    await panel.batch([{ type: 'standing', standing: { aside: true } }]);
+    assert.deepEqual(await told(), [en.runningAside, 0]);
   });
 });

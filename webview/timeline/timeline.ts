@@ -186,8 +186,10 @@ export function emptyTimeline(frame: Frame, lab: LabInfo, scene: SceneInfo): Tem
   const picture = pictureOf({ ...frame, at: 0, now: 0, axisEnd: 1 }, model);
   const { layout } = picture;
   const { t, view } = frame;
-  const busy = view.phase === 'starting' || view.phase === 'running';
-  const words = view.phase === 'starting' ? t.startingServices : busy ? t.waitingForEvents : t.notRunYet;
+  const awaited = view.phase === 'starting' ? t.startingServices : t.waitingForEvents;
+  // No ring for what takes a minute: to turn it takes the processor from the runs.
+  const busy = (view.phase === 'starting' || view.phase === 'running') && !view.aside;
+  const words = busy ? awaited : view.aside ? t.runningAside : t.notRunYet;
   return html`<div class="idle">
     <svg class="timeline" width=${layout.width} height=${layout.height} aria-hidden="true">
       ${captions(picture)} ${lanes(picture)}

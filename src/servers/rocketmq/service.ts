@@ -12,7 +12,8 @@ import {
   lastOffsetOf,
   offsetOf,
   prepare,
-  sinceReset,
+  reader,
+  type SinceReset,
   storeOffset,
   topics,
 } from './topics.ts';
@@ -45,8 +46,8 @@ interface Entry extends Pick<Seen, 'key' | 'cause'> {
 }
 
 /** As `docs/history.md` tells it. Messages come first: of a half message that has ended, the message is known by then. */
-async function contentOf(broker: Remoting): Promise<Entry[]> {
-  const halves = await halvesOf(broker);
+async function contentOf(broker: Remoting, sinceReset: SinceReset = reader()): Promise<Entry[]> {
+  const halves = await halvesOf(broker, sinceReset);
   const acknowledged = await offsetOf(broker, groups.consumers, topics.delivered);
   const messages = await sinceReset(broker, topics.delivered);
   return [
@@ -75,10 +76,13 @@ export const rocketMqService: Service = {
       .digest('hex');
   },
 
-  observe(endpoint, prefixes, saw) {
+  async observe(endpoint, prefixes, saw) {
     const told = new Map<string, Entry>();
-    return poll(async () => {
-      for (const entry of await withBroker(endpoint, contentOf)) {
+    const sinceReset = reader();
+    let broker = new Remoting(endpoint);
+    const polling = poll(async () => {
+      if (!broker.isOpen) broker = new Remoting(endpoint);
+      for (const entry of await contentOf(broker, sinceReset)) {
         const { key, value, cause, gone } = entry;
         if (!prefixes.some((prefix) => key.startsWith(prefix))) continue;
         if (told.get(key)?.value !== value) saw({ key, value, left: null, cause });
@@ -86,5 +90,10 @@ export const rocketMqService: Service = {
         told.set(key, entry);
       }
     });
+    const { look, close } = await polling.catch((error: unknown) => {
+      broker.close();
+      throw error;
+    });
+    return { look, close: () => close().finally(() => broker.close()) };
   },
 };

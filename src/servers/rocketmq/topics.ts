@@ -61,14 +61,25 @@ export async function pull(broker: Remoting, topic: string, from: number, wait =
 }
 
 /** All that today's producers have in a topic. */
-export async function sinceReset(broker: Remoting, topic: string): Promise<Stored[]> {
-  const [from, own] = await Promise.all([offsetOf(broker, groups.reset, topic), producersOf(broker)]);
-  const all: Stored[] = [];
-  for (;;) {
-    const more = await pull(broker, topic, from + all.length);
-    if (more.length === 0) return all.filter(({ producers }) => producers === own);
-    all.push(...more);
-  }
+export type SinceReset = (broker: Remoting, topic: string) => Promise<Stored[]>;
+
+/** For one who asks again and again between two resets: what was read once is not read again. */
+export function reader(): SinceReset {
+  const read = new Map<string, { readonly from: number; readonly own: string; readonly all: Stored[] }>();
+  return async (broker, topic) => {
+    const known = read.get(topic) ?? {
+      from: await offsetOf(broker, groups.reset, topic),
+      own: await producersOf(broker),
+      all: [],
+    };
+    read.set(topic, known);
+    const { from, own, all } = known;
+    for (;;) {
+      const more = await pull(broker, topic, from + all.length);
+      if (more.length === 0) return all.filter(({ producers }) => producers === own);
+      all.push(...more);
+    }
+  };
 }
 
 export async function offsetOf(broker: Remoting, consumerGroup: string, topic: string): Promise<number> {
@@ -141,7 +152,7 @@ export interface Half extends Stored {
 }
 
 /** The last copy of each half message: the broker writes it anew before each check, and once more when it gives up. */
-export async function halvesOf(broker: Remoting): Promise<Half[]> {
+export async function halvesOf(broker: Remoting, sinceReset: SinceReset = reader()): Promise<Half[]> {
   // In this order: whatever the checks have passed, its next copy is written by then.
   const passed = await offsetOf(broker, groups.checks, topics.half);
   await dispatched(broker);

@@ -35,20 +35,17 @@ async function setUp(needs: ReadonlyMap<string, Promise<unknown>>): Promise<void
   turn.end();
 }
 
-async function runStage({ name, needs, run, width, after }: Stage, rank: number): Promise<void> {
+async function runStage({ name, needs, run, after }: Stage, rank: number): Promise<void> {
   const ready = Promise.all(needs.map((need) => provided.get(need)));
   await Promise.allSettled([ready, ends.get(after)]);
   const turn = takeTurn();
   turn.write(heading(name));
   let from: number | undefined;
-  const lane: Lane = (work) =>
-    laneOf(
-      rank,
-      width,
-    )(() => {
+  const lane: Lane = (work, width) =>
+    laneOf(rank)(() => {
       from ??= performance.now();
       return work();
-    });
+    }, width);
   const tally = await ready
     .then(() => run(lane, turn.write))
     .catch((error: unknown) => {

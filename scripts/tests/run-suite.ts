@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync, unwatchFile, watchFile, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, matchesGlob } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { killTree } from '../../src/runtimes/end-process.ts';
 import { atEnd } from '../setup/ending.ts';
@@ -32,7 +32,8 @@ export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promis
   if (files.length === 0) return complain(none, suite, `no test found in ${suite.files.join(', ')}`, options);
   // Pictures of an earlier run would be taken for this one's.
   for (const picture of globSync(`out/screenshots/${suite.name}-*.png`, { cwd: folder })) rmSync(join(folder, picture));
-  if (!suite.apart) return lane(() => runFiles(suite, files, options));
+  const widthOf = (...some: string[]): number => (some.some((file) => matchesGlob(file, suite.wide ?? '')) ? 2 : 1);
+  if (!suite.apart) return lane(() => runFiles(suite, files, options), widthOf(...files));
   const runFile = async (file: string): Promise<Tally> => {
     const output: string[] = [];
     const began = performance.now();
@@ -40,7 +41,7 @@ export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promis
     write(`\n${file} (${Math.round((performance.now() - began) / 1000)} s)\n${output.join('')}`);
     return tally;
   };
-  return (await Promise.all(files.map((file) => lane(() => runFile(file))))).reduce(add, none);
+  return (await Promise.all(files.map((file) => lane(() => runFile(file), widthOf(file))))).reduce(add, none);
 }
 
 /** One failure more, that of the suite itself. */

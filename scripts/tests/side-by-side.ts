@@ -30,8 +30,11 @@ export function turns(print: Write): () => Turn {
   };
 }
 
-/** Does a piece of work as soon as there is room for it. @throws the reason when the script is interrupted before */
-export type Lane = <T>(work: () => Promise<T>) => Promise<T>;
+/**
+ * Does a piece of work as soon as there is room for it: so many lanes, by default one.
+ * @throws the reason when the script is interrupted before
+ */
+export type Lane = <T>(work: () => Promise<T>, width?: number) => Promise<T>;
 
 interface Waiting {
   readonly rank: number;
@@ -39,11 +42,8 @@ interface Waiting {
   begin(): void;
 }
 
-/**
- * Lets pieces of work run at once on so many lanes; of those that wait, the one with the lowest rank is next.
- * @returns makes a lane that is so many lanes wide, by default one
- */
-export function lanes(count: number): (rank: number, width?: number) => Lane {
+/** Lets pieces of work run at once on so many lanes; of those that wait, the one with the lowest rank is next. */
+export function lanes(count: number): (rank: number) => Lane {
   const waiting: Waiting[] = [];
   let free = count;
   const go = (): void => {
@@ -55,8 +55,8 @@ export function lanes(count: number): (rank: number, width?: number) => Lane {
       next.begin();
     }
   };
-  return (rank, width = 1) =>
-    async (work) => {
+  return (rank) =>
+    async (work, width = 1) => {
       const { promise, resolve } = Promise.withResolvers<void>();
       waiting.push({ rank, width, begin: resolve });
       go();

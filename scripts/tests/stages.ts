@@ -11,8 +11,6 @@ import { oneFailed, onePassed } from './tally.ts';
 export interface Stage {
   readonly name: string;
   readonly needs: readonly Need[];
-  /** So many lanes it takes. */
-  readonly width?: number | undefined;
   /** The stage that has to be over first. */
   readonly after?: string | undefined;
   /** Runs it in the lane, and prints with `write`. */
@@ -43,7 +41,6 @@ const stages: readonly Stage[] = [
   ...suites.map((suite) => ({
     name: suite.name,
     needs: suite.needs,
-    width: suite.width,
     after: suite.after,
     run: (lane: Lane, write: Write) => runSuite(suite, { lane, write }),
   })),

@@ -14,8 +14,8 @@ export interface Suite {
   readonly limit: number;
   /** Its files run in a process of their own each, side by side. */
   readonly apart?: boolean;
-  /** So many lanes it takes, where it keeps more than one processor busy. */
-  readonly width?: number;
+  /** Its files that keep more than one processor busy, as a pattern: they take two lanes. */
+  readonly wide?: string;
   /** It does not begin before this one, which stands above it, is over. */
   readonly after?: string;
 }
@@ -39,7 +39,7 @@ export const suites: readonly Suite[] = [
     timeout: 120_000,
     limit,
     // An editor and a browser.
-    width: 2,
+    wide: '**',
   },
   {
     name: 'panel',
@@ -56,7 +56,7 @@ export const suites: readonly Suite[] = [
     limit,
     apart: true,
     // Each file starts JVMs or keeps clients in endless loops, and the engine works beside it.
-    width: 2,
+    wide: '**',
     // Chromium gives up what it is loading whenever a network comes or goes.
     after: 'e2e',
   },
@@ -67,6 +67,8 @@ export const suites: readonly Suite[] = [
     timeout: 60_000,
     limit,
     apart: true,
+    // Up to eight servers, five of them JVMs, whose talk all goes through the process of the test.
+    wide: '**/services.test.ts',
   },
   {
     name: 'contract',

@@ -68,7 +68,12 @@ describe('a lock that is a program', function () {
   it('is searched at every place between two of its commands', async () => {
     const file = join(folder, 'forgetful.py');
     await writeFile(file, right.replace(' or client.get(key) == token', ''));
-    const found = await laboratory.search({ client: mine, mine: file }, { seconds: 240, seed: 1 }, never, () => {});
+    const found = await laboratory.search(
+      { client: mine, mine: file },
+      { seconds: 240, seed: 1, extent: 'brief' },
+      never,
+      () => {},
+    );
     assert.ok(found.found, `${found.tries} tries`);
     const places = found.places ?? [];
     const afterSet = places.filter(

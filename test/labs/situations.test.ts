@@ -132,8 +132,9 @@ const further: readonly Case[] = [
 /** The lab with no more of its search than a case is about. */
 function cutDown(lab: Lab, { trials, found }: Case): Lab {
   assert.ok(lab.search);
-  const { race, situations = [], ...search } = narrowed(lab, ...(trials ?? [])).search ?? lab.search;
-  if (trials) return { ...lab, search };
+  if (trials) return narrowed(lab, ...trials);
+  const { race, situations = [] } = lab.search;
+  const search = narrowed(lab).search ?? lab.search;
   const fitting = situations.filter(({ words }) => found.test(words.en));
   return {
     ...lab,

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import type { Lab } from '../../src/engine/lab.ts';
 import type { TrialName } from '../../src/protocol/places.ts';
 
-/** The lab with a search that tries only this at each place: for tests whose subject is not the whole map. */
+/** The lab with a search that tries only this at each place, and no situation or order: for tests whose subject is not the whole map. */
 export function narrowed(lab: Lab, ...names: readonly TrialName[]): Lab {
   assert.ok(lab.search?.trials);
-  const { trials } = lab.search;
+  const { trials, race: _, situations: __, ...search } = lab.search;
   const each = trials.each.filter(({ name }) => names.includes(name));
-  return { ...lab, search: { ...lab.search, trials: { ...trials, each } } };
+  return { ...lab, search: { ...search, trials: { ...trials, each } } };
 }

@@ -53,13 +53,10 @@ describe('stages side by side', () => {
     const begun: string[] = [];
     const ends = new Map<string, () => void>();
     const work = (rank: number, name: string, width?: number): Promise<void> =>
-      laneOf(
-        rank,
-        width,
-      )(() => {
+      laneOf(rank)(() => {
         begun.push(name);
         return new Promise<void>((end) => ends.set(name, end));
-      });
+      }, width);
     const all = [work(3, 'a'), work(1, 'wide', 2), work(2, 'b')];
     await nextTurn();
     assert.deepEqual(begun, ['a']);

@@ -3,7 +3,7 @@ import type { Stage } from '../engine/stage.ts';
 
 /** How long work takes at the least, ms. */
 export interface Lengths {
-  /** Of one who got in while another stood still: that one goes on, and does what it was about to. */
+  /** Of one who got in while another stood still, or waited for a reply that is held: that one goes on, and does what it was about to. */
   readonly beside: number;
   /** Of one who got in with another session than before: what it took of the old one is gone before its work is done. */
   readonly anew: number;
@@ -11,18 +11,19 @@ export interface Lengths {
 
 /** Watches a run from now on. What it returns tells how long a process has to work under the lock that it has just got, ms. */
 export function aftermathOf(stage: Pick<Stage, 'listen'>, { beside, anew }: Lengths): (process: string) => number {
-  const frozen = new Set<string>();
+  /** Processes, and their links. */
+  const stalled = new Set<string>();
   const sessions = new Map<string, string>();
   const due = new Map<string, number>();
   const prolong = (process: string, ms: number): unknown => due.set(process, Math.max(ms, due.get(process) ?? 0));
   stage.listen((event) => {
-    if (event.type === 'fault' && event.fault === 'freeze') {
-      if (event.phase === 'begin') frozen.add(event.target);
-      else frozen.delete(event.target);
+    if (event.type === 'fault' && (event.fault === 'freeze' || event.fault === 'hold')) {
+      if (event.phase === 'begin') stalled.add(event.target);
+      else stalled.delete(event.target);
     }
     if (event.type !== 'ok') return;
     const { process, operation, session } = event;
-    if (operation === 'acquire' && [...frozen].some((other) => other !== process)) prolong(process, beside);
+    if (operation === 'acquire' && [...stalled].some((one) => one.split('>')[0] !== process)) prolong(process, beside);
     if (session === undefined) return;
     if ((sessions.get(process) ?? session) !== session) prolong(process, anew);
     sessions.set(process, session);

@@ -213,6 +213,8 @@ function faultsOn(services: readonly string[], survivesRestart: boolean, kept: n
 
 const othersGot = { when: 'others', operation: 'acquire', nth: 1 } as const;
 const othersGave = { when: 'others', operation: 'release', nth: 1 } as const;
+const gives = ({ during }: Place): boolean => during === 'release';
+const takes = (place: Place): boolean => !gives(place);
 const waits = ({ process }: Place): boolean => process === 'B';
 const changes = ({ operation }: Place): boolean => !/^zookeeper\.(children|exists|get|sync)$/.test(operation);
 
@@ -225,13 +227,20 @@ function trialsOn(services: readonly string[], kept: number, hasSession: boolean
   // Of several servers each is sent the same.
   const ends = services.length > 1 ? { services: services.filter((_, i) => i % (services.length - 1) === 0) } : {};
   const ofSessions = (trial: Trial): Trial[] => (hasSession ? [trial] : []);
+  const answerLost: Trial = { name: 'answer-lost', links, until: { replies: 1, most: kept } };
+  const ofOneLease: Trial[] = [
+    { ...answerLost, tells: takes },
+    // It hears of it when another is in: whatever it does then, it does to that one's lock.
+    { ...answerLost, until: { moment: othersGot, most: kept }, tells: gives },
+    { name: 'answers-lost', links, until: { replies: 9, most: 4 * kept }, tells: takes },
+  ];
   return {
     visited: [
       { process: 'A', ...ends },
       { process: 'B', during: ['acquire'], ...ends },
     ],
     each: [
-      { name: 'answer-lost', links, until: { replies: 1, most: kept } },
+      ...(hasSession || services.length > 1 ? [answerLost] : ofOneLease),
       // No lease ends what a lost request leaves behind. A question that is lost is as good as its answer.
       ...ofSessions({ name: 'requests-lost', links, until: { most: kept / 10 }, tells: changes }),
       { name: 'clock-ahead' },

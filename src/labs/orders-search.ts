@@ -2,6 +2,7 @@
 
 import type { Where } from '../engine/crash-point.ts';
 import type { FaultRange } from '../engine/search/schedule.ts';
+import type { Trial } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import type { Operation, Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
@@ -39,13 +40,21 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
     { kind: 'freeze', targets: coordinator, from, until, weight: 2 },
     { kind: 'sever', targets: links.map((target) => ({ target, processes })), from, weight: 2 },
   ];
+  const { visited, each } = trialsOn({
+    processes: [...processes, 'standby'],
+    answers: [...links, ...databases.map((database) => `standby>${database}`)],
+  });
+  // Any other request that is lost takes its transaction along, as a death does.
+  const commitLost: Trial = {
+    name: 'requests-lost',
+    links,
+    until: { most: 100 },
+    tells: ({ command }) => /COMMIT/.test(command),
+  };
   return {
     ...base,
     faults,
-    trials: trialsOn({
-      processes: [...processes, 'standby'],
-      answers: [...links, ...databases.map((database) => `standby>${database}`)],
-    }),
+    trials: { visited, each: [commitLost, ...each] },
     situations: [
       unhindered(
         async (stage) => {

@@ -1,8 +1,10 @@
 /** What the situations of several searches are made of. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { CrashPoint } from '../engine/crash-point.ts';
 import type { Situation } from '../engine/search/situation.ts';
-import type { Stage } from '../engine/stage.ts';
+import type { Operation, Stage } from '../engine/stage.ts';
 import { text } from '../protocol/text.ts';
+import { over } from './service-search.ts';
 
 /** So many commands of each request go in step. */
 const steps = 6;
@@ -29,6 +31,24 @@ export function askedAtOnce(process: string, during: string, play: Situation['pl
       await playing;
     },
   };
+}
+
+/** Long enough for a request to be on its way; no event tells that. ms */
+const onItsWay = 100;
+
+/**
+ * What a process sends from its crash point on is lost, with the connection. Resolves when its operation is over.
+ * @param link from that process
+ */
+export async function unheard(stage: Stage, point: CrashPoint, link: string, operation: Operation): Promise<void> {
+  if (await point.reached(operation)) {
+    await stage.fault('cut', link);
+    point.letGo();
+    await delay(onItsWay);
+    await stage.fault('sever', link);
+    await stage.heal('cut', link);
+  }
+  await over(operation);
 }
 
 /** Code that refuses everything survives every fault. @param judge asks that the first order was carried out */

@@ -127,6 +127,72 @@ const further: readonly Case[] = [
     found: /is lost/,
   },
   { id: 'saga', answer: 'searched/logs-only-the-id', trials: ['dies'], names: ['stock-miscounted'], found: /dies/ },
+  {
+    id: 'redis-lock',
+    answer: 'searched/deletes-when-the-script-fails',
+    trials: ['answer-lost'],
+    names: ['held-by-two'],
+    found: /EVAL in release is lost/,
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/goes-on-after-many-errors',
+    trials: ['answers-lost'],
+    names: ['held-by-two', 'never-granted'],
+    found: /9 replies/,
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/forgets-the-decision',
+    trials: ['requests-lost'],
+    names: ['half-done'],
+    found: /COMMIT PREPARED in order is lost on its way/,
+  },
+  {
+    id: 'request-order',
+    answer: 'searched/one-version-for-all-lines',
+    names: ['last-change-lost'],
+    found: /A new line/,
+  },
+  {
+    id: 'tcc',
+    answer: 'searched/gives-back-all-that-is-reserved',
+    names: ['reservation-overdrawn'],
+    found: /One is cancelled/,
+  },
+  {
+    id: 'tcc',
+    answer: 'searched/pays-all-that-is-reserved',
+    names: ['reservation-overdrawn'],
+    found: /One is confirmed/,
+  },
+  {
+    id: 'best-effort-notification',
+    answer: 'searched/stops-at-an-unpaid-order',
+    names: ['services-disagree'],
+    found: /is not paid/,
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/inbox-by-the-number',
+    names: ['missing-effect'],
+    found: /two customers/,
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/one-batch-of-what-is-pending',
+    names: ['missing-effect'],
+    found: /dies in the midst/,
+  },
+  { id: 'saga', answer: 'searched/compensates-ten-times', names: ['left-open'], found: /down for long/ },
+  { id: 'reliable-message', answer: 'searched/tidies-up-its-row', names: ['missing-effect'], found: /does not hear/ },
+  { id: 'rocketmq', answer: 'searched/tidies-up-its-row', names: ['missing-effect'], found: /does not hear/ },
+  {
+    id: 'idempotency',
+    answer: 'searched/a-mismatch-overwrites-the-key',
+    names: ['answer-not-repeated'],
+    found: /another amount/,
+  },
 ];
 
 /** The lab with no more of its search than a case is about. */

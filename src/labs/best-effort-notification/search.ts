@@ -75,6 +75,27 @@ const senderDies: Situation = {
   },
 };
 
+/** A sender that tries more often than this does not give up, which a scene asks of it. */
+const insisting = 12;
+
+const oneUnpaid: Situation = {
+  words: text(
+    `One order is not paid. Another is, while ${receiver} is down, which asks for both afterwards.`,
+    `一笔订单一直没付款；另一笔在 ${receiver} 宕机期间付了款。它恢复后主动查询这两笔。`,
+  ),
+  async play(stage) {
+    const desk = new Desk(stage);
+    desk.run(sender);
+    await stage.fault('kill', receiver);
+    const insists = desk.tried(insisting);
+    await desk.pay(payment(2));
+    await Promise.race([insists, desk.settled().catch(unlessStuck)]);
+    await stage.heal('kill', receiver);
+    await over(stage.client(receiver).ask('reconcile', {}));
+    await desk.quiet();
+  },
+};
+
 /** A notice is taken in while the receiver asks for the same by itself. */
 const race: Race = {
   rivals: [
@@ -100,7 +121,7 @@ export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workl
   return {
     ...base,
     faults,
-    situations: [lastNoticeFails, senderDies],
+    situations: [lastNoticeFails, senderDies, oneUnpaid],
     trials,
     race,
     judge: judgeUnderFaults,

@@ -60,6 +60,17 @@ export function paymentSearch(
           await play(stage, [payments.slice(1), payments.slice(0, 1)]);
         },
       },
+      {
+        words: text(
+          'A key comes with another amount, and then as it was.',
+          '同一个键先换了金额来了一次，随后又原样来了一次。',
+        ),
+        async play(stage) {
+          const [first] = payments;
+          for (const payment of first ? [first, { ...first, amount: 1 }, first] : [])
+            await isAnswered(pay(stage, payment));
+        },
+      },
     ],
     race: {
       rivals: [{ process: struck }, { process: other }],

@@ -71,6 +71,29 @@ const backlog: Situation = {
     ),
 };
 
+const diesInBatch: Situation = {
+  words: text(
+    'Messages of two customers pile up, and stock-service dies in the midst of them.',
+    '两位顾客的消息积压了好几条，stock-service 处理到一半宕机了。',
+  ),
+  async play(stage) {
+    const floor = new ShopFloor(stage);
+    const [second, last] = [order(2, 'bob'), order(5)];
+    const piled = [order(1), second, order(3), order(4, 'bob')];
+    floor.run('relay');
+    for (const one of piled) await floor.ask(one).ok();
+    await stage.look();
+    await floor.until(() => floor.isAllSent, 'all messages are sent');
+    const amid = await stage.crashPoint('stock-service', { side: 'before', service: 'inventory', words: second.id });
+    const isDone = (): boolean => piled.every((one) => floor.isWithdrawn(one));
+    await floor.stands(amid, floor.run('stock-service'), isDone, 'all messages are handled');
+    await floor.restart('stock-service');
+    floor.run('stock-service');
+    await floor.ask(last).ok();
+    await floor.until(() => isDone() && floor.isSettled(last), 'all messages are handled');
+  },
+};
+
 export function messageTableSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
   return {
     ...base,
@@ -81,7 +104,7 @@ export function messageTableSearch(base: Pick<Workload, 'processes' | 'watch'>):
       answers: ['order-service', 'relay'].flatMap((process) => [`${process}>orders`, `${process}>broker`]),
     }),
     judge: (events) => judge(events, wanted),
-    situations: [askedAtOnce('order-service', 'order', (stage) => play(stage, [[1, 2]])), backlog],
+    situations: [askedAtOnce('order-service', 'order', (stage) => play(stage, [[1, 2]])), backlog, diesInBatch],
     play: (stage) => play(stage, [[1], [2], [3]]),
   };
 }

@@ -47,6 +47,13 @@ const situations: readonly Situation[] = [
       }),
   },
   {
+    words: text('A new line comes after another has been changed.', '一行改过几次之后，又加了新的一行。'),
+    play: (stage) =>
+      sending(stage, async (send) => {
+        for (const change of [puts, takesOut, { ...puts, version: 3 }, { ...puts, key: 'atlas' }]) await send(change);
+      }),
+  },
+  {
     words: text('Three lines are changed side by side, eleven times each.', '三行同时在改，每行各改十一次。'),
     play: (stage) =>
       sending(stage, async (send) => {

@@ -5,7 +5,7 @@ import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
-import { askedAtOnce } from '../situations.ts';
+import { askedAtOnce, unheard } from '../situations.ts';
 import { order } from '../withdrawals.ts';
 import { BrokerFloor, consumer, producer } from './floor.ts';
 
@@ -13,6 +13,8 @@ import { BrokerFloor, consumer, producer } from './floor.ts';
 const boundaries = 24;
 const links = { [producer]: ['orders', 'rocketmq'], [consumer]: ['inventory', 'rocketmq'] };
 const all = Object.entries(links).flatMap(([from, to]) => to.map((service) => `${from}>${service}`));
+
+const committing = { side: 'before', operation: 'rocketmq.commit', during: 'order' } as const;
 
 const checkedFirst: Situation = {
   words: text(
@@ -24,16 +26,27 @@ const checkedFirst: Situation = {
     floor.run(consumer);
     const { ordering, point } = await floor.standAt(order(1), { side: 'after', operation: 'rocketmq.prepare' });
     await floor.check();
-    const committed = await stage.crashPoint(producer, {
-      side: 'before',
-      operation: 'rocketmq.commit',
-      during: 'order',
-    });
+    const committed = await stage.crashPoint(producer, committing);
     point?.letGo();
     if (await committed.reached(ordering)) {
       await floor.restart(producer);
       floor.run(producer);
     }
+    await floor.settle();
+  },
+};
+
+const checkedLast: Situation = {
+  words: text(
+    'The broker does not hear of a commit, and checks only when the order is answered.',
+    'broker 没收到 commit，等到下单请求已经返回才来回查。',
+  ),
+  async play(stage) {
+    const floor = new BrokerFloor(stage);
+    floor.run(consumer);
+    const telling = await stage.crashPoint(producer, committing);
+    await unheard(stage, telling, `${producer}>rocketmq`, floor.ask(order(1)));
+    floor.run(producer);
     await floor.settle();
   },
 };
@@ -44,7 +57,7 @@ export function brokerSearch(base: Pick<Workload, 'processes' | 'watch' | 'judge
     faults: Object.entries(links).flatMap(([process, own]) => faultsOn(process, { boundaries, links: own })),
     // Silent for longer than the broker waits before it checks.
     trials: trialsOn({ processes: [consumer, producer], answers: all, silent: [`${producer}>orders`], most: 1500 }),
-    situations: [askedAtOnce(producer, 'order', (stage) => play(stage, [[2, 3]])), checkedFirst],
+    situations: [askedAtOnce(producer, 'order', (stage) => play(stage, [[2, 3]])), checkedFirst, checkedLast],
     play: (stage) => play(stage, [[2], [3]]),
   };
 }

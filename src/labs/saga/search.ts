@@ -26,7 +26,7 @@ const silence = 2600;
 const patience = 10;
 
 /**
- * The coordinator's log is always there: without it nobody can carry out anything. No service dies, since nothing is said
+ * The coordinator's log is always there: without it nobody can carry out anything. No service dies by chance, since nothing is said
  * of how long a coordinator has to go on asking; it may be out of reach for longer than a call waits.
  */
 const faults: readonly FaultRange[] = [
@@ -89,6 +89,28 @@ export function sagaSearch(
           await dieAndRecover(stage);
         },
       },
+      {
+        words: text(
+          'order-service is down for long while coordinator turns back.',
+          'coordinator 补偿期间，order-service 宕机了很久。',
+        ),
+        async play(stage) {
+          const coordinator = stage.client('coordinator');
+          const undoing = await stage.crashPoint('coordinator', { side: 'before', operation: 'call reject' });
+          for (const request of requests) {
+            const ordering = coordinator.ask('order', request);
+            if (!(await Promise.race([undoing.there.then(() => true), over(ordering).then(() => false)]))) continue;
+            await stage.fault('kill', 'order-service');
+            undoing.letGo();
+            await Promise.race([over(ordering), muchLater(stage)]);
+            await stage.heal('kill', 'order-service');
+            await over(ordering);
+            break;
+          }
+          undoing.letGo();
+          await over(coordinator.ask('recover', {}));
+        },
+      },
     ],
     judge,
     async play(stage, _, calm) {
@@ -122,9 +144,16 @@ function judge(events: readonly HistoryEvent[]): Judgement {
     operations.filter(({ invoke }) => invoke.operation.startsWith('call ')),
     ({ invoke }) => (invoke.value as { readonly id?: string } | undefined)?.id ?? '',
   );
-  const given = [...calls].find(([, made]) => unansweredAtLast(made) >= patience);
+  const given = [...calls].find(([id, made]) => unansweredAtLast(made) >= patience && !isLoggedAsOver(events, id));
   const left = unended ? ((unended.invoke.value as { readonly id?: string }).id ?? 'an order') : given?.[0];
   return left === undefined ? judgement : underWay(left);
+}
+
+/** What the log calls over, neither a recovery nor a person looks for. */
+function isLoggedAsOver(events: readonly HistoryEvent[], id: string): boolean {
+  const row = events.findLast((event) => event.type === 'state' && event.key === `saga_log/${id}`);
+  const { state } = JSON.parse((row?.type === 'state' && row.value) || '{}') as { readonly state?: string };
+  return state === 'approved' || state === 'rejected';
 }
 
 function unansweredAtLast(calls: readonly Operation[]): number {

@@ -4,10 +4,11 @@ import { lastStates } from '../../checkers/changes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
+import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+import { type Text, text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
 import { askedAtOnce, muchLater, unhindered } from '../situations.ts';
 import { judgeOrders, judgeOrdersWith } from './reading.ts';
@@ -45,6 +46,39 @@ export function tccSearch(
       }
     }
   };
+  /** The coordinator does not hear that the second order has its money, and gives it up. */
+  const twoReserved = (words: Text, first: 'confirm' | 'cancel'): Situation => ({
+    words,
+    async play(stage) {
+      const attendance = new Attendance(stage);
+      let [orders, tried] = [0, 0];
+      stage.listen((event) => {
+        if (event.type === 'invoke' && event.process === 'account-service' && event.operation === 'try') tried += 1;
+      });
+      /** Returns what lets it go on. On a busy machine the coordinator may give an order up too soon: then another comes. */
+      const decided = async (end: string): Promise<() => Promise<unknown>> => {
+        for (let i = 1; ; i += 1) {
+          const before = tried;
+          const point = await stage.crashPoint('coordinator', { side: 'before', operation: `call ${end}` });
+          const ordering = order(stage, `order-${++orders}`);
+          const goOn = (): Promise<unknown> => {
+            point.letGo();
+            return over(ordering);
+          };
+          const stands = await point.reached(ordering);
+          await attendance.quiet('account-service');
+          if ((stands && tried > before) || i === 3) return goOn;
+          await goOn();
+        }
+      };
+      const confirm = await decided('confirm');
+      await stage.fault('hold', 'coordinator>account-service');
+      const cancel = await decided('cancel');
+      await stage.heal('hold', 'coordinator>account-service');
+      for (const end of first === 'confirm' ? [confirm, cancel] : [cancel, confirm]) await end();
+      await play(stage, [[]]);
+    },
+  });
   return {
     ...base,
     faults,
@@ -76,6 +110,20 @@ export function tccSearch(
           await play(stage, [[]]);
         },
       },
+      twoReserved(
+        text(
+          'Money is reserved for two orders. One is cancelled, and then the other confirmed.',
+          '两笔订单都预留了钱：一笔先取消，另一笔随后确认。',
+        ),
+        'cancel',
+      ),
+      twoReserved(
+        text(
+          'Money is reserved for two orders. One is confirmed, and then the other cancelled.',
+          '两笔订单都预留了钱：一笔先确认，另一笔随后取消。',
+        ),
+        'confirm',
+      ),
       askedAtOnce('account-service', 'try', (stage) => play(stage, [['order-1', 'order-2']])),
       {
         words: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),

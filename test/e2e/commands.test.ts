@@ -8,7 +8,7 @@ describe('commands, trees and messages', function () {
   it('runs a scene from the tree, where its result stays, and copies the address of a service', async () => {
     const window = await begin();
     await window.openView();
-    await window.startFromTree(window.treeRow(/^Redis lock/));
+    await window.startFromTree(window.labRow('Redis lock'));
     await new PanelPage(window).choose('naive');
     await window.runFromTree('The reply that never came');
     await window.treeRow(/The reply that never came.*✗ naive/).waitFor();

@@ -17,11 +17,14 @@ async function withBreakpoints(code: string, ...words: string[]): Promise<[Windo
       await window.type(`:${line}`);
       await window.page.keyboard.press('Enter');
     };
-    // The panel that opens beside the file may take the focus.
-    await window.insist(goThere, window.status(`Ln ${line}, Col 1`));
+    // The panel that opens beside the file may take the focus, before either key.
+    const toggle = async (): Promise<void> => {
+      await window.insist(goThere, window.status(`Ln ${line}, Col 1`));
+      await window.page.keyboard.press('F9');
+    };
     // The list of breakpoints, which may be open beside, has the same sign.
     const set = window.page.locator('.editor-instance .codicon-debug-breakpoint').nth(i);
-    await window.insist(() => window.page.keyboard.press('F9'), set, 15_000);
+    await window.insist(toggle, set, 15_000);
   }
   return [window, new PanelPage(window), await window.panel()];
 }

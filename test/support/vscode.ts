@@ -285,6 +285,11 @@ export class Window {
     return this.page.locator('.part.sidebar .monaco-list-row').filter({ hasText: text });
   }
 
+  /** The row of a lab, by the name that it has for a screen reader: a row that VS Code uses again keeps its old text for a moment. */
+  labRow(title: string): Locator {
+    return this.page.locator(`.part.sidebar .monaco-list-row[aria-label^="${title} "]`);
+  }
+
   /** Opens our view container. */
   async openView(): Promise<void> {
     const view = this.page.locator('.part.sidebar .pane-header').filter({ hasText: /^(Labs|实验)/ });
@@ -329,7 +334,7 @@ export class Window {
   /** Opens the exercise of Redis lock, whatever lab was in sight: its file, the panel beside it, and 'mine' chosen. */
   async openExercise(): Promise<void> {
     await this.openView();
-    await this.press(this.treeRow(/^Redis lock/), 'Open Exercise');
+    await this.press(this.labRow('Redis lock'), 'Open Exercise');
     await this.tab('redis-lock.ts').waitFor();
   }
 

@@ -82,9 +82,9 @@ export class Stage {
     await this.#faults?.end(kind, target);
   }
 
-  /** Resolves when a reply on a link ('A>redis') is held back. */
-  async held(link: string): Promise<void> {
-    await this.#faults?.link(link).held('replies');
+  /** Resolves when a reply, or a request, on a link ('A>redis') is held back. */
+  async held(link: string, direction: 'requests' | 'replies' = 'replies'): Promise<void> {
+    await this.#faults?.link(link).held(direction);
   }
 
   /** Has every service say now what it holds, and resolves when all have: who listens has heard it by then. */

@@ -33,9 +33,6 @@ export function askedAtOnce(process: string, during: string, play: Situation['pl
   };
 }
 
-/** Long enough for a request to be on its way; no event tells that. ms */
-const onItsWay = 100;
-
 /**
  * What a process sends from its crash point on is lost, with the connection. Resolves when its operation is over.
  * @param link from that process
@@ -44,7 +41,7 @@ export async function unheard(stage: Stage, point: CrashPoint, link: string, ope
   if (await point.reached(operation)) {
     await stage.fault('cut', link);
     point.letGo();
-    await delay(onItsWay);
+    await Promise.race([stage.held(link, 'requests'), over(operation)]);
     await stage.fault('sever', link);
     await stage.heal('cut', link);
   }

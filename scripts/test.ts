@@ -2,7 +2,8 @@
  * What `npm test` does once the dependencies are there: puts on the machine what the suites need, runs each stage as soon as
  * that is there, several side by side, and adds up.
  */
-import { availableParallelism } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import { thisMachine } from '../src/engine/pace.ts';
 import { end, endOnSignals, interrupted } from './setup/ending.ts';
 import { sweepWhenInterrupted } from './tests/interruption.ts';
 import { provide } from './tests/provide.ts';
@@ -25,7 +26,14 @@ sweepWhenInterrupted();
 const times: Time[] = [];
 const takeTurn = turns((text) => process.stdout.write(text));
 // A test file keeps about half a processor busy.
-const laneOf = lanes(Math.min(2 * availableParallelism(), 6));
+const laneOf = lanes(Math.min(2 * thisMachine.processors, 6), {
+  count: 3,
+  async isIdle() {
+    const idle = thisMachine.idle();
+    await delay(1500);
+    return idle() >= 0.3;
+  },
+});
 const ends = new Map<string | undefined, Promise<void>>();
 
 async function setUp(needs: ReadonlyMap<string, Promise<unknown>>): Promise<void> {

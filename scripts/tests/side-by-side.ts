@@ -42,18 +42,36 @@ interface Waiting {
   begin(): void;
 }
 
+/** Lanes for a machine that has time left: tests wait for leases and elections as long on a fast one as on a slow one. */
+export interface Spare {
+  readonly count: number;
+  /** Watches the processors for a while, and tells whether one more piece of work would find them free. */
+  isIdle(): Promise<boolean>;
+}
+
 /** Lets pieces of work run at once on so many lanes; of those that wait, the one with the lowest rank is next. */
-export function lanes(count: number): (rank: number) => Lane {
+export function lanes(count: number, spare?: Spare): (rank: number) => Lane {
   const waiting: Waiting[] = [];
   let free = count;
+  let isWatching = false;
+  // Whoever is next waits for room, and others do not take it away.
+  const begin = (room: number): boolean => {
+    const [next] = waiting.sort((a, b) => a.rank - b.rank);
+    if (!next || next.width > room) return false;
+    waiting.shift();
+    free -= next.width;
+    next.begin();
+    return true;
+  };
   const go = (): void => {
-    waiting.sort((a, b) => a.rank - b.rank);
-    // Whoever is next waits for room, and others do not take it away.
-    for (let [next] = waiting; next && next.width <= free; [next] = waiting) {
-      waiting.shift();
-      free -= next.width;
-      next.begin();
-    }
+    while (begin(free));
+    if (!spare || isWatching || (waiting[0]?.width ?? Number.POSITIVE_INFINITY) > free + spare.count) return;
+    isWatching = true;
+    void spare.isIdle().then((isIdle) => {
+      isWatching = false;
+      if (isIdle) begin(free + spare.count);
+      go();
+    });
   };
   return (rank) =>
     async (work, width = 1) => {

@@ -50,7 +50,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'containers',
-    files: ['test/containers/**/*.test.ts'],
+    files: ['test/containers/{ensemble-*,jar-servers,service}.test.ts', 'test/containers/**/*.test.ts'],
     needs: ['servers', 'addon', 'engine', 'package'],
     timeout: 60_000,
     limit,
@@ -62,7 +62,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'labs',
-    files: ['test/labs/**/*.test.ts'],
+    files: ['test/labs/{hostile,languages,services}.test.ts', 'test/labs/**/*.test.ts'],
     needs: ['servers', 'addon', 'package'],
     timeout: 60_000,
     limit,

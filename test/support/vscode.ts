@@ -114,9 +114,10 @@ export class Window {
     for (let tries = 4; ; tries--) {
       await this.type(`>${title}`);
       const row = this.row(title).first();
+      const timeout = tries > 0 ? 8_000 : patience;
       try {
-        await row.click({ timeout: tries > 0 ? 8_000 : patience });
-        for (const answer of answers) await this.pick(answer);
+        await row.click({ timeout });
+        for (const answer of answers) await this.pick(answer, timeout);
         return;
       } catch (error) {
         if (tries === 0) throw error;
@@ -180,9 +181,9 @@ export class Window {
   }
 
   /** Picks a row of a quick pick. */
-  async pick(text: string): Promise<void> {
+  async pick(text: string, timeout = patience): Promise<void> {
     await this.find(text);
-    await this.row(text).first().click();
+    await this.row(text).first().click({ timeout });
   }
 
   /** Brings a row of a quick pick into view: VS Code draws no row that is out of sight, and typing leaves only those that fit. */

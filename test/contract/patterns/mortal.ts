@@ -49,7 +49,8 @@ export class Mortal {
     const died = Promise.withResolvers<void>();
     this.died = died.promise;
     this.#die = died.resolve;
-    this.#pool = new pg.Pool({ ...postgres, max: 20 });
+    // Timers of idle sessions would keep the process of the test alive for ten seconds.
+    this.#pool = new pg.Pool({ ...postgres, max: 20, idleTimeoutMillis: 0 });
     this.#pool.on('connect', (client: pg.Client) => {
       client.on('error', () => {});
       this.#sessions.add(client);

@@ -48,6 +48,27 @@ describe('stages side by side', () => {
     await Promise.all(others);
   });
 
+  it('take a spare lane each time that the machine is idle, and no more than there are', async () => {
+    const looks: ((isIdle: boolean) => void)[] = [];
+    const laneOf = lanes(1, { count: 2, isIdle: () => new Promise((tell) => looks.push(tell)) });
+    const ends: (() => void)[] = [];
+    const all = [1, 2, 3, 4].map((rank) => laneOf(rank)(() => new Promise<void>((end) => ends.push(end))));
+    const begun: number[] = [];
+    for (const isIdle of [false, true, true, true]) {
+      looks.shift()?.(isIdle);
+      await nextTurn();
+      begun.push(ends.length);
+    }
+    assert.deepEqual(begun, [1, 2, 3, 3]);
+    ends[0]?.();
+    await nextTurn();
+    assert.equal(ends.length, 3, 'a spare lane is not handed on');
+    looks.shift()?.(true);
+    await nextTurn();
+    for (const end of ends) end();
+    await Promise.all(all);
+  });
+
   it('waits for as many lanes as it takes, and is not passed by what takes fewer', async () => {
     const laneOf = lanes(2);
     const begun: string[] = [];

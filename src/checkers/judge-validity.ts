@@ -1,25 +1,29 @@
 /** Judges what a client says of its own lease: whoever relies on that word works for as long as it says. */
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import { text } from '../protocol/text.ts';
+import { type Text, text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
-import { acquisitionsOf } from './grants.ts';
+import { type Acquisition, acquisitionsOf } from './grants.ts';
 import type { Judgement } from './judgement.ts';
-import { lastCommandOf, operationsOf } from './operations.ts';
+import { lastCommandOf, operationsOf, statesOf } from './operations.ts';
 
 /** Less is not told from what it takes to hear a server, ns. */
 const margin = 250e6;
 
-/** A lease that is counted from after the last request for it, and so outlasts what the server has granted; undefined: none is. */
+/** A lease that is counted from after the request that won it, and so outlasts what the server has granted; undefined: none is. */
 export function judgeValidity(events: readonly HistoryEvent[], key: string): Judgement | undefined {
   const operations = operationsOf(events);
-  for (const { invoke, completion, grant } of acquisitionsOf(events, key)) {
+  for (const acquisition of acquisitionsOf(events, key)) {
+    const { invoke, completion, grant } = acquisition;
     const { lease } = completion;
     const command = lastCommandOf(operations, invoke.op);
     const sent = operations.get(command ?? -1)?.invoke.time;
     if (!lease || !grant || sent === undefined) continue;
-    const beyond = lease.from + lease.length - grant.leaseEnd;
-    if (Math.min(beyond, lease.from - sent) <= margin) continue;
+    const isFromReply = lease.from - sent > margin;
+    // Its last request may have made the lease longer, and the server's word for that may be missing: then it has to be asked.
+    const end = isFromReply ? grant.leaseEnd : lease.stated && endAsAsked(events, key, acquisition);
+    const beyond = end === undefined ? 0 : lease.from + lease.length - end;
+    if (beyond <= margin) continue;
     const [{ process }, longer] = [invoke, formatDuration(beyond)];
     return {
       outcome: 'violated',
@@ -28,14 +32,40 @@ export function judgeValidity(events: readonly HistoryEvent[], key: string): Jud
         `${process} counted on ${key} for ${longer} longer than its lease lasted.`,
         `${process} 算出的 ${key} 有效期，比真正的租约长了 ${longer}。`,
       ),
-      cause: text(
-        `${process} counts from the reply, but the lease is running by then. Read the clock before you send the request.`,
-        `${process} 从收到回复才开始计时，可那时租约早已在倒计时了。应该在发出请求之前就记下时间。`,
-      ),
+      cause: isFromReply ? fromReply(process) : fromSecondTry(process),
       operations: [invoke.op],
       ...blame(operations, command),
-      interval: { from: sent, to: completion.time },
+      interval: { from: Math.min(sent, grant.state.time), to: completion.time },
     };
   }
   return undefined;
+}
+
+/** When a lease ends, by the server's first word after it was won and before its holder did anything else; undefined: there is none. */
+function endAsAsked(events: readonly HistoryEvent[], key: string, won: Acquisition): number | undefined {
+  const { invoke, completion, grant } = won;
+  const said = statesOf(events, key).find(({ time, cause }) => cause === 'seen' && time >= completion.time);
+  if (!said || said.left === null || said.value !== grant?.state.value) return undefined;
+  const hasGoneOn = events.some(
+    (event) =>
+      event.type === 'invoke' &&
+      event.process === invoke.process &&
+      event.time > completion.time &&
+      event.time < said.time,
+  );
+  return hasGoneOn ? undefined : said.time + said.left;
+}
+
+function fromReply(process: string): Text {
+  return text(
+    `${process} counts from the reply, but the lease is running by then. Read the clock before you send the request.`,
+    `${process} 从收到回复才开始计时，可那时租约早已在倒计时了。应该在发出请求之前就记下时间。`,
+  );
+}
+
+function fromSecondTry(process: string): Text {
+  return text(
+    `${process} counts from its last try, but an earlier one had won the lock. Count from the first whose reply never came.`,
+    `${process} 从最后一次尝试开始计时，可锁是更早那次就拿到的。应该从第一次没等到回复的请求算起。`,
+  );
 }

@@ -64,6 +64,7 @@ export class Cast {
   /** Who waits for a client to connect to a service, by 'A>redis'. */
   readonly #connecting = new Map<string, PromiseWithResolvers<void>>();
   readonly #loaded = new Set<string>();
+  readonly #excused = new Map<string, () => void>();
   readonly #processes: RunProcesses;
   readonly #points = new PlacedPoints();
   /** Number of the next command of each client, among its own. */
@@ -162,6 +163,11 @@ export class Cast {
     return waiting.promise;
   }
 
+  /** The next error that nobody catches in a process ends that process alone, and is told. */
+  excuseCrash(process: string, crashed: () => void): void {
+    this.#excused.set(process, crashed);
+  }
+
   /** Nothing more is recorded, and all clients leave: as {@link RunProcesses.end}. */
   async dismiss(): Promise<void> {
     this.#recorder = undefined;
@@ -224,7 +230,7 @@ export class Cast {
         break;
       }
       case 'crashed':
-        this.#trouble({ ...message, kind: 'threw', process: name });
+        this.#crashed({ ...message, kind: 'threw', process: name });
         break;
       case 'session':
         this.owners.note(name, [message.id]);
@@ -253,6 +259,16 @@ export class Cast {
     }
   }
 
+  #crashed(trouble: Trouble): void {
+    const { process, error } = trouble;
+    const crashed = this.#excused.get(process);
+    this.#excused.delete(process);
+    if (!crashed) return this.#trouble(trouble);
+    this.#record((time) => ({ type: 'log', time, of: process, text: error }));
+    void this.clients.get(process)?.kill();
+    crashed();
+  }
+
   #connected(connection: string): void {
     this.#connecting.get(connection)?.resolve();
     this.#connecting.delete(connection);
@@ -268,7 +284,7 @@ export class Cast {
       const { lease, ...told } = outcome;
       // A lease is as long as it was asked for, and cannot have begun before.
       const length = Number(wanted) * 1e6;
-      const granted = lease && length > 0 && { from: Math.min(time, Math.max(from, lease.from)), length };
+      const granted = lease && length > 0 && { ...lease, from: Math.min(time, Math.max(from, lease.from)), length };
       return { ...told, time, process: name, operation, op, key, ...(granted ? { lease: granted } : {}) };
     });
   }

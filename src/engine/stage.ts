@@ -82,6 +82,11 @@ export class Stage {
     await this.#faults?.end(kind, target);
   }
 
+  /** Has the run go on when a process crashes the next time: as {@link Cast.excuseCrash}. */
+  excuseCrash(process: string, crashed: () => void): void {
+    this.#cast.excuseCrash(process, crashed);
+  }
+
   /** Resolves when a reply, or a request, on a link ('A>redis') is held back. */
   async held(link: string, direction: 'requests' | 'replies' = 'replies'): Promise<void> {
     await this.#faults?.link(link).held(direction);
@@ -100,14 +105,14 @@ export class Stage {
     this.#recorder.record(stateOf(service, seen, this.#recorder.now(), this.#cast.owners));
   }
 
-  /**
-   * Loses the reply by which `service` tells a client that it has `key`: each reply is held until the server has been asked
-   * whose the key is, and goes on its way while it is not the client's; the one that tells of the lock never arrives, and
-   * the connection breaks. Resolves when that is done, or when the client's operation `asking` is over without it.
-   */
-  async loseGrant(asking: Operation, service: string, key: string): Promise<void> {
+  /** Loses the reply by which `service` tells a client that it has `key`: it never arrives, and the connection breaks. */
+  loseGrant(asking: Operation, service: string, key: string): Promise<void> {
+    return this.atGrant(asking, service, key, () => this.fault('sever', `${asking.process}>${service}`));
+  }
+
+  /** Has something happen while the reply is held by which `service` tells a client that it has `key`: as {@link atReply}. */
+  atGrant(asking: Operation, service: string, key: string, meanwhile: () => Promise<void>): Promise<void> {
     const { process } = asking;
-    const target = `${process}>${service}`;
     // A value that names nobody is whoever's asks: a server may have made it, and only its reply tells.
     const isGranted = (): boolean => {
       const isAbout = (event: Unrecorded): event is Unrecorded<ServerState> =>
@@ -116,6 +121,20 @@ export class Stage {
       // What a queue itself holds, before anybody stands in it, is nobody's lock.
       return last !== undefined && last.value !== null && last.session !== null && (last.owner ?? process) === process;
     };
+    return this.atReply(asking, service, isGranted, meanwhile);
+  }
+
+  /**
+   * Has something happen while a certain reply of `service` is held. Each is held until the servers have said what they have, and
+   * goes on its way unless `isIt` then. Resolves when that is done, or when the client's operation `asking` is over without it.
+   */
+  async atReply(
+    asking: Operation,
+    service: string,
+    isIt: () => boolean,
+    meanwhile: () => Promise<void>,
+  ): Promise<void> {
+    const target = `${asking.process}>${service}`;
     const link = this.#faults?.link(target);
     await this.fault('hold', target);
     while (link) {
@@ -123,10 +142,10 @@ export class Stage {
       // Whatever comes next is not to be held any more.
       if (over) return this.heal('hold', target);
       await this.#look();
-      if (isGranted()) break;
+      if (isIt()) break;
       link.letThrough('replies');
     }
-    await this.fault('sever', target);
+    await meanwhile();
     await this.heal('hold', target);
   }
 

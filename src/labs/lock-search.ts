@@ -15,7 +15,7 @@ import type { Workload } from '../engine/search/workload.ts';
 import type { Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { aftermathOf } from './lock-aftermath.ts';
-import { lateTurns, lateWrite, minorityDown, partition, slowWork } from './lock-situations.ts';
+import { lateGrants, lateTurns, lateWrite, minorityDown, partition, slowWork } from './lock-situations.ts';
 import { type Stillness, untilStandstill } from './lock-standstill.ts';
 import { rounds, type Task, Turns } from './lock-turns.ts';
 import { away, sessionInDoubt } from './session-situations.ts';
@@ -86,6 +86,7 @@ export function lockSearch(search: LockSearch): Workload {
       ...(sessionTimeout === undefined
         ? []
         : [sessionInDoubt, away].map((make) => make(stillness, sessionTimeout, writes))),
+      ...(services.length === 1 && asked > 0 && !follower ? lateGrants(stillness, 2 * asked) : []),
       ...(protects ? [lateWrite(stillness, protects.service, task), ...lateTurns(stillness, task)] : []),
       ...(protects && asked > 0 && !follower ? slowWork(stillness, asked, protects) : []),
     ],

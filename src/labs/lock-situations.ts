@@ -105,6 +105,37 @@ export function slowWork(stillness: Stillness, lease: number, options: WritesOpt
   ];
 }
 
+/** The reply that gives A the lock is held for a good part of the lease. Then it arrives, or goes with its connection. */
+export function lateGrants(stillness: Stillness, lease: number): Situation[] {
+  const { key, service } = stillness;
+  const link = `A>${service}`;
+  const play = (stage: Stage, isLost: boolean): Promise<void> =>
+    untilStandstill(stage, stillness, async () => {
+      const a = stage.client('A');
+      const asking = a.invoke('acquire', key, lease);
+      await stage.atGrant(asking, service, key, async () => {
+        await delay(0.4 * lease);
+        if (isLost) await stage.fault('sever', link);
+      });
+      if ((await asking.done).type !== 'ok') return;
+      await stage.look();
+      await a.invoke('release', key).done;
+    });
+  return [
+    {
+      words: text('The reply that gives A the lock comes late.', '告诉 A 拿到锁的那条回复迟到了。'),
+      play: (stage) => play(stage, false),
+    },
+    {
+      words: text(
+        'The reply that gives A the lock is lost, and A hears of that late.',
+        '告诉 A 拿到锁的那条回复丢了，A 过了好一阵才发现。',
+      ),
+      play: (stage) => play(stage, true),
+    },
+  ];
+}
+
 /** So many of the servers are gone that the others are just enough. That is no reason to throw. */
 export function minorityDown(key: string, services: readonly string[], lease: number): Situation {
   const gone = services.slice(Math.floor(services.length / 2) + 1);

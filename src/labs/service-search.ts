@@ -1,4 +1,5 @@
 /** What searches of services have in common: faults between two commands of a process, and a play that goes on through them. */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Judgement } from '../checkers/judgement.ts';
 import type { FaultRange } from '../engine/search/schedule.ts';
 import type { Trial, Trials } from '../engine/search/trial.ts';
@@ -126,6 +127,8 @@ export function underWay(id: string): Judgement {
 
 /** So often a service that ends with an error is started again. */
 const starts = 10;
+/** The pause before each start is so much longer than the one before, ms: a connection that broke takes its time to come back. */
+const backOff = 40;
 
 /** Whoever takes part in a play: who has died is waited for, and so is what is under way. */
 export class Attendance {
@@ -145,18 +148,25 @@ export class Attendance {
     stage.listen((event) => this.#hear(event));
   }
 
-  /** Has a service run, as whoever operates it does: what ends with an error, or dies, is started again. */
-  keepRunning(process: string, begin: () => Operation): void {
-    const run = async (): Promise<void> => {
+  /** Has a service run, as whoever operates it does: what ends with an error, or dies, is started again. Returns its first start. */
+  keepRunning(process: string, begin: () => Operation): Operation {
+    const run = async (first: Operation): Promise<void> => {
       for (let i = 0; i < starts; i += 1) {
-        const { type } = await begin().done;
+        const { type } = await (i === 0 ? first : begin()).done;
+        const death = this.#deaths.get(process);
         if (type === 'ok' || this.#gone.has(process)) return;
+        await delay(i * backOff, undefined, { signal: this.#stage.signal });
+        if (this.#deaths.get(process) !== death) return;
       }
     };
-    // With the run all ends.
-    const start = (): void => void run().catch(() => {});
+    const start = (): Operation => {
+      const first = begin();
+      // With the run all ends.
+      run(first).catch(() => {});
+      return first;
+    };
     this.#returned[process] = start;
-    start();
+    return start();
   }
 
   #hear(event: Unrecorded): void {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { CrashPoint } from '../engine/crash-point.ts';
 import type { Situation } from '../engine/search/situation.ts';
 import type { Operation, Stage } from '../engine/stage.ts';
-import { text } from '../protocol/text.ts';
+import { type Text, text } from '../protocol/text.ts';
 import { over } from './service-search.ts';
 
 /** So many commands of each request go in step. */
@@ -32,6 +32,11 @@ export function askedAtOnce(process: string, during: string, play: Situation['pl
     },
   };
 }
+
+export const commitUnheard: Text = text(
+  'The broker does not hear of a commit, and checks only when the order is answered.',
+  'broker 没收到 commit，等到下单请求已经返回才来回查。',
+);
 
 /**
  * What a process sends from its crash point on is lost, with the connection. Resolves when its operation is over.

@@ -100,8 +100,11 @@ export const completion = v.object({
   token: v.optional(v.string()),
   /** Fencing token, decimal. */
   fence: v.optional(v.string()),
-  /** A lock with a lease is held from `from` (when the winning request was sent) for `length` ns at the most. */
-  lease: v.optional(v.object({ from: time, length: time })),
+  /**
+   * A lock with a lease is held from `from` (when the winning request was sent) for `length` ns at the most. `stated`: the code has
+   * said so itself.
+   */
+  lease: v.optional(v.object({ from: time, length: time, stated: v.optional(v.literal(true)) })),
   /** Of an answer by ZooKeeper: the client's session in which it came, hexadecimal. */
   session: v.optional(v.string()),
   /** What the client was told. */

@@ -8,6 +8,7 @@ import type { Lab } from '../../src/engine/lab.ts';
 import { labs } from '../../src/labs/index.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { TrialName } from '../../src/protocol/places.ts';
+import type { SearchResult } from '../../src/protocol/search.ts';
 import { testLaboratory } from '../support/laboratory.ts';
 import { narrowed } from '../support/narrowed.ts';
 import { proving } from '../support/proving.ts';
@@ -71,10 +72,30 @@ const cases: readonly Case[] = [
     names: ['message-overtaken'],
     found: /pile up/,
   },
+  {
+    id: 'redis-lock',
+    answer: 'searched/counts-from-the-last-try',
+    names: ['lease-overstated'],
+    found: /hears of that late/,
+  },
 ];
 
 /** The same means in other labs, for the long proof. */
 const further: readonly Case[] = [
+  { id: 'redis-lock', answer: 'searched/counts-from-the-reply', names: ['lease-overstated'], found: /comes late/ },
+  {
+    id: 'local-message-table',
+    answer: 'searched/reads-on-after-an-error',
+    names: ['missing-effect'],
+    found: /brings stock-service a message is lost/,
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/drops-on-a-broken-connection',
+    trials: ['answer-lost'],
+    names: ['missing-effect'],
+    found: /reply to stock-service.* is lost/,
+  },
   {
     id: 'two-phase-commit',
     answer: 'searched/unheard-decision-is-an-abort',
@@ -208,31 +229,55 @@ function cutDown(lab: Lab, { trials, found }: Case): Lab {
   };
 }
 
+function labOf(id: string): Lab {
+  const lab = labs.find((known) => known.id === id);
+  assert.ok(lab);
+  return lab;
+}
+
+async function searched(lab: Lab, answer: string): Promise<SearchResult> {
+  const code = [...answersOf(lab), ...searchedAnswersOf(lab)].find((known) => known.id === answer);
+  assert.ok(code);
+  const folder = await mkdtemp(join(tmpdir(), 'dlab-situations-'));
+  const file = join(folder, `${lab.id}.ts`);
+  await writeFile(file, sourceOf(lab, code.file));
+  const laboratory = await testLaboratory([lab], { runtime: 'processes', historyFolder: folder });
+  try {
+    await laboratory.open(lab.id, never, () => {});
+    const limits = { seconds: 200, seed: 1, extent: 'brief' } as const;
+    return await laboratory.search({ client: mine, mine: file }, limits, never, () => {});
+  } finally {
+    await laboratory.close();
+    await rm(folder, { recursive: true });
+  }
+}
+
 describe('a moment that no scene makes', function () {
   this.timeout(400_000);
 
   for (const one of proving ? [...cases, ...further] : cases) {
     const { id, answer, names, found } = one;
     it(`breaks ${answer} of ${id}, and is told`, async () => {
-      const lab = labs.find((known) => known.id === id);
-      assert.ok(lab);
-      const code = [...answersOf(lab), ...searchedAnswersOf(lab)].find((known) => known.id === answer);
-      assert.ok(code);
-      const folder = await mkdtemp(join(tmpdir(), 'dlab-situations-'));
-      const file = join(folder, `${id}.ts`);
-      await writeFile(file, sourceOf(lab, code.file));
-      const laboratory = await testLaboratory([cutDown(lab, one)], { runtime: 'processes', historyFolder: folder });
-      try {
-        await laboratory.open(id, never, () => {});
-        const limits = { seconds: 200, seed: 1, extent: 'brief' } as const;
-        const result = await laboratory.search({ client: mine, mine: file }, limits, never, () => {});
-        assert.ok(result.found);
-        assert.ok(names.includes(result.verdict.name ?? ''), result.verdict.name);
-        assert.match(result.shrunk.map(({ en }) => en).join(' '), found);
-      } finally {
-        await laboratory.close();
-        await rm(folder, { recursive: true });
-      }
+      const result = await searched(cutDown(labOf(id), one), answer);
+      assert.ok(result.found);
+      assert.ok(names.includes(result.verdict.name ?? ''), result.verdict.name);
+      assert.match(result.shrunk.map(({ en }) => en).join(' '), found);
     });
   }
+
+  it('is no blame for a receiver that crashes of a broken connection: it is started again', async () => {
+    const lab = narrowed(labOf('local-message-table'), 'answer-lost');
+    assert.ok(lab.search?.trials);
+    const trials = { ...lab.search.trials, visited: [{ process: 'stock-service', services: ['broker'] }] };
+    const { found, places = [] } = await searched(
+      { ...lab, search: { ...lab.search, trials } },
+      'right/keys-side-by-side',
+    );
+    assert.equal(found, false);
+    // Nothing catches what its XACK throws.
+    const outcomes = places
+      .flatMap(({ command, trials }) => (command === 'XACK' ? trials : []))
+      .map(({ outcome }) => outcome);
+    assert.deepEqual(outcomes, ['holds']);
+  });
 });

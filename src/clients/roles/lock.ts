@@ -42,7 +42,11 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
           : tracer.now() + (lease.validUntil - performance.now()) * 1e6 - length;
       return {
         type: 'ok',
-        lease: { from: Math.max(0, Math.round(from)), length },
+        lease: {
+          from: Math.max(0, Math.round(from)),
+          length,
+          ...(lease?.validUntil === undefined ? {} : { stated: true }),
+        },
         ...(lease?.token ? { token: lease.token } : {}),
         ...(lease?.fence === undefined ? {} : { fence: String(lease.fence) }),
       };

@@ -26,7 +26,7 @@ export function scheduledScene(workload: Workload, schedule: Schedule): Scene {
     async play(stage) {
       if (schedule.situation) return schedule.situation.play(stage);
       if (workload.race && schedule.order) return playInOrder(stage, workload.race, schedule.order);
-      const placing = await Placing.begin(stage, schedule.faults);
+      const placing = await Placing.begin(stage, schedule.faults, workload.supervised);
       try {
         await workload.play(stage, randomFrom(schedule.seed), schedule.faults.length === 0);
       } finally {
@@ -56,6 +56,7 @@ export function frugalScene(workload: Workload, schedule: Schedule): Scene {
 /** Watches a run and places faults; with the run all of them end. */
 class Placing {
   readonly #stage: Stage;
+  readonly #supervised: readonly string[];
   readonly #watching: Set<(event: Unrecorded) => void>;
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #owners = new Map<string, string | null>();
@@ -72,14 +73,19 @@ class Placing {
   #over = false;
 
   /** Places faults as their moments come, from now on; resolves once those of the start are there and the processes know where to stand. */
-  static async begin(stage: Stage, faults: readonly PlannedFault[]): Promise<Placing> {
-    const placing = new Placing(stage, faults);
+  static async begin(
+    stage: Stage,
+    faults: readonly PlannedFault[],
+    supervised: readonly string[] = [],
+  ): Promise<Placing> {
+    const placing = new Placing(stage, faults, supervised);
     await Promise.all(faults.map((fault) => placing.#standing(fault)));
     return placing;
   }
 
-  private constructor(stage: Stage, faults: readonly PlannedFault[]) {
+  private constructor(stage: Stage, faults: readonly PlannedFault[], supervised: readonly string[]) {
     this.#stage = stage;
+    this.#supervised = supervised;
     this.#watching = new Set(faults.map((fault) => this.#awaiting(fault)));
     this.#unlisten = stage.listen((event) => {
       if (event.type === 'life' && event.phase === 'exit') this.#dead.add(event.of);
@@ -133,6 +139,8 @@ class Placing {
   /** Resolves when it has struck. */
   #place(fault: PlannedFault, at?: Unrecorded): Promise<void> {
     const { target, until } = fault;
+    const process = this.#supervised.find((one) => target.startsWith(`${one}>`));
+    if (process) this.#stage.excuseCrash(process, () => this.#startAgain(process, fault));
     const placed = this.#stage.fault(faultOf(fault.kind), target);
     // A target may die in the meantime, and some servers cannot be struck: the run goes on without this fault.
     const settled = placed.catch(() => {});
@@ -158,6 +166,11 @@ class Placing {
     const timer = setTimeout(over, until.most);
     this.#timers.add(timer);
     return settled;
+  }
+
+  /** A crash in the wake of a fault is a death like any other. */
+  #startAgain(target: string, { from }: PlannedFault): void {
+    if (!this.#over) void this.#place({ kind: 'kill', target, from, until: { most: 0 } });
   }
 
   /** Resolves when the last of so many replies is held; each before it has gone with its connection. */

@@ -14,6 +14,8 @@ export interface Workload extends Pick<Scene, 'processes' | 'sharing' | 'watch'>
   readonly faults: readonly FaultRange[];
   /** Processes of the lab's own that {@link play} or the race strikes by itself, whatever the schedule. */
   readonly struck?: readonly string[];
+  /** Processes that may crash when a connection of theirs has broken: nobody waits for their answer, and they are started again. */
+  readonly supervised?: readonly string[];
   /** What is played first, once each. */
   readonly situations?: readonly Situation[];
   /** What is tried then, at each place between two commands. */

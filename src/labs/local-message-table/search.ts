@@ -20,11 +20,10 @@ const tries = 6;
 /** As many boundaries as a process has with a few messages. */
 const boundaries = 30;
 
-/** The receiver keeps its connections: a consumer that one breaks for may end, and be started again by whoever runs it. */
 const faults: readonly FaultRange[] = [
   ...faultsOn('order-service', { boundaries, links: ['orders', 'broker'] }),
   ...faultsOn('relay', { boundaries, links: ['orders', 'broker'] }),
-  ...faultsOn('stock-service', { boundaries, links: [] }),
+  ...faultsOn('stock-service', { boundaries, links: ['inventory', 'broker'] }),
 ];
 
 /**
@@ -94,17 +93,48 @@ const diesInBatch: Situation = {
   },
 };
 
+const handedOutInVain: Situation = {
+  words: text(
+    'The reply that brings stock-service a message is lost.',
+    'broker 把消息交给 stock-service 的那条回复丢了。',
+  ),
+  async play(stage) {
+    const floor = new ShopFloor(stage);
+    const attendance = new Attendance(stage);
+    const [lost, last] = [order(1), order(2)];
+    floor.run('relay');
+    await floor.ask(lost).ok();
+    await floor.until(() => floor.isOrdered(lost) && floor.isAllSent, 'the message is sent');
+    stage.excuseCrash('stock-service', () => void floor.restart('stock-service').catch(() => {}));
+    const running = attendance.keepRunning('stock-service', () => floor.run('stock-service'));
+    const lose = (): Promise<void> => stage.fault('sever', 'stock-service>broker');
+    await stage.atReply(running, 'broker', () => floor.isHandedOut(lost), lose);
+    await floor.ask(last).ok();
+    await stage.told('all messages are handled', () => floor.isWithdrawn(lost) && floor.isSettled(last));
+  },
+};
+
 export function messageTableSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
   return {
     ...base,
     faults,
+    supervised: ['stock-service'],
     trials: trialsOn({
       processes: ['order-service', 'stock-service'],
       callers: ['relay'],
-      answers: ['order-service', 'relay'].flatMap((process) => [`${process}>orders`, `${process}>broker`]),
+      answers: [
+        ...['order-service', 'relay'].flatMap((process) => [`${process}>orders`, `${process}>broker`]),
+        'stock-service>inventory',
+        'stock-service>broker',
+      ],
     }),
     judge: (events) => judge(events, wanted),
-    situations: [askedAtOnce('order-service', 'order', (stage) => play(stage, [[1, 2]])), backlog, diesInBatch],
+    situations: [
+      askedAtOnce('order-service', 'order', (stage) => play(stage, [[1, 2]])),
+      backlog,
+      diesInBatch,
+      handedOutInVain,
+    ],
     play: (stage) => play(stage, [[1], [2], [3]]),
   };
 }

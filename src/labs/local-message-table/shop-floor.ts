@@ -44,6 +44,11 @@ export class ShopFloor extends Floor {
     return rows.every(({ sent_at }) => sent_at !== null);
   }
 
+  /** Whether an entry of the stream that is about the order was handed out. */
+  isHandedOut({ id }: Order): boolean {
+    return this.#handedOut(id).length > 0;
+  }
+
   /** Whether an entry of the stream that is about the order was handed out, and all that was handed out is acknowledged. */
   isAcknowledged({ id }: Order): boolean {
     return this.#handedOut(id).some((pending) => pending.length === 0);

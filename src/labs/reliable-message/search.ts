@@ -11,7 +11,7 @@ import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
-import { askedAtOnce, unheard } from '../situations.ts';
+import { askedAtOnce, commitUnheard, unheard } from '../situations.ts';
 import { order, ordered, withdrawn } from '../withdrawals.ts';
 import { MessageFloor } from './floor.ts';
 import { halfIn, halvesOf, isSent } from './halves.ts';
@@ -66,10 +66,7 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
         play: (stage) => settling(stage, (floor) => outlastChecks(stage, floor, { side: 'after', ...writing })),
       },
       {
-        words: text(
-          'The broker does not hear of a commit, and checks only when the order is answered.',
-          'broker 没收到 commit，等到下单请求已经返回才来回查。',
-        ),
+        words: commitUnheard,
         play: (stage) =>
           settling(stage, async (floor) => {
             const telling = await stage.crashPoint('order-service', { side: 'before', operation: 'call commit' });

@@ -5,7 +5,7 @@ import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
-import { askedAtOnce, unheard } from '../situations.ts';
+import { askedAtOnce, commitUnheard, unheard } from '../situations.ts';
 import { order } from '../withdrawals.ts';
 import { BrokerFloor, consumer, producer } from './floor.ts';
 
@@ -37,10 +37,7 @@ const checkedFirst: Situation = {
 };
 
 const checkedLast: Situation = {
-  words: text(
-    'The broker does not hear of a commit, and checks only when the order is answered.',
-    'broker 没收到 commit，等到下单请求已经返回才来回查。',
-  ),
+  words: commitUnheard,
   async play(stage) {
     const floor = new BrokerFloor(stage);
     floor.run(consumer);

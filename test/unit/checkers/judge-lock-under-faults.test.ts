@@ -60,6 +60,28 @@ describe('a lock under faults', () => {
     assert.deepEqual([counted(100, 600).outcome, counted(500, 1200).outcome], ['holds', 'holds']);
   });
 
+  it('is wrong when its lease is said to run from a second try, and the server says that it runs from the first', () => {
+    const counted = (lease: { from: number; stated?: true }, left: number, releases = 550): string | undefined => {
+      const tape = tapeOf('A');
+      const op = tape.operation('A', 'acquire', [100, 500], { args: 600, lease: { ...lease, length: 600e6 } });
+      tape.operation('A', 'redis.set', [101, 490], { parent: op, type: 'info', error: 'reset' });
+      tape.state('a', 'A', 600, 'set', 102);
+      tape.fault('hold', 'A>redis', 100, 490);
+      tape.operation('A', 'redis.get', [495, 499], { parent: op, reply: 'a' });
+      tape.state('a', 'A', left, 'seen', 510);
+      tape.release('A', releases, 'redis.eval', 1, 'a');
+      return judge(tape).name;
+    };
+    assert.equal(counted({ from: 494e6, stated: true }, 192), 'lease-overstated');
+    const right = [
+      counted({ from: 100e6, stated: true }, 192),
+      counted({ from: 495e6 }, 192),
+      counted({ from: 494e6, stated: true }, 590),
+      counted({ from: 494e6, stated: true }, 1, 509.9),
+    ];
+    assert.ok(!right.includes('lease-overstated'), String(right));
+  });
+
   describe('whose reply was lost', () => {
     it('is wrong when its client had the time to find that it was its own, and waited', () => {
       const judgement = judge(lostReply());

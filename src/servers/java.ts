@@ -1,8 +1,10 @@
 /** Servers that are jars: fetched once, and started by a few lines of Java, on this machine's Java or in an image that has one. */
+import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { access, writeFile } from 'node:fs/promises';
+import { basename, delimiter, join } from 'node:path';
+import { promisify } from 'node:util';
 import { cacheFolder } from '../cache.ts';
 import { fetchJars, type Jars } from '../maven.ts';
 import { HumanError } from '../protocol/errors.ts';
@@ -11,6 +13,7 @@ import { text } from '../protocol/text.ts';
 import { firstExecutable, notInstalled, onPath, outputOf } from './find.ts';
 import { installHint, java as origin } from './install.ts';
 import { unlessAborted } from './limit.ts';
+import { notPrepared, prepared } from './prepared.ts';
 import type { Program } from './program.ts';
 import type { Server } from './servers.ts';
 import type { Service } from './service.ts';
@@ -67,6 +70,12 @@ interface JarServer {
 }
 
 const oldestJava = 17;
+/** What it makes runs on any Java that is new enough, whichever has made it. */
+const compiler = ['com.sun.tools.javac.Main', '-proc:none', '-source', `${oldestJava}`, '-target', `${oldestJava}`];
+
+const run = promisify(execFile);
+const digestOf = (content: unknown): string =>
+  createHash('sha256').update(JSON.stringify(content)).digest('hex').slice(0, 12);
 
 /** An image may have Java 8, which runs no file of source, has its compiler in tools.jar, and knows no `--add-opens`. */
 const startScript = (inImage?: string): string => `set -e
@@ -89,8 +98,7 @@ export function jarServer({
 }: JarServer): Server {
   const { kind } = service;
   const name = `${factsOf[kind].name} ${version}`;
-  const digest = createHash('sha256').update(JSON.stringify(jars)).digest('hex').slice(0, 12);
-  const home = (): string => join(cacheFolder(), 'jars', `${kind}-${digest}`);
+  const home = (): string => join(cacheFolder(), 'jars', `${kind}-${digestOf(jars)}`);
   const missing = (): [string, string][] =>
     Object.entries(jars).filter(([path]) => !existsSync(join(home(), basename(path))));
   const argumentsAt = (site: Site): string[] => [
@@ -100,6 +108,21 @@ export function jarServer({
   ];
   let fetching: Promise<unknown> = Promise.resolve();
 
+  /** The folder of the class `Main`: compiled once, and not at each start. */
+  const compiled = (command: string): Promise<string> =>
+    prepared({
+      of: [kind, digestOf([jars, main])],
+      account: undefined,
+      load: (folder) => access(join(folder, 'Main.class')).then(() => folder),
+      async make(folder) {
+        await writeFile(join(folder, 'Main.java'), main);
+        const args = [...quickStart, '-cp', join(home(), '*'), ...compiler, '-d', '.', 'Main.java'];
+        await run(command, args, { cwd: folder, timeout: 120_000, windowsHide: true }).catch((cause: unknown) => {
+          throw notPrepared('no-server-binary', name, [command, ...args].join(' '), cause);
+        });
+      },
+    });
+
   const program: Program = {
     kind,
     origin,
@@ -107,18 +130,14 @@ export function jarServer({
       await java();
       return { path: home(), version: async () => version, ...(missing().length > 0 && { toFetch: megabytes }) };
     },
-    async prepare(folder, port, _secret, _signal, group) {
+    async prepare(_folder, port, _secret, _signal, group) {
       const command = await javaWithCompiler(name);
       const endpoint = { host: '127.0.0.1', port };
       group?.listens('peer', endpoint);
       const ways = group?.members.filter((id) => id !== group.id).map((id) => group.reach(id, 'peer'));
       const peers = (await Promise.all(ways ?? [])).map((way) => `${way.host}:${way.port}`);
-      await writeFile(join(folder, 'Main.java'), main);
-      return {
-        command,
-        args: [...argumentsAt({ ...endpoint, folder: '.', peers }), '-cp', join(home(), '*'), 'Main.java'],
-        endpoint,
-      };
+      const path = [await compiled(command), join(home(), '*')].join(delimiter);
+      return { command, args: [...argumentsAt({ ...endpoint, folder: '.', peers }), '-cp', path, 'Main'], endpoint };
     },
   };
 
@@ -150,7 +169,7 @@ export function jarServer({
   };
 }
 
-/** A Java that runs a file of source. @throws HumanError 'no-server-binary' */
+/** A Java that has its compiler. @throws HumanError 'no-server-binary' */
 async function javaWithCompiler(name: string): Promise<string> {
   const path = await java();
   const [, version = 0] = /^jdk\.compiler@(\d+)/m.exec(await outputOf(path, ['--list-modules'], 30_000)) ?? [];

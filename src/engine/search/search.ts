@@ -120,8 +120,10 @@ async function* breaking(tries: Tries, options: SearchOptions): AsyncGenerator<B
       if (brief || one.schedule === calm) yield one;
       else broke.push(one);
     }
-    const isPlanned = ({ schedule }: Broke): number => Number(planned.includes(schedule));
-    if (!planned.includes(calm)) yield* broke.splice(0).sort((a, b) => isPlanned(b) - isPlanned(a));
+    // A place has a line to point to, which a situation has not.
+    const rankOf = ({ schedule }: Broke): number =>
+      planned.includes(schedule) ? Number(Boolean(schedule.situation)) : 2;
+    if (!planned.includes(calm)) yield* broke.splice(0).sort((a, b) => rankOf(a) - rankOf(b));
     planned = next();
   }
   yield* broke;

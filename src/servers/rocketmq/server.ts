@@ -49,6 +49,10 @@ public class Main {
         broker.start();
         // Its housekeeping refuses every message on a disk that is 90 % full, as many a laptop's is.
         ((ExecutorService) FieldUtils.readField(store, "scheduledExecutorService", true)).shutdown();
+        // These wake up a hundred times a second, for what no lab uses.
+        broker.getBrokerFastFailure().shutdown();
+        broker.getPopMessageProcessor().getPopBufferMergeService().makeStop();
+        broker.getPopMessageProcessor().getPopLongPollingService().makeStop();
         broker.getSubscriptionGroupManager().findSubscriptionGroupConfig("${groups.reset}");
         broker.getTopicConfigManager().updateTopicConfig(new TopicConfig("${topics.delivered}", 1, 1, 6));
         broker.getTopicConfigManager().createTopicOfTranCheckMaxTime(1, 6);

@@ -17,6 +17,7 @@ import java.nio.file.*;
 import java.util.concurrent.ExecutorService;
 import org.apache.commons.lang3.reflect.FieldUtils;
 import org.apache.rocketmq.broker.BrokerController;
+import org.apache.rocketmq.broker.latency.BrokerFastFailure;
 import org.apache.rocketmq.common.*;
 import org.apache.rocketmq.remoting.netty.*;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
@@ -50,7 +51,7 @@ public class Main {
         // Its housekeeping refuses every message on a disk that is 90 % full, as many a laptop's is.
         ((ExecutorService) FieldUtils.readField(store, "scheduledExecutorService", true)).shutdown();
         // These wake up a hundred times a second, for what no lab uses.
-        broker.getBrokerFastFailure().shutdown();
+        ((BrokerFastFailure) FieldUtils.readField(broker, "brokerFastFailure", true)).shutdown();
         broker.getPopMessageProcessor().getPopBufferMergeService().makeStop();
         broker.getPopMessageProcessor().getPopLongPollingService().makeStop();
         broker.getSubscriptionGroupManager().findSubscriptionGroupConfig("${groups.reset}");

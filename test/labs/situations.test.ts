@@ -82,6 +82,12 @@ const cases: readonly Case[] = [
 
 /** The same means in other labs, for the long proof. */
 const further: readonly Case[] = [
+  {
+    id: 'local-message-table',
+    answer: 'searched/group-begins-at-the-end',
+    names: ['missing-effect'],
+    found: /dies in the midst/,
+  },
   { id: 'redis-lock', answer: 'searched/counts-from-the-reply', names: ['lease-overstated'], found: /comes late/ },
   {
     id: 'local-message-table',

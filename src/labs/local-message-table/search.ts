@@ -91,6 +91,8 @@ const diesInBatch: Situation = {
     await floor.ask(last).ok();
     await floor.until(() => isDone() && floor.isSettled(last), 'all messages are handled');
   },
+  // It has waited for each of them.
+  judge: (events) => judge(events, ordered),
 };
 
 const handedOutInVain: Situation = {

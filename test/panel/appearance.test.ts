@@ -6,6 +6,7 @@ import type { View } from '../../src/protocol/view.ts';
 import { en } from '../../webview/strings-en.ts';
 import { crash, lostReply, oneAtATime, wrongRelease } from '../support/histories.ts';
 import { readyRedis, viewOf } from '../support/labs.ts';
+import { Tape } from '../support/tape.ts';
 import { assertFits, assertReadable, onePanel } from './one-panel.ts';
 
 const ms = 1e6;
@@ -59,6 +60,19 @@ describe('the look of the panel', () => {
     const panel = await open();
     await panel.snapshot(broken);
     await assertReadable(panel, themes);
+  });
+
+  it('tells how long a client was frozen, and not how long it had stopped to be struck', async () => {
+    const tape = new Tape('wrong-release', 'naive', ['A']);
+    tape.acquire('A', 100, 110, 'a', 600);
+    tape.fault('stop', 'A', 250, 260);
+    tape.fault('freeze', 'A', 255, 645);
+    tape.release('A', 2000, 'redis.del', 0, 'a');
+    const panel = await open();
+    await panel.snapshot(viewOf(tape.history()));
+    const labels = panel.page.locator('svg .frozen-text');
+    await labels.first().waitFor();
+    assert.deepEqual(await labels.allTextContents(), [`${en.frozen} 390 ms`]);
   });
 
   it('speaks Chinese throughout', async () => {

@@ -40,7 +40,13 @@ export function strips({ scale, frame, model }: Picture, row: ClientRow): SVGTem
 
 /** What the strips are called, in the middle under them. */
 export function stripLabels({ scale, frame, font, model }: Picture, row: ClientRow): Candidate<Label>[] {
-  return stripsOf(frame.t, model, row).map(({ stretch, words, kind, ref }) => {
+  const all = stripsOf(frame.t, model, row);
+  // Who stops only to be frozen there stands for as long as it is frozen.
+  const isPrelude = ({ kind, from, to = frame.now }: Stretch): boolean =>
+    kind === 'stop' &&
+    all.some(({ stretch }) => stretch.kind === 'freeze' && stretch.from >= from && stretch.from <= to);
+  const named = all.filter(({ stretch }) => !isPrelude(stretch));
+  return named.map(({ stretch, words, kind, ref }) => {
     const to = stretch.to ?? frame.now;
     const length = to - stretch.from;
     const [left, right] = [scale.x(stretch.from), scale.x(to)];

@@ -130,13 +130,13 @@ export function jarServer({
       await java();
       return { path: home(), version: async () => version, ...(missing().length > 0 && { toFetch: megabytes }) };
     },
-    async prepare(_folder, port, _secret, _signal, group) {
+    async prepare(_folder, port, _secret, signal, group) {
       const command = await javaWithCompiler(name);
       const endpoint = { host: '127.0.0.1', port };
       group?.listens('peer', endpoint);
       const ways = group?.members.filter((id) => id !== group.id).map((id) => group.reach(id, 'peer'));
       const peers = (await Promise.all(ways ?? [])).map((way) => `${way.host}:${way.port}`);
-      const path = [await compiled(command), join(home(), '*')].join(delimiter);
+      const path = [await unlessAborted(signal, compiled(command)), join(home(), '*')].join(delimiter);
       return { command, args: [...argumentsAt({ ...endpoint, folder: '.', peers }), '-cp', path, 'Main'], endpoint };
     },
   };

@@ -1,4 +1,4 @@
-/** The workload on which producer and consumer are searched for what breaks them: a half message without an order, and two orders. */
+/** The workload on which producer and consumer are searched for what breaks them: two orders, and a half message without one. */
 
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
@@ -65,7 +65,8 @@ async function play(stage: Stage, rounds: readonly (readonly number[])[]): Promi
   const attendance = new Attendance(stage);
   for (const process of [producer, consumer])
     attendance.keepRunning(process, () => stage.client(process).ask('run', {}));
-  await stage.client('operator').ask('abandon', order(1)).ok();
   for (const round of rounds) await Promise.all(round.map((n) => attendance.carryOut(() => floor.ask(order(n)))));
+  // Last: before a half message with ended ones behind it is checked, the broker sleeps for a second.
+  await stage.client('operator').ask('abandon', order(1)).ok();
   await floor.settle();
 }

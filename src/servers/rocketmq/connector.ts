@@ -2,11 +2,11 @@
 import type { RocketMq, RocketMqMessage } from '../../clients/api.ts';
 import type { Tracer } from '../../clients/tracer.ts';
 import type { ClientLink } from '../../protocol/client.ts';
+import { reader } from './content.ts';
 import { Remoting, requests } from './remoting.ts';
 import {
   end,
   groups,
-  halvesOf,
   messagesIn,
   offsetOf,
   prepare,
@@ -64,7 +64,7 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
   }
 
   async function resume(): Promise<void> {
-    for (const { state, place } of await halvesOf(broker())) {
+    for (const { state, place } of (await reader()(broker())).halves) {
       // Of a message's id only the place in the log is read.
       const msgId = place.toString(16).padStart(32, '0');
       if (state === 'given up') await broker().ask('resume', { topic: topics.delivered, msgId });

@@ -3,7 +3,7 @@ import { jarServer } from '../java.ts';
 import type { Server } from '../servers.ts';
 import jars from './jars.json' with { type: 'json' };
 import { rocketMqService } from './service.ts';
-import { groups, topics } from './topics.ts';
+import { dispatchEvery, groups, topics } from './topics.ts';
 
 const errorsOnly = [
   "<configuration><appender name='out' class='org.apache.rocketmq.logging.ch.qos.logback.core.ConsoleAppender'>",
@@ -13,6 +13,7 @@ const errorsOnly = [
 
 /** As RocketMQ's own `BrokerStartup`, but for what no setting can say. In Java 8, which its official image has. */
 const main = `
+import java.lang.reflect.Method;
 import java.nio.file.*;
 import java.util.concurrent.ExecutorService;
 import org.apache.commons.lang3.reflect.FieldUtils;
@@ -48,6 +49,8 @@ public class Main {
             @Override public void start() {}
         }, true);
         broker.start();
+        // It spins until its first flush. Source: https://github.com/apache/rocketmq/pull/10517
+        ((ServiceThread) FieldUtils.readField(broker, "transactionMetricsFlushService", true)).makeStop();
         // Its housekeeping refuses every message on a disk that is 90 % full, as many a laptop's is.
         ((ExecutorService) FieldUtils.readField(store, "scheduledExecutorService", true)).shutdown();
         // These wake up a hundred times a second, for what no lab uses.
@@ -57,6 +60,12 @@ public class Main {
         broker.getSubscriptionGroupManager().findSubscriptionGroupConfig("${groups.reset}");
         broker.getTopicConfigManager().updateTopicConfig(new TopicConfig("${topics.delivered}", 1, 1, 6));
         broker.getTopicConfigManager().createTopicOfTranCheckMaxTime(1, 6);
+        // What puts new messages into their queues would look a thousand times a second.
+        ServiceThread dispatcher = (ServiceThread) FieldUtils.readField(store, "reputMessageService", true);
+        dispatcher.shutdown();
+        Method dispatch = dispatcher.getClass().getMethod("doReput");
+        dispatch.setAccessible(true);
+        for (;; Thread.sleep(${dispatchEvery})) dispatch.invoke(dispatcher);
     }
 }`;
 
@@ -76,8 +85,8 @@ export const server: Server = jarServer({
     'rmq.logback.configurationFile': `${folder}/logback.xml`,
     // Times that one can wait for: by default 6 s until a check is due, a pass every 30 s, ends noted every 3 s.
     ...{ transactionTimeOut: 500, transactionCheckInterval: 250, transactionOpBatchInterval: 20 },
-    // A thread spins until its first flush. Source: https://github.com/apache/rocketmq/pull/10517
-    transactionMetricFlushInterval: 400,
+    // A request passes two threads, not five.
+    ...{ serverSelectorThreads: 1, serverNettyWorkerGroupEnable: false },
     // Each level of delay is looked at ten times a second, and no lab delays a message.
     messageDelayLevel: '1s',
     // Small files, and none for what no lab uses.

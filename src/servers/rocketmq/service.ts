@@ -2,21 +2,9 @@ import { createHash } from 'node:crypto';
 import { untilAnswered } from '../limit.ts';
 import { poll } from '../polling.ts';
 import type { Endpoint, Seen, Service } from '../service.ts';
+import { type Reader, reader } from './content.ts';
 import { Remoting } from './remoting.ts';
-import {
-  dispatched,
-  end,
-  figuresOf,
-  groups,
-  halvesOf,
-  lastOffsetOf,
-  offsetOf,
-  prepare,
-  reader,
-  type SinceReset,
-  storeOffset,
-  topics,
-} from './topics.ts';
+import { dispatched, end, figuresOf, groups, lastOffsetOf, prepare, storeOffset, topics } from './topics.ts';
 
 async function withBroker<T>(endpoint: Endpoint, use: (broker: Remoting) => Promise<T>): Promise<T> {
   const broker = new Remoting(endpoint);
@@ -26,7 +14,7 @@ async function withBroker<T>(endpoint: Endpoint, use: (broker: Remoting) => Prom
 /** Has a message go its way: the first is slow, and the broker answers before it takes one. */
 async function tryOut(broker: Remoting): Promise<{ readonly version: string }> {
   await end(broker, await prepare(broker, groups.reset, 'ready', '{}'), 'commit');
-  await halvesOf(broker);
+  await reader()(broker);
   const { brokerVersionDesc = '' } = await figuresOf(broker);
   return { version: brokerVersionDesc.slice(1).replaceAll('_', '.') };
 }
@@ -46,10 +34,8 @@ interface Entry extends Pick<Seen, 'key' | 'cause'> {
 }
 
 /** As `docs/history.md` tells it. Messages come first: of a half message that has ended, the message is known by then. */
-async function contentOf(broker: Remoting, sinceReset: SinceReset = reader()): Promise<Entry[]> {
-  const halves = await halvesOf(broker, sinceReset);
-  const acknowledged = await offsetOf(broker, groups.consumers, topics.delivered);
-  const messages = await sinceReset(broker, topics.delivered);
+async function contentOf(broker: Remoting, read: Reader = reader()): Promise<Entry[]> {
+  const { halves, messages, acknowledged } = await read(broker);
   return [
     ...messages.map(({ key, offset }, i) => ({
       ...{ key: `messages/${i + 1}`, value: JSON.stringify({ key }), cause: 'delivered' },
@@ -78,11 +64,11 @@ export const rocketMqService: Service = {
 
   async observe(endpoint, prefixes, saw) {
     const told = new Map<string, Entry>();
-    const sinceReset = reader();
+    const read = reader();
     let broker = new Remoting(endpoint);
     const polling = poll(async () => {
       if (!broker.isOpen) broker = new Remoting(endpoint);
-      for (const entry of await contentOf(broker, sinceReset)) {
+      for (const entry of await contentOf(broker, read)) {
         const { key, value, cause, gone } = entry;
         if (!prefixes.some((prefix) => key.startsWith(prefix))) continue;
         if (told.get(key)?.value !== value) saw({ key, value, left: null, cause });

@@ -60,28 +60,6 @@ export async function pull(broker: Remoting, topic: string, from: number, wait =
   return messagesIn(body);
 }
 
-/** All that today's producers have in a topic. */
-export type SinceReset = (broker: Remoting, topic: string) => Promise<Stored[]>;
-
-/** For one who asks again and again between two resets: what was read once is not read again. */
-export function reader(): SinceReset {
-  const read = new Map<string, { readonly from: number; readonly own: string; readonly all: Stored[] }>();
-  return async (broker, topic) => {
-    const known = read.get(topic) ?? {
-      from: await offsetOf(broker, groups.reset, topic),
-      own: await producersOf(broker),
-      all: [],
-    };
-    read.set(topic, known);
-    const { from, own, all } = known;
-    for (;;) {
-      const more = await pull(broker, topic, from + all.length);
-      if (more.length === 0) return all.filter(({ producers }) => producers === own);
-      all.push(...more);
-    }
-  };
-}
-
 export async function offsetOf(broker: Remoting, consumerGroup: string, topic: string): Promise<number> {
   const { extFields } = await broker.ask('readOffset', { consumerGroup, topic, queueId: 0 });
   return Number(extFields?.offset ?? 0);
@@ -146,33 +124,21 @@ export async function end(broker: Remoting, half: Stored, outcome: 'commit' | 'r
   });
 }
 
-export interface Half extends Stored {
-  /** checked: the broker goes on asking. ended: it has taken note of a commit or a rollback of the last copy. */
-  readonly state: 'checked' | 'ended' | 'given up';
-}
-
-/** The last copy of each half message: the broker writes it anew before each check, and once more when it gives up. */
-export async function halvesOf(broker: Remoting, sinceReset: SinceReset = reader()): Promise<Half[]> {
-  // In this order: whatever the checks have passed, its next copy is written by then.
-  const passed = await offsetOf(broker, groups.checks, topics.half);
-  await dispatched(broker);
-  const copies = await sinceReset(broker, topics.half);
-  const givenUp = await sinceReset(broker, topics.givenUp);
-  const inOrder = [...copies, ...givenUp].sort((a, b) => a.place - b.place);
-  return [...new Map(inOrder.map((copy) => [copy.id, copy])).values()].map((last) => ({
-    ...last,
-    state: givenUp.includes(last) ? 'given up' : last.offset < passed ? 'ended' : 'checked',
-  }));
-}
-
 /** What the broker says of itself. */
 export async function figuresOf(broker: Remoting): Promise<Readonly<Record<string, string>>> {
   return JSON.parse((await broker.ask('figures', {})).body.toString()).table;
 }
 
-/** Resolves when all that is in the broker's log can be pulled: a thread of its own puts it into the queues. */
-export async function dispatched(broker: Remoting): Promise<void> {
-  while (Number((await figuresOf(broker)).dispatchBehindBytes) > 0) await delay(2);
+/** So often the broker puts what is new in its log into the queues, ms. */
+export const dispatchEvery = 5;
+
+/** Resolves when all that is in the broker's log can be pulled, with where the log ends. */
+export async function dispatched(broker: Remoting): Promise<number> {
+  for (;;) {
+    const { dispatchBehindBytes, commitLogMaxOffset } = await figuresOf(broker);
+    if (!(Number(dispatchBehindBytes) > 0)) return Number(commitLogMaxOffset);
+    await delay(dispatchEvery);
+  }
 }
 
 /** Where the next message of a topic will be. */

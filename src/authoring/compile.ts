@@ -1,8 +1,9 @@
 /** Makes of a lab's file what the engine plays. The steps are interpreted: nothing of the workspace runs but clients. */
 import { join } from 'node:path';
 import type { Lab, Scene } from '../engine/lab.ts';
+import type { Operation } from '../engine/operation.ts';
 import { clients } from '../engine/participants.ts';
-import type { Operation, Stage } from '../engine/stage.ts';
+import type { Stage } from '../engine/stage.ts';
 import { lockSearch } from '../labs/lock-search.ts';
 import { judgeOf } from './judges.ts';
 import type { LabFile, SceneData, Step } from './schema.ts';

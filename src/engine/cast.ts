@@ -8,9 +8,10 @@ import { HumanError } from '../protocol/errors.ts';
 import type { SourceLine } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import type { ClientProcess, Excess } from './client-process.ts';
+import { whenHanging } from './hanging.ts';
+import { Ledger } from './ledger.ts';
 import { loadOf } from './loads.ts';
 import type { Logins } from './logins.ts';
-import { keptWaiting } from './outside.ts';
 import { Owners } from './owners.ts';
 import { namesOf, type Participant } from './participants.ts';
 import { PlacedPoints } from './placed-points.ts';
@@ -30,19 +31,6 @@ interface CastOptions extends RunOptions {
 
 type RestOf<T extends readonly unknown[]> = T extends [unknown, unknown, ...infer Rest] ? Rest : never;
 
-interface Open {
-  readonly operation: string;
-  readonly process: string;
-  readonly time: number;
-  readonly key?: string | undefined;
-  readonly parent?: number | undefined;
-  readonly value?: unknown;
-}
-
-/** A main thread that stands still for so long while it has something to do hangs, ms. */
-const hanging = 5000;
-/** The same where a busy machine kept it from its work, ms: before what it was asked for, or its loading, is given up without a line to blame. */
-const longest = 10_000;
 /** Longest that code may take to load and to connect, ms. */
 const loading = 15_000;
 /** The same of a program that its language may have to compile first, ms; the program's own limit is shorter, and says why. */
@@ -56,30 +44,27 @@ export class Cast {
   /** What clients speak to a service by, where they say so: by id of the service. */
   readonly libraries = new Map<string, string>();
   readonly #options: CastOptions;
-  readonly #names: readonly string[];
-  /** Operations and commands without an outcome yet, by `op`. */
-  readonly #open = new Map<number, Open>();
+  readonly #operations: Ledger;
   readonly #waiting = new Map<string, (error?: Error) => void>();
-  readonly #hanging = new Map<string, NodeJS.Timeout>();
+  /** Of those that stand still: what ends the watch for their hanging. */
+  readonly #hanging = new Map<string, () => void>();
   /** Who waits for a client to connect to a service, by 'A>redis'. */
   readonly #connecting = new Map<string, PromiseWithResolvers<void>>();
   readonly #loaded = new Set<string>();
   readonly #excused = new Map<string, () => void>();
   readonly #processes: RunProcesses;
   readonly #points = new PlacedPoints();
-  /** Number of the next command of each client, among its own. */
-  readonly #nextCommand = new Map<string, number>();
   readonly #token = randomBytes(24).toString('base64url');
   /** Where processes can be called, by name. */
   readonly #ports = new Map<string, number>();
   #recorder: Recorder | undefined;
-  #operations = 0;
 
   constructor(options: CastOptions) {
     this.#options = options;
     this.#processes = new RunProcesses(options);
-    this.#names = namesOf(options.scene.processes);
-    this.owners = new Owners(this.#names);
+    const names = namesOf(options.scene.processes);
+    this.owners = new Owners(names);
+    this.#operations = new Ledger(names, this.owners, () => this.#recorder);
   }
 
   /**
@@ -131,16 +116,11 @@ export class Cast {
     }
   }
 
-  /** Asks a client for an operation; returns its number. When it began and when it ended is for us to say, not for the client. */
+  /** Asks a client for an operation; returns its number. */
   invoke(process: string, operation: string, key: string | undefined, value: unknown): number {
-    const op = this.#operations++;
-    const asked = { op, operation, ...(key === undefined ? {} : { key }), ...(value === undefined ? {} : { value }) };
-    this.#record((time) => {
-      this.#open.set(op, { process, time, ...asked });
-      return { type: 'invoke', time, process, ...asked };
-    });
+    const asked = this.#operations.ask(process, operation, key, value);
     this.clients.get(process)?.send({ type: 'invoke', name: process, ...asked });
-    return op;
+    return asked.op;
   }
 
   /** Has a client stand at a boundary: as {@link PlacedPoints.place}. */
@@ -171,7 +151,7 @@ export class Cast {
   /** Nothing more is recorded, and all clients leave: as {@link RunProcesses.end}. */
   async dismiss(): Promise<void> {
     this.#recorder = undefined;
-    for (const timer of this.#hanging.values()) clearTimeout(timer);
+    for (const end of this.#hanging.values()) end();
     for (const loaded of this.#waiting.values()) loaded(runOver());
     await this.#processes.end();
   }
@@ -204,7 +184,7 @@ export class Cast {
       const { name } = participant;
       this.clients.set(name, forked);
       this.#loaded.delete(name);
-      const firstCommand = this.#nextCommand.get(name) ?? 0;
+      const firstCommand = this.#operations.nextCommand(name);
       forked.send(loadOf(participant, this.#options, { token: this.#token, firstCommand }));
     }
   }
@@ -251,10 +231,10 @@ export class Cast {
         this.#points.heard(name, message);
         break;
       case 'done':
-        this.#done(name, message.op, message.outcome);
+        this.#operations.done(name, message.op, message.outcome);
         break;
       case 'event':
-        this.#command(name, message.event);
+        this.#operations.command(name, message.event);
         break;
     }
   }
@@ -274,78 +254,27 @@ export class Cast {
     this.#connecting.delete(connection);
   }
 
-  /** An operation has ended: by this client's word, at this moment, and only if it had been asked for it. */
-  #done(name: string, op: number, outcome: Extract<FromClient, { type: 'done' }>['outcome']): void {
-    const asked = this.#open.get(op);
-    if (!asked || asked.process !== name || asked.parent !== undefined) return;
-    this.#open.delete(op);
-    const { operation, key, time: from, value: wanted } = asked;
-    this.#record((time) => {
-      const { lease, ...told } = outcome;
-      // A lease is as long as it was asked for, and cannot have begun before.
-      const length = Number(wanted) * 1e6;
-      const granted = lease && length > 0 && { ...lease, from: Math.min(time, Math.max(from, lease.from)), length };
-      return { ...told, time, process: name, operation, op, key, ...(granted ? { lease: granted } : {}) };
-    });
-  }
-
-  /** A command, by the client's word: for the picture and for the line that is to blame. */
-  #command(name: string, told: Extract<FromClient, { type: 'event' }>['event']): void {
-    const op = told.type === 'watch' ? told.setBy : told.op;
-    if (!this.#recorder || told.parent === undefined || Math.floor(op / 1_000_000) !== this.#names.indexOf(name) + 1)
-      return;
-    // A client speaks for itself, and not of the future.
-    const event = { ...told, process: name, time: Math.min(told.time, this.#recorder.now()) };
-    if (event.type === 'invoke') {
-      this.#nextCommand.set(name, (event.op % 1_000_000) + 1);
-      this.#open.set(event.op, event);
-      this.owners.note(name, event.value);
-    } else if (event.type !== 'watch' && !this.#open.delete(event.op)) {
-      return;
-    }
-    this.#recorder.record(event);
-  }
-
   #paused(name: string, paused: boolean): void {
     this.#record((time) => ({ type: 'life', time, of: name, phase: paused ? 'paused' : 'resumed' }));
-    clearTimeout(this.#hanging.get(name));
-    if (!paused || this.#options.debug || this.#options.scene.standstill) return;
-    const pid = this.clients.get(name)?.pid;
-    const [began, kept] = [performance.now(), keptWaiting(pid)];
-    let asked: Promise<SourceLine | undefined> | undefined;
-    const look = (): void => {
-      // At the first suspicion: on a busy machine the answer takes seconds, too.
-      asked ??= this.clients.get(name)?.standsAt();
-      const passed = performance.now() - began;
-      const left = Math.min(hanging - passed + (keptWaiting(pid) - kept), longest - passed);
-      if (left <= 0) void this.#hung(name, asked);
-      else this.#hanging.set(name, setTimeout(look, left));
+    this.#hanging.get(name)?.();
+    const client = this.clients.get(name);
+    if (!paused || !client || this.#options.debug || this.#options.scene.standstill) return;
+    const hung = (line: SourceLine | undefined): void => {
+      if (!this.#recorder && !this.#waiting.has(name)) return;
+      this.#trouble({ kind: 'hung', process: name, error: '', stack: '', line });
     };
-    this.#hanging.set(name, setTimeout(look, hanging));
-  }
-
-  async #hung(process: string, asked: Promise<SourceLine | undefined> | undefined): Promise<void> {
-    // It may be ended while it is asked.
-    const line = await Promise.race([asked, this.clients.get(process)?.exited.then(() => undefined)]);
-    if (this.#recorder || this.#waiting.has(process)) {
-      this.#trouble({ kind: 'hung', process, error: '', stack: '', line });
-    }
+    this.#hanging.set(name, whenHanging(client, hung));
   }
 
   #exit(name: string, reason: string, why: 'ours' | Excess | undefined): void {
-    clearTimeout(this.#hanging.get(name));
+    this.#hanging.get(name)?.();
     this.#ports.delete(name);
     const kinds = { output: 'flooded', memory: 'out-of-memory' } as const;
     if (why !== 'ours') {
       this.#trouble({ kind: why ? kinds[why] : 'ended-early', process: name, error: reason, stack: '' });
     }
     this.#record((time) => ({ type: 'life', time, of: name, phase: 'exit', reason }));
-    // What a dead client had under way may have happened or not.
-    for (const [op, { operation, process, key, parent }] of this.#open) {
-      if (process !== name) continue;
-      this.#open.delete(op);
-      this.#record((time) => ({ type: 'info', time, op, operation, process, key, parent, error: `${name} ended` }));
-    }
+    this.#operations.died(name);
   }
 
   #trouble(trouble: Trouble): void {

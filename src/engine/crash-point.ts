@@ -2,7 +2,7 @@
 import type { Boundary } from '../protocol/client.ts';
 import type { Cast } from './cast.ts';
 import type { Faults } from './faults.ts';
-import type { Operation } from './stage.ts';
+import type { Operation } from './operation.ts';
 
 /** Which boundary; the n-th that fits, by default the first. */
 export type Where = Omit<Boundary, 'nth'> & Partial<Pick<Boundary, 'nth'>>;

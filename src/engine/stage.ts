@@ -1,16 +1,13 @@
 /** What a scene is played on: the clients it asks, the faults it places, the events it waits for. */
-import { isPreparation } from '../protocol/commands.ts';
-import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
-import type { Completion, Invoke, ServerState, Unrecorded } from '../protocol/history.ts';
-import { text } from '../protocol/text.ts';
+import type { ServerState, Unrecorded } from '../protocol/history.ts';
+import { Actor } from './actor.ts';
 import type { Cast } from './cast.ts';
 import { CrashPoint, type Where } from './crash-point.ts';
 import type { Faults } from './faults.ts';
+import type { Operation } from './operation.ts';
 import type { Recorder } from './recorder.ts';
 import { stateOf } from './state.ts';
-import { isStuck } from './stuck.ts';
-import { troubleError } from './trouble.ts';
 
 /** No event of a scene takes longer, ms: a lease is 1.5 s. The time that a server takes to come back does not count. */
 const patience = 15_000;
@@ -211,151 +208,4 @@ export class Stage {
   get bounds(): { readonly limit: number; readonly signal: AbortSignal } {
     return { limit: this.#limit, signal: this.signal };
   }
-}
-
-export class Actor {
-  readonly name: string;
-  readonly #cast: Cast;
-  readonly #stage: Stage;
-  readonly #recorder: Recorder;
-
-  constructor(name: string, cast: Cast, stage: Stage, recorder: Recorder) {
-    this.name = name;
-    this.#cast = cast;
-    this.#stage = stage;
-    this.#recorder = recorder;
-  }
-
-  /**
-   * Boundaries between commands that it has passed so far: one before each that was sent, one after each that is over.
-   * Whoever arms a crash point at the n-th, for each n that an operation had, has visited them all.
-   */
-  get boundaries(): number {
-    return this.#recorder.count(
-      (event) =>
-        (event.type === 'invoke' || isCompletion(event)) && event.process === this.name && event.service !== undefined,
-    );
-  }
-
-  /** Asks the process for an operation of its part, with a request that JSON can carry; it begins at once. */
-  ask(operation: string, request: unknown): Operation {
-    return this.#begin(operation, undefined, request);
-  }
-
-  /** Asks the client for an operation of its role; it begins at once. */
-  invoke(operation: string, key: string, value?: unknown): Operation {
-    return this.#begin(operation, key, value);
-  }
-
-  #begin(operation: string, key: string | undefined, value: unknown): Operation {
-    const op = this.#cast.invoke(this.name, operation, key, value);
-    return new Operation({ op, operation, process: this.name }, this.#stage, this.#recorder);
-  }
-
-  /**
-   * Resolves when the client connects to `service` the next time: to be asked for while that is down, and awaited once it is
-   * there again, as a client does not find that at once, and may give up meanwhile. Resolves at once in a run without faults.
-   * @throws HumanError 'scene-stuck' when it does not
-   */
-  connects(service: string): Promise<void> {
-    if (this.#stage.faultless) return Promise.resolve();
-    const { limit, signal } = this.#stage.bounds;
-    const over = new AbortController();
-    const wait = { what: `${this.name} connects to ${service}`, limit, signal: AbortSignal.any([signal, over.signal]) };
-    // No event tells of a connection, but the limit is the recorder's: that leaves out the time of a server's start.
-    const late = this.#recorder.until(() => false, wait).then(() => {});
-    const back = Promise.race([this.#cast.connects(this.name, service), late]).finally(() => over.abort());
-    // A scene may end, or fail, before it looks at this.
-    back.catch(() => {});
-    return back;
-  }
-}
-
-/** An operation under way. */
-export class Operation {
-  readonly op: number;
-  readonly process: string;
-  /** Rejects with HumanError 'hung' when it does not come to its end. */
-  readonly done: Promise<Completion>;
-  readonly #who: { readonly operation: string; readonly process: string };
-  readonly #stage: Stage;
-  readonly #recorder: Recorder;
-  /** The arrival number of its first event. */
-  readonly #began: number;
-
-  constructor(
-    { op, ...who }: { readonly op: number; readonly operation: string; readonly process: string },
-    stage: Stage,
-    recorder: Recorder,
-  ) {
-    this.op = op;
-    this.process = who.process;
-    this.#who = who;
-    this.#stage = stage;
-    this.#recorder = recorder;
-    this.#began = recorder.mark();
-    const ended = recorder.until((event) => isCompletion(event) && event.op === op, { what: '', ...stage.bounds });
-    this.done = ended.catch((error) => {
-      throw isStuck(error) ? troubleError({ kind: 'hung', ...who, error: '', stack: '' }) : error;
-    }) as Promise<Completion>;
-    // A scene may end, or fail, before it looks at this operation.
-    this.done.catch(() => {});
-  }
-
-  /**
-   * Resolves when it has succeeded.
-   * @throws HumanError 'threw' when the client's code did; 'operation-failed' when it was refused, or ended otherwise
-   */
-  async ok(): Promise<Completion> {
-    const end = await this.done;
-    if (end.type === 'ok') return end;
-    const { process, operation } = this.#who;
-    const error = end.error ?? end.type;
-    const gone = this.#recorder.last(
-      (event) => event.type === 'life' && event.of === process && event.phase === 'exit',
-    );
-    if (!gone && end.type === 'info')
-      throw troubleError({ kind: 'threw', ...this.#who, error, stack: '', line: end.line });
-    const what = `${process} ${operation}`;
-    throw new HumanError('operation-failed', text(`${what} failed: ${error}.`, `${what} 失败：${error}。`));
-  }
-
-  /** Resolves when it has sent a command to `service`, answered or not; or when it is over. */
-  async sent(service: string): Promise<void> {
-    const { process, operation } = this.#who;
-    const sending = this.#recorder.until(
-      (event) => event.type === 'invoke' && event.parent === this.op && event.service === service,
-      { what: `${process} ${operation}: a command to ${service}`, ...this.#stage.bounds, after: this.#began },
-    );
-    sending.catch(() => {});
-    await Promise.race([sending, this.done]);
-  }
-
-  /** Resolves when, from now on, it has asked a service for something and has the answer; or when it is over. */
-  async asked(): Promise<void> {
-    const after = this.#recorder.mark();
-    const over = this.done.then(() => undefined);
-    const asks = (event: Unrecorded): boolean =>
-      event.type === 'invoke' && event.parent === this.op && !isPreparation(event.operation);
-    const ask = (async () => {
-      const sent = (await this.#recorder.until(asks, {
-        what: `${this.#who.process} ${this.#who.operation}: a command`,
-        ...this.#stage.bounds,
-        after,
-      })) as Unrecorded<Invoke>;
-      await this.#recorder.until((event) => isCompletion(event) && event.op === sent.op, {
-        what: `${this.#who.process} ${this.#who.operation}: ${sent.operation}`,
-        ...this.#stage.bounds,
-        after,
-      });
-    })();
-    ask.catch(() => {});
-    await Promise.race([ask, over]);
-  }
-}
-
-export function isCompletion<E extends { type: string }>(
-  event: E,
-): event is Extract<E, { type: 'ok' | 'fail' | 'info' }> {
-  return event.type === 'ok' || event.type === 'fail' || event.type === 'info';
 }

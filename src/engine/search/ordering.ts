@@ -2,7 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import type { CrashPoint } from '../crash-point.ts';
-import { isCompletion, type Stage } from '../stage.ts';
+import { isCompletion } from '../operation.ts';
+import type { Stage } from '../stage.ts';
 import type { Order, Race, Rival, Step } from './race.ts';
 
 /** Who has no command to send after so long, or no reply to one, waits for the other; no event tells that. ms */

@@ -34,10 +34,13 @@ function check(name: string, script: string, ...args: string[]): Stage {
 
 const colours = Boolean(process.stdout.isTTY);
 
+/** Several checkers each do much of the same work, and other stages need the processors. */
+const compiling = ['--pretty', String(colours), '--checkers', '1'];
+
 const stages: readonly Stage[] = [
   check('lint', '@biomejs/biome/bin/biome', 'ci', colours ? '--colors=force' : '--colors=off', '.'),
-  check('types', 'typescript/bin/tsc', '--pretty', String(colours), '-p', '.'),
-  check('types of the panel', 'typescript/bin/tsc', '--pretty', String(colours), '-p', 'webview'),
+  check('types', 'typescript/bin/tsc', ...compiling, '-p', '.'),
+  check('types of the panel', 'typescript/bin/tsc', ...compiling, '-p', 'webview'),
   ...suites.map((suite) => ({
     name: suite.name,
     needs: suite.needs,

@@ -1,14 +1,19 @@
 /** The servers that are jars, on both runtimes. What they do in a scene, their labs show. */
 
 import assert from 'node:assert/strict';
+import { mkdtemp, rm, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { cacheFolder } from '../../src/cache.ts';
 import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import { register } from '../../src/servers/eureka/rest.ts';
 import { Remoting } from '../../src/servers/rocketmq/remoting.ts';
 import { end, prepare, producersOf } from '../../src/servers/rocketmq/topics.ts';
-import { serviceOf } from '../../src/servers/servers.ts';
+import { servers, serviceOf } from '../../src/servers/servers.ts';
 import type { Endpoint } from '../../src/servers/service.ts';
 import { isLoopback, pidListeningOn, socketsListenedOnBy } from '../contract/support/machine.ts';
 import { containersPlace, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
+import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import { proving } from '../support/proving.ts';
 
 async function deliver(endpoint: Endpoint): Promise<void> {
@@ -59,3 +64,31 @@ for (const [kind, put, key, value] of [
     }
   });
 }
+
+describe('the first start of a server on Java', () => {
+  it('can be cancelled while it is compiled', async () => {
+    const cache = await mkdtemp(join(tmpdir(), 'dlab-compile-'));
+    await symlink(join(cacheFolder(), 'jars'), join(cache, 'jars'));
+    const before = { ...process.env };
+    process.env.DISTRIBUTED_LAB_CACHE = cache;
+    try {
+      const cancel = new AbortController();
+      const preparing = servers.rocketmq.program.prepare(cache, 1, '', cancel.signal);
+      let compilers: Running[] = [];
+      await untilNone('no compiler is at work', 30_000, () => {
+        compilers = treeOf(process.pid).filter(({ command }) => command.includes('javac.Main'));
+        return compilers.length > 0 ? [] : ['none'];
+      });
+      cancel.abort(new Error('cancelled'));
+      await assert.rejects(preparing, /cancelled/);
+      assert.deepEqual(stillRunning(compilers), compilers);
+      // Whoever comes next is given what that compiler makes.
+      const { args } = await servers.rocketmq.program.prepare(cache, 1, '', new AbortController().signal);
+      assert.ok(args.at(-2)?.startsWith(cache));
+    } finally {
+      if (before.DISTRIBUTED_LAB_CACHE === undefined) delete process.env.DISTRIBUTED_LAB_CACHE;
+      else process.env.DISTRIBUTED_LAB_CACHE = before.DISTRIBUTED_LAB_CACHE;
+      await rm(cache, { recursive: true });
+    }
+  });
+});

@@ -102,7 +102,7 @@ describe('the exercise in a real VS Code', function () {
   });
 
   it('completes what the lab hands in, and goes to where that is defined', async () => {
-    const window = await begin();
+    const window = await begin({ '.vscode/settings.json': '{ "typescript.tsserver.useSyntaxServer": "never" }' });
     await window.openExercise();
     await window.replaceText(
       'redis-lock.ts',

@@ -61,6 +61,16 @@ const cases: readonly Case[] = [
     found: /begins another while the server still keeps/,
   },
   {
+    id: 'redis-lock',
+    answer: 'searched/counts-from-the-last-try',
+    names: ['lease-overstated'],
+    found: /hears of that late/,
+  },
+];
+
+/** The same means in other labs, for the long proof. */
+const further: readonly Case[] = [
+  {
     id: 'lease-pause',
     answer: 'searched/watchdog-ends-quietly',
     names: ['lost-while-working'],
@@ -72,16 +82,6 @@ const cases: readonly Case[] = [
     names: ['message-overtaken'],
     found: /pile up/,
   },
-  {
-    id: 'redis-lock',
-    answer: 'searched/counts-from-the-last-try',
-    names: ['lease-overstated'],
-    found: /hears of that late/,
-  },
-];
-
-/** The same means in other labs, for the long proof. */
-const further: readonly Case[] = [
   {
     id: 'local-message-table',
     answer: 'searched/group-begins-at-the-end',

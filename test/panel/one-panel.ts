@@ -1,6 +1,7 @@
 /** One panel for all tests of a process, emptied before each of them: a page of its own costs a test a second. */
 import assert from 'node:assert/strict';
 import { after, afterEach } from 'mocha';
+import { frugal } from '../support/chromium.ts';
 import { PanelBrowser, type PanelOptions, type PanelUnderTest, type Theme } from '../support/panel-browser.ts';
 
 let starting: Promise<PanelBrowser> | undefined;
@@ -23,7 +24,7 @@ export function onePanel(): (options?: PanelOptions) => Promise<PanelUnderTest> 
     assert.deepEqual(faults ?? [], []);
   });
   return async (options) => {
-    starting ??= PanelBrowser.start();
+    starting ??= PanelBrowser.start(frugal);
     panel ??= await (await starting).open();
     await panel.reset(options);
     return panel;

@@ -14,3 +14,11 @@ export const chromiumFlags: readonly string[] = [
   ...['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run'],
   ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
 ];
+
+/** Fewer processes to talk to, and no optimizing compiler: a page of a test does not live long enough for it to pay. */
+export const frugal: readonly string[] = [
+  '--in-process-gpu',
+  '--enable-features=NetworkServiceInProcess2',
+  '--num-raster-threads=1',
+  '--js-flags=--no-turbofan',
+];

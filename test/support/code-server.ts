@@ -33,8 +33,8 @@ const quiet = {
   'extensions.autoUpdate': false,
   'extensions.autoCheckUpdates': false,
   'git.enabled': false,
-  // One server for TypeScript is enough, and it need not look for types on the network.
-  'typescript.tsserver.useSyntaxServer': 'never',
+  // TypeScript's server reads no project, nor looks for types on the network: the test of completions has it read one.
+  'typescript.tsserver.useSyntaxServer': 'always',
   'typescript.disableAutomaticTypeAcquisition': true,
   // What no test looks at, and what has the window drawn again and again without a graphics card.
   'js/ts.validate.enabled': false,

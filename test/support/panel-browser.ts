@@ -25,8 +25,8 @@ export interface PanelOptions {
   readonly connects?: boolean;
 }
 
-export function startBrowser(): Promise<Browser> {
-  return chromium.launch({ executablePath: chromiumPath(), args: [...chromiumFlags] });
+export function startBrowser(flags: readonly string[] = []): Promise<Browser> {
+  return chromium.launch({ executablePath: chromiumPath(), args: [...chromiumFlags, ...flags] });
 }
 
 /** What the build makes of these entry points, by name: '/panel.js', '/panel.css'. */
@@ -64,7 +64,7 @@ export class PanelBrowser {
   }
 
   /** Bundles the panel as the build does and starts the browser. */
-  static async start(): Promise<PanelBrowser> {
+  static async start(flags: readonly string[] = []): Promise<PanelBrowser> {
     const files = await bundled({ panel: 'webview/main.ts', 'host-side': 'test/panel/browser/host-side.ts' });
     const server = createServer((request, response) => {
       const path = request.url ?? '/';
@@ -78,7 +78,7 @@ export class PanelBrowser {
       if (path === '/favicon.ico') return response.writeHead(204).end();
       response.writeHead(body === undefined ? 404 : 200, { 'content-type': `${type}; charset=utf-8` }).end(body);
     });
-    const browser = await startBrowser();
+    const browser = await startBrowser(flags);
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     return new PanelBrowser(browser, server, files.get('/host-side.js') ?? '');

@@ -12,7 +12,7 @@ import type {
 } from 'playwright-core';
 import { chromium } from 'playwright-core';
 import { root } from '../../scripts/setup/places.ts';
-import { chromiumFlags, chromiumPath } from './chromium.ts';
+import { chromiumFlags, chromiumPath, frugal } from './chromium.ts';
 
 /** What a step of a test may take at the most, ms; a first start on a busy machine is slow. */
 const patience = 60_000;
@@ -21,14 +21,6 @@ const launch = (...more: string[]): LaunchOptions => ({
   executablePath: chromiumPath(),
   args: [...chromiumFlags, ...more],
 });
-
-/** Fewer processes to talk to, and no optimizing compiler: a window does not live long enough for it to pay. */
-const frugal = [
-  '--in-process-gpu',
-  '--enable-features=NetworkServiceInProcess2',
-  '--num-raster-threads=1',
-  '--js-flags=--no-turbofan',
-];
 
 export function launchChromium(): Promise<Browser> {
   return chromium.launch(launch());

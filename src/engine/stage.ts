@@ -9,6 +9,10 @@ import type { Operation } from './operation.ts';
 import type { Recorder } from './recorder.ts';
 import { stateOf } from './state.ts';
 
+export { isCompletion, type Operation } from './operation.ts';
+// Whoever writes a scene needs this file alone.
+export type { Actor };
+
 /** No event of a scene takes longer, ms: a lease is 1.5 s. The time that a server takes to come back does not count. */
 const patience = 15_000;
 /** Who steps through code has all the time that a timer can be set to, ms. */

@@ -1,6 +1,5 @@
 /** What scenes of services are played with: processes that run, and the servers' last word on everything. */
-import type { Operation } from '../engine/operation.ts';
-import type { Stage } from '../engine/stage.ts';
+import type { Operation, Stage } from '../engine/stage.ts';
 import type { ServerState, Unrecorded } from '../protocol/history.ts';
 
 export class Floor {

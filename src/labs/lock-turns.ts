@@ -1,6 +1,5 @@
 /** A client's turns at a lock, in a search. */
-import type { Actor } from '../engine/actor.ts';
-import type { Stage } from '../engine/stage.ts';
+import type { Actor, Stage } from '../engine/stage.ts';
 import type { Completion } from '../protocol/history.ts';
 
 /** How often each client takes the lock; others go on until all have, so that who comes late meets rivals, but not for ever. */

@@ -1,6 +1,5 @@
 /** Moments of a run that scenes of services wait for. */
-import { isCompletion } from '../engine/operation.ts';
-import type { Stage } from '../engine/stage.ts';
+import { isCompletion, type Stage } from '../engine/stage.ts';
 
 /** Resolves when, from now on, a process has sent so many of these commands. */
 export function asked(stage: Stage, process: string, operations: readonly string[], times = 1): Promise<void> {

@@ -1,11 +1,10 @@
 /** The workload on which a coordinator is searched for what breaks it: it orders, and a standby recovers beside it and after it. */
 
 import type { Where } from '../engine/crash-point.ts';
-import type { Operation } from '../engine/operation.ts';
 import type { FaultRange } from '../engine/search/schedule.ts';
 import type { Trial } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
-import type { Stage } from '../engine/stage.ts';
+import type { Operation, Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import type { OrdersJudge } from './orders-judge.ts';

@@ -1,6 +1,5 @@
 /** What two labs play alike: a holder stands still while its lock goes to another, and then does what it was about to do. */
-import type { Actor } from '../engine/actor.ts';
-import type { Stage } from '../engine/stage.ts';
+import type { Actor, Stage } from '../engine/stage.ts';
 
 /** The lock as a scene asks for it. */
 export interface Asked {

@@ -1,7 +1,6 @@
 /** A registry's servers as a scene uses them: who leads, what each server has, who is asked. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Operation } from '../engine/operation.ts';
-import type { Stage } from '../engine/stage.ts';
+import type { Operation, Stage } from '../engine/stage.ts';
 import { stuck } from '../engine/stuck.ts';
 import type { ServerState } from '../protocol/history.ts';
 import { clientOf, isAnswer, type Registry, standing } from './registry.ts';

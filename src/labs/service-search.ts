@@ -1,10 +1,9 @@
 /** What searches of services have in common: faults between two commands of a process, and a play that goes on through them. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Judgement } from '../checkers/judgement.ts';
-import { isCompletion, type Operation } from '../engine/operation.ts';
 import type { FaultRange } from '../engine/search/schedule.ts';
 import type { Trial, Trials } from '../engine/search/trial.ts';
-import type { Stage } from '../engine/stage.ts';
+import { isCompletion, type Operation, type Stage } from '../engine/stage.ts';
 import type { ServerState, Unrecorded } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 

@@ -1,9 +1,8 @@
 /** What the situations of several searches are made of. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CrashPoint } from '../engine/crash-point.ts';
-import type { Operation } from '../engine/operation.ts';
 import type { Situation } from '../engine/search/situation.ts';
-import type { Stage } from '../engine/stage.ts';
+import type { Operation, Stage } from '../engine/stage.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { over } from './service-search.ts';
 

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { exerciseFolder } from '../../src/exercises/places.ts';
 import { labsFolder } from '../../src/paths.ts';
+import { withTypes } from '../support/code-server.ts';
 import { begin, theServer } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
@@ -102,7 +103,7 @@ describe('the exercise in a real VS Code', function () {
   });
 
   it('completes what the lab hands in, and goes to where that is defined', async () => {
-    const window = await begin({ '.vscode/settings.json': '{ "typescript.tsserver.useSyntaxServer": "never" }' });
+    const window = await begin(withTypes);
     await window.openExercise();
     await window.replaceText(
       'redis-lock.ts',

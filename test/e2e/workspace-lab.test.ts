@@ -1,5 +1,6 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { withTypes } from '../support/code-server.ts';
 import { begin, theServer } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import { orderLab } from './order-lab.ts';
@@ -8,7 +9,7 @@ describe('a lab of the workspace', function () {
   this.timeout(300_000);
 
   it('is in the tree beside ours, runs, and is said to be broken when it is', async () => {
-    const window = await begin(await orderLab());
+    const window = await begin({ ...(await orderLab()), ...withTypes });
     const { workspace } = await theServer();
     await window.openView();
     const row = window.treeRow(/^Order lock\s*redis · workspace$/);

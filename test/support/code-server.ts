@@ -33,7 +33,7 @@ const quiet = {
   'extensions.autoUpdate': false,
   'extensions.autoCheckUpdates': false,
   'git.enabled': false,
-  // TypeScript's server reads no project, nor looks for types on the network: the test of completions has it read one.
+  // TypeScript's server reads no project, nor looks for types on the network: but see `withTypes`.
   'typescript.tsserver.useSyntaxServer': 'always',
   'typescript.disableAutomaticTypeAcquisition': true,
   // What no test looks at, and what has the window drawn again and again without a graphics card.
@@ -54,6 +54,11 @@ const quiet = {
   // What is typed stays unsaved until somebody saves it.
   'files.autoSave': 'off',
   'distributedLab.runtime': 'processes',
+};
+
+/** For a folder in which TypeScript's server is to read the project, and to say what is wrong in it. */
+export const withTypes: Files = {
+  '.vscode/settings.json': '{ "typescript.tsserver.useSyntaxServer": "never", "js/ts.validate.enabled": true }',
 };
 
 /** Extensions of VS Code's own that start with each window. */

@@ -1,7 +1,6 @@
 /** What the scenes of this lab are played with: payments, the sender that runs, and the servers' word on what has come of them. */
 
-import { isCompletion } from '../../engine/operation.ts';
-import type { Stage } from '../../engine/stage.ts';
+import { isCompletion, type Stage } from '../../engine/stage.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
 import { Floor } from '../floor.ts';
 import type { Payment } from './naive.ts';

@@ -1,6 +1,6 @@
 /** What this lab is played with: a service that moves, in each of the systems. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Operation } from '../../engine/operation.ts';
+import type { Operation } from '../../engine/stage.ts';
 import { Floor } from '../floor.ts';
 import { isAnswer, standing } from '../registry.ts';
 import type { System } from './systems.ts';

@@ -2,9 +2,8 @@
 
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
-import type { Operation } from '../../engine/operation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';

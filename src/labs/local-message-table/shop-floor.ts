@@ -1,7 +1,7 @@
 /** What the scenes of this lab are played with: orders, and the servers' word on what has come of them. */
 
 import type { CrashPoint } from '../../engine/crash-point.ts';
-import type { Operation } from '../../engine/operation.ts';
+import type { Operation } from '../../engine/stage.ts';
 import { Floor } from '../floor.ts';
 import { type Order, rowOf, withdrawn } from '../withdrawals.ts';
 import { stream } from './orders.ts';

@@ -2,11 +2,9 @@ import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
 import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeRecovery } from '../../checkers/judge-recovery.ts';
 import { judgeSelfWait } from '../../checkers/judge-self-wait.ts';
-import type { Actor } from '../../engine/actor.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
-import type { Operation } from '../../engine/operation.ts';
 import { clients } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Actor, Operation, Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
 

@@ -1,8 +1,8 @@
 /** What the scenes of this lab are played with: orders, the broker's checks, and when all of it has come to its end. */
 
 import type { Where } from '../../engine/crash-point.ts';
-import type { Operation } from '../../engine/operation.ts';
-import { isCompletion } from '../../engine/operation.ts';
+import type { Operation } from '../../engine/stage.ts';
+import { isCompletion } from '../../engine/stage.ts';
 import { Floor } from '../floor.ts';
 import { type Order, order } from '../withdrawals.ts';
 

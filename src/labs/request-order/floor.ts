@@ -1,8 +1,7 @@
 /** What the scenes of this lab are played with: a shop that sends changes, two instances, and the servers' word on what has come of them. */
 
 import type { CrashPoint } from '../../engine/crash-point.ts';
-import { isCompletion, type Operation } from '../../engine/operation.ts';
-import type { Stage } from '../../engine/stage.ts';
+import { isCompletion, type Operation, type Stage } from '../../engine/stage.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
 import { Floor } from '../floor.ts';
 import { type Instance, instances, queue, sender } from './cart.ts';

@@ -1,6 +1,6 @@
 /** What the scenes of this lab are played with. The broker checks by its own clock; the producer hears it once it runs. */
 import type { CrashPoint, Where } from '../../engine/crash-point.ts';
-import type { Operation } from '../../engine/operation.ts';
+import type { Operation } from '../../engine/stage.ts';
 import { Floor } from '../floor.ts';
 import { type Order, rowOf } from '../withdrawals.ts';
 

@@ -1,8 +1,7 @@
 import type { CrashPoint, Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
-import type { Operation } from '../../engine/operation.ts';
 import { part } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Operation, Stage } from '../../engine/stage.ts';
 import { sagaSchema } from '../../patterns/saga.ts';
 import { sagaStepSchema } from '../../patterns/saga-step.ts';
 import { text } from '../../protocol/text.ts';

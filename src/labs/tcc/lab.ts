@@ -1,8 +1,7 @@
 import type { Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
-import type { Operation } from '../../engine/operation.ts';
 import { part } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Operation, Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { firstServed, waits } from '../moments.ts';
 import { shop, shopDatabases } from '../shop.ts';

@@ -3,11 +3,10 @@
 import { lastStates } from '../../checkers/changes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
-import type { Operation } from '../../engine/operation.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';

@@ -1,7 +1,6 @@
 import type { Lab, Scene } from '../../engine/lab.ts';
-import type { Operation } from '../../engine/operation.ts';
 import { part } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Operation, Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { waits } from '../moments.ts';
 import { ordersIn } from '../orders-judge.ts';

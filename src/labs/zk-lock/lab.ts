@@ -4,9 +4,8 @@ import { judgeHerd } from '../../checkers/judge-herd.ts';
 import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeSessionEnd } from '../../checkers/judge-session-end.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
-import { isCompletion, type Operation } from '../../engine/operation.ts';
 import { clients } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import { isCompletion, type Operation, type Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
 

@@ -4,11 +4,9 @@ import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
 import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeOrder } from '../../checkers/judge-order.ts';
 import { judgeOrphan } from '../../checkers/judge-orphan.ts';
-import type { Actor } from '../../engine/actor.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
-import type { Operation } from '../../engine/operation.ts';
 import { clients } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Actor, Operation, Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
 

@@ -5,13 +5,12 @@ import { Actor } from './actor.ts';
 import type { Cast } from './cast.ts';
 import { CrashPoint, type Where } from './crash-point.ts';
 import type { Faults } from './faults.ts';
-import type { Operation } from './operation.ts';
+import { isCompletion, type Operation } from './operation.ts';
 import type { Recorder } from './recorder.ts';
 import { stateOf } from './state.ts';
 
-export { isCompletion, type Operation } from './operation.ts';
 // Whoever writes a scene needs this file alone.
-export type { Actor };
+export { type Actor, isCompletion, type Operation };
 
 /** No event of a scene takes longer, ms: a lease is 1.5 s. The time that a server takes to come back does not count. */
 const patience = 15_000;

@@ -70,6 +70,7 @@ const cases: readonly Case[] = [
 
 /** The same means in other labs, for the long proof. */
 const further: readonly Case[] = [
+  { id: 'cap-consul', answer: 'searched/reads-by-default', names: ['stale-read'], found: /follower restarts/ },
   {
     id: 'lease-pause',
     answer: 'searched/watchdog-ends-quietly',

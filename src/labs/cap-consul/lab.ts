@@ -3,7 +3,7 @@ import { part } from '../../engine/participants.ts';
 import { text } from '../../protocol/text.ts';
 import type { Registry } from '../registry.ts';
 import { registryScenes } from '../registry-scenes.ts';
-import { registrySearch } from '../registry-search.ts';
+import { consulSearch } from './search.ts';
 
 const registry: Registry = {
   servers: ['consul-1', 'consul-2', 'consul-3'],
@@ -32,5 +32,5 @@ export const capConsul: Lab = {
     { ...cutFollower, expect: { naive: 'violated', default: 'holds', reference: 'holds' } },
     { ...cutLeader, expect: { naive: 'violated', default: 'holds', reference: 'holds' } },
   ],
-  search: registrySearch(registry, cutFollower),
+  search: consulSearch(registry, cutFollower),
 };

@@ -45,6 +45,8 @@ export function consulConfiguration({ id, addresses, secret, gossip = 8301 }: Co
     performance: { raft_multiplier: 2, rpc_hold_timeout: '3s' },
     gossip_lan: { suspicion_mult: 100 },
     autopilot: { cleanup_dead_servers: false },
+    // They would be written to Raft's log every few seconds.
+    disable_coordinates: true,
     leave_on_terminate: false,
     disable_update_check: true,
     log_level: 'warn',

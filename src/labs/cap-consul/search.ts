@@ -1,0 +1,61 @@
+/** The search of a registry, and the moment in which a Consul has two leaders. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { part } from '../../engine/participants.ts';
+import type { Situation } from '../../engine/search/situation.ts';
+import type { Workload } from '../../engine/search/workload.ts';
+import { text } from '../../protocol/text.ts';
+import { type Registry, standing } from '../registry.ts';
+import { Ensemble } from '../registry-ensemble.ts';
+import { moved, type RegistryScene } from '../registry-scenes.ts';
+import { registrySearch } from '../registry-search.ts';
+
+/** Longer than a follower waits for a word of its leader, ms: `src/servers/consul/program.ts`. */
+const longPause = 4200;
+
+/**
+ * A leader that is cut off leads on for a second, and counts on its followers to vote for nobody else until then. One that is
+ * restarted has forgotten that.
+ */
+function twoLeaders(registry: Registry): Situation {
+  return {
+    words: text(
+      'One follower restarts just as the other wakes from a long pause. They elect a leader while the old one, cut off, believes that it leads.',
+      '一个 Follower 刚重启，另一个正好从长时间的停顿中醒来。它们选出了新 Leader，而被断开的旧 Leader 还以为自己在任。',
+    ),
+    async play(stage) {
+      const ensemble = await Ensemble.begin(stage, registry);
+      const { leader: old, followers } = ensemble;
+      const [sleeper = '', restarted = ''] = followers;
+      // Or it would find words of the leader when it wakes up.
+      await stage.fault('cut', sleeper);
+      await stage.fault('freeze', sleeper);
+      await delay(longPause, undefined, { signal: stage.signal });
+      await stage.fault('cut', old);
+      await stage.heal('cut', sleeper);
+      // It counts as back only when it has a leader.
+      const back = stage.fault('restart', restarted);
+      await Promise.race([stage.client('operator').ask('startedAnew', { server: restarted }).ok(), back]);
+      await stage.heal('freeze', sleeper);
+      const { service: leader } = await stage.told(
+        'one of the others leads',
+        ({ key, value, service }) => key === standing && value === 'leader' && service !== old,
+      );
+      await ensemble.register(moved, leader, [sleeper]);
+      await ensemble.ask(old);
+      await stage.heal('cut', old);
+      await back;
+      await ensemble.has(old, moved);
+      await ensemble.askUntilAnswered(old);
+    },
+  };
+}
+
+export function consulSearch(registry: Registry, base: RegistryScene): Workload {
+  const { processes, situations = [], ...search } = registrySearch(registry, base);
+  const operator = part('operator', {
+    file: 'cap-consul/operator.ts',
+    operations: ['startedAnew'],
+    reaches: registry.servers,
+  });
+  return { ...search, processes: [...processes, operator], situations: [twoLeaders(registry), ...situations] };
+}

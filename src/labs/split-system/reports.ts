@@ -38,7 +38,8 @@ export function reportsOf(events: readonly HistoryEvent[]): Report[] {
     const operation = asked.slice(0, i).findLast((one) => one.invoke.operation === 'report');
     if (!operation) return [];
     const commands = commandsIn(operations, operation);
-    return [{ operation, commands, truth: completion.value as Line[], silent: silentOf(commands) }];
+    const silent = silentOf(commands, frozenAt(events, operation));
+    return [{ operation, commands, truth: completion.value as Line[], silent }];
   });
 }
 
@@ -49,11 +50,28 @@ export function commandsIn(operations: Operations, { invoke: { op } }: Operation
 /** Whoever waits no longer than that for an answer is not wrong, ns; an answer may also come when the report is over. */
 const patience = 1e9;
 
-function silentOf(commands: readonly Operation[]): string[] {
+/** When a report's own process last began to stand still for longer than that, ns; -1: it never did. */
+function frozenAt(events: readonly HistoryEvent[], { invoke, completion }: Operation): number {
+  const freezes = events.flatMap((event) =>
+    event.type === 'fault' && event.fault === 'freeze' && event.target === invoke.process ? [event] : [],
+  );
+  const long = freezes.findLast(
+    ({ phase, id, time }) =>
+      phase === 'begin' &&
+      time <= (completion?.time ?? time) &&
+      freezes.some((end) => end.id === id && end.time - time > patience),
+  );
+  return long?.time ?? -1;
+}
+
+/** @param frozen who was asked before that is heard too late, even if the answer was there: the limit is over, too */
+function silentOf(commands: readonly Operation[], frozen: number): string[] {
   const unanswered = commands.filter(
     (command) =>
       isCall(command) &&
-      (command.completion?.type !== 'ok' || command.completion.time - command.invoke.time > patience),
+      (command.completion?.type !== 'ok' ||
+        command.completion.time - command.invoke.time > patience ||
+        command.invoke.time <= frozen),
   );
   return [...new Set(unanswered.flatMap(({ invoke }) => invoke.service ?? []))];
 }

@@ -13,21 +13,18 @@ export interface Running {
 export function processes(): Running[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
-    .flatMap(runningAs);
-}
-
-/** The process of this number, if there is one. */
-function runningAs(name: string): Running[] {
-  try {
-    const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    if (fields[0] === 'Z' || fields[0] === 'X') return [];
-    const command = readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
-    return [{ pid: Number(name), parent: Number(fields[1]), start: fields[19] ?? '', command }];
-  } catch {
-    // It ended while we looked.
-    return [];
-  }
+    .flatMap((name) => {
+      try {
+        const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
+        const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+        if (fields[0] === 'Z' || fields[0] === 'X') return [];
+        const command = readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
+        return [{ pid: Number(name), parent: Number(fields[1]), start: fields[19] ?? '', command }];
+      } catch {
+        // It ended while we looked.
+        return [];
+      }
+    });
 }
 
 /** A process's descendants, itself included. */
@@ -40,11 +37,12 @@ export function treeOf(root: number): Running[] {
 
 /** Those of `before` that still run. */
 export function stillRunning(before: readonly Running[]): Running[] {
-  return before.filter(({ pid, start }) => runningAs(String(pid))[0]?.start === start);
+  const now = new Set(processes().map(({ pid, start }) => `${pid} ${start}`));
+  return before.filter(({ pid, start }) => now.has(`${pid} ${start}`));
 }
 
 /**
- * Looks again until `look` finds nothing: every 20 ms, and less often where looking is work.
+ * Looks again every 20 ms until `look` finds nothing.
  * @throws Error with what is left after `limit` ms
  */
 export async function untilNone<T>(
@@ -54,11 +52,10 @@ export async function untilNone<T>(
 ): Promise<number> {
   const began = performance.now();
   for (;;) {
-    const asked = performance.now();
     const left = await look();
     if (left.length === 0) return performance.now() - began;
     if (performance.now() - began > limit)
       throw new Error(`${what}, after ${limit} ms: ${JSON.stringify(left, null, 2)}`);
-    await new Promise((resolve) => setTimeout(resolve, Math.min(150, 20 + 5 * (performance.now() - asked))));
+    await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }

@@ -61,17 +61,6 @@ const cases: readonly Case[] = [
     found: /begins another while the server still keeps/,
   },
   {
-    id: 'redis-lock',
-    answer: 'searched/counts-from-the-last-try',
-    names: ['lease-overstated'],
-    found: /hears of that late/,
-  },
-];
-
-/** The same means in other labs, for the long proof. */
-const further: readonly Case[] = [
-  { id: 'cap-consul', answer: 'searched/reads-by-default', names: ['stale-read'], found: /follower restarts/ },
-  {
     id: 'lease-pause',
     answer: 'searched/watchdog-ends-quietly',
     names: ['lost-while-working'],
@@ -83,6 +72,17 @@ const further: readonly Case[] = [
     names: ['message-overtaken'],
     found: /pile up/,
   },
+  {
+    id: 'redis-lock',
+    answer: 'searched/counts-from-the-last-try',
+    names: ['lease-overstated'],
+    found: /hears of that late/,
+  },
+];
+
+/** The same means in other labs, for the long proof. */
+const further: readonly Case[] = [
+  { id: 'cap-consul', answer: 'searched/reads-by-default', names: ['stale-read'], found: /follower restarts/ },
   {
     id: 'local-message-table',
     answer: 'searched/group-begins-at-the-end',

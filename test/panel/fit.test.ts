@@ -2,20 +2,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { describeLab } from '../../src/engine/catalogue.ts';
-import type { Lab } from '../../src/engine/lab.ts';
 import { labs } from '../../src/labs/index.ts';
 import type { History } from '../../src/protocol/history.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { viewOf } from '../support/labs.ts';
-import { proving } from '../support/proving.ts';
 import { recorded, recordedNames } from '../support/recorded.ts';
 import { onePanel } from './one-panel.ts';
 
 /** Of the panel beside the code, in a window of 1400 × 900. */
 const size = { width: 521, height: 798 } as const;
 const zoomed = { width: Math.floor(size.width / 1.5), height: size.height / 1.5 } as const;
-
-const all = recordedNames();
 
 function isGreenReference({ header, events }: History): boolean {
   return (
@@ -24,22 +20,15 @@ function isGreenReference({ header, events }: History): boolean {
   );
 }
 
-/** Each scene with the first client, who breaks most and has the longest stories, and one green reference; all in the long proof. */
-function namesOf({ id, clients }: Lab): string[] {
-  const of = (client: string | undefined): string[] => all.filter((name) => name.startsWith(`${id}/${client}/`));
-  if (proving) return clients.flatMap((client) => of(client.id));
-  const green = of('reference').filter((name) => isGreenReference(recorded(name)));
-  return [...of(clients[0]?.id), ...green.slice(-1)];
-}
-
 describe('a run that has ended', function () {
   this.timeout(60_000);
   const open = onePanel();
+  const isOurs = (name: string): boolean => !/\/(?:right|wrong)\//.test(name);
 
   for (const lab of labs) {
     it(`fits the panel, at each end of its story: ${lab.id}`, async () => {
       const info = await describeLab(lab);
-      const names = namesOf(lab);
+      const names = recordedNames().filter((name) => name.startsWith(`${lab.id}/`) && isOurs(name));
       assert.ok(names.length > 0);
       const below: string[] = [];
       const panel = await open({ ...size, reducedMotion: true });

@@ -114,16 +114,7 @@ export const hostileFiles: readonly HostileFile[] = [
     verdict: 'threw',
   },
   // What does not end, or ends too soon.
-  {
-    name: 'an endless loop while it loads',
-    // Only the first to load it: each loop takes a processor.
-    code: right({
-      top: `import { mkdirSync } from 'node:fs'; if (mkdirSync(import.meta.filename + '.first', { recursive: true })) for (;;);`,
-    }),
-    verdict: 'hung',
-    line: 3,
-  },
-  { name: 'an endless loop in all clients', further: true, code: 'for (;;);\n', verdict: 'hung', line: 1 },
+  { name: 'an endless loop while it loads', code: 'for (;;);\n', verdict: 'hung', line: 1 },
   {
     name: 'an endless loop in acquire',
     code: lock("while (name === 'A'); await pause(60_000);"),
@@ -171,14 +162,12 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   {
     name: 'eats up its heap',
-    code: lock(`const all = []; while (name === 'A') all.push(new Array(1e5).fill({})); await pause(60_000);`),
+    code: lock(`const all = []; for (;;) all.push(new Array(1e5).fill({}));`),
     verdict: ['out-of-memory', 'hung'],
   },
   {
     name: 'eats up memory in buffers',
-    code: lock(
-      `const all = []; while (name === 'A') { all.push(Buffer.alloc(2 ** 24, 1)); await pause(1); } await pause(60_000);`,
-    ),
+    code: lock(`const all = []; for (;;) { all.push(Buffer.alloc(2 ** 24, 1)); await pause(1); }`),
     verdict: ['out-of-memory', 'hung'],
   },
   // What lies.
@@ -260,10 +249,7 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   {
     name: 'starts a thread that never ends',
-    code: right({
-      top: `import { Worker } from 'node:worker_threads';`,
-      factory: `if (name === 'A') new Worker('for (;;);', { eval: true });`,
-    }),
+    code: right({ top: `import { Worker } from 'node:worker_threads';\nnew Worker('for (;;);', { eval: true });` }),
     verdict: 'holds',
   },
   {

@@ -53,9 +53,12 @@ export class Aside {
       ...options,
       signal,
       room: this.#sideBySide,
-      tryOut: (scene, over) =>
-        this.#sideBySide.play(play.lab, over, (own, alone) =>
-          this.#player.tryOut({ ...play, scene, services: own, alone, kept: this.#kept, signal: over }),
+      tryOut: (scene, over, company) =>
+        this.#sideBySide.play(
+          play.lab,
+          over,
+          (own, alone) => this.#player.tryOut({ ...play, scene, services: own, alone, kept: this.#kept, signal: over }),
+          company,
         ),
       play: async (scene, keeps) => {
         const judged = await this.#player.play({ ...play, scene, services, signal });

@@ -23,6 +23,8 @@ export interface Ended {
   readonly starved: boolean;
 }
 
+export type Company = 'beside-others' | 'alone';
+
 interface Waiting {
   readonly alone: boolean;
   begin(): void;
@@ -80,10 +82,11 @@ export class SideBySide {
     lab: Lab,
     signal: AbortSignal,
     play: (services: Services, alone: boolean) => Promise<T>,
+    company: Company = 'beside-others',
   ): Promise<T> {
     for (let times = 1; ; times++) {
-      const alone = times > together;
-      const ended = await this.#inTurn(alone, times > 1, signal, async () => {
+      const alone = company === 'alone' || times > together;
+      const ended = await this.#inTurn(alone, alone || times > 1, signal, async () => {
         const services = await this.#take(lab, signal);
         if (!services) return undefined;
         try {

@@ -67,7 +67,7 @@ export class Ensemble {
   async move(address: string): Promise<void> {
     const payments = this.#stage.client('payments');
     // What a follower sends on to a leader that is cut off has no end.
-    if (this.#struck.has(this.leader)) await this.#replaced();
+    if (this.#struck.has(this.leader)) await this.replaced();
     for (let i = 0; i < registrations; i += 1) {
       const through = this.#registry.servers.find((server) => !this.#struck.has(server));
       if ((await payments.ask('register', { address, through }).done).type === 'ok') return;
@@ -133,11 +133,11 @@ export class Ensemble {
     // The scene may end, or fail, before it looks at this.
     back.catch(() => {});
     await stage.fault('cut', this.leader);
-    return { leader: await this.#replaced(), members, back };
+    return { leader: await this.replaced(), members, back };
   }
 
   /** Resolves with who leads in place of the first leader. */
-  async #replaced(): Promise<string> {
+  async replaced(): Promise<string> {
     const isNew = (said: Said): boolean =>
       said.key === standing && said.value === 'leader' && said.service !== this.leader;
     const { service } = await this.#stage.told('one of the others leads', isNew);

@@ -97,14 +97,13 @@ describe('windows', function () {
     const before = server.extensionHosts().map(({ pid }) => pid);
     const images = Object.entries(standInImages).map(([kind, image]) => [`distributedLab.images.${kind}`, image]);
     await server.setSettings({ 'distributedLab.runtime': 'containers', ...Object.fromEntries(images) });
-    const other = await open(server.folder('other'), {});
+    const other = await open(server.folder('other'), endless);
     try {
-      await other.command('Distributed Lab: Start Redis Lock');
-      const second = new PanelPage(other);
-      await second.scene(2);
-      await second.run();
-      const host = server.extensionHosts().find(({ pid }) => !before.includes(pid));
+      await other.openExercise();
+      await runEndless(other);
+      const [host, ...more] = server.extensionHosts().filter(({ pid }) => !before.includes(pid));
       assert.ok(host);
+      assert.deepEqual(more, []);
       const labs = await atWork(host);
       const lab = labs.find(({ command }) => command.includes('lab-process.mjs'));
       assert.ok(lab);

@@ -5,6 +5,7 @@ import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts
 import type { SearchExtent, SearchResult } from '../../protocol/search.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Scene } from '../lab.ts';
+import type { Company } from '../side-by-side.ts';
 import { OrderMap } from './order-map.ts';
 import { stepsOf } from './ordering.ts';
 import type { PlaceMap } from './place-map.ts';
@@ -36,8 +37,8 @@ export interface BreakOptions {
   readonly map: PlaceMap;
   progress(words: Text, fraction: number): void;
   readonly room: Room;
-  /** Runs a scene for its verdict, beside others: no history is kept, and nothing is shown. The signal ends the run. */
-  tryOut(scene: Scene, signal: AbortSignal): Promise<Evidence>;
+  /** Runs a scene for its verdict, beside others or alone: no history is kept, and nothing is shown. The signal ends the run. */
+  tryOut(scene: Scene, signal: AbortSignal, company: Company): Promise<Evidence>;
   /** The scene is what the search has found; `faults` in words. */
   found(scene: Scene, faults: readonly Text[]): void;
   /** Runs the scene in sight and with a history, which is kept only if `keeps` says so. Resolves with the history's path. */
@@ -75,7 +76,7 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
     progress,
     room: options.room,
     async tryOut(schedule, ends) {
-      const tried = await options.tryOut(frugalScene(workload, schedule), ends);
+      const tried = await triedOut(options, schedule, ends);
       // A run that was ended has tried nothing.
       ends.throwIfAborted();
       if (isBroken(tried.verdict)) broke.set(tried.verdict, tried);
@@ -96,6 +97,13 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
     faults: shrunk.faults.map((fault) => ({ ...fault })),
     ...(await playBack(options, shrunk, evidence)),
   };
+}
+
+async function triedOut({ workload, tryOut }: BreakOptions, schedule: Schedule, ends: AbortSignal): Promise<Evidence> {
+  const scene = frugalScene(workload, schedule);
+  const tried = await tryOut(scene, ends, 'beside-others');
+  const isMissed = !ends.aborted && !isBroken(tried.verdict) && schedule.situation?.missed?.(tried.events);
+  return isMissed ? tryOut(scene, ends, 'alone') : tried;
 }
 
 function wordsOf({ faults, order, situation }: Schedule, { race }: Workload, { events }: Evidence): Text[] {

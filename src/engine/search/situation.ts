@@ -9,6 +9,8 @@ export interface Situation {
   readonly words: Text;
   /** Comes to its end whatever the clients do. */
   play(stage: Stage): Promise<void>;
+  /** Whether a run came too late for the moment that it is about; it is played once more then, with the machine to itself. */
+  missed?(events: readonly HistoryEvent[]): boolean;
   /** What is asked beyond what the workload's judge asks; undefined: nothing is wrong. */
   judge?(events: readonly HistoryEvent[]): Judgement | undefined;
 }

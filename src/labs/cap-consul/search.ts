@@ -1,8 +1,10 @@
 /** The search of a registry, and the moment in which a Consul has two leaders. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { tolerable } from '../../engine/pace.ts';
 import { part } from '../../engine/participants.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { type Registry, standing } from '../registry.ts';
 import { Ensemble } from '../registry-ensemble.ts';
@@ -11,6 +13,19 @@ import { registrySearch } from '../registry-search.ts';
 
 /** Longer than a follower waits for a word of its leader, ms: `src/servers/consul/program.ts`. */
 const longPause = 4200;
+
+/** Whether the old leader had stepped down, or was about to, when its client was asked after the move. */
+function askedTooLate(events: readonly HistoryEvent[]): boolean {
+  const said = events.filter((event) => event.type === 'state');
+  const move = said.find(({ value }) => value === moved);
+  const asked =
+    move && events.find((one) => one.type === 'invoke' && one.time > move.time && one.operation === 'lookup');
+  if (!asked) return true;
+  const reached = asked.time + tolerable * 1e6;
+  const standings = said.filter(({ key, time }) => key === standing && time < reached);
+  const latest = new Map(standings.map(({ service, value }) => [service, value]));
+  return [...latest.values()].filter((value) => value === 'leader').length < 2;
+}
 
 /**
  * A leader that is cut off leads on for a second, and counts on its followers to vote for nobody else until then. One that is
@@ -26,6 +41,8 @@ function twoLeaders(registry: Registry): Situation {
       const ensemble = await Ensemble.begin(stage, registry);
       const { leader: old, followers } = ensemble;
       const [sleeper = '', restarted = ''] = followers;
+      // Or it would ask for votes on a connection of an earlier election, which is dead.
+      await stage.fault('restart', sleeper);
       // Or it would find words of the leader when it wakes up.
       await stage.fault('cut', sleeper);
       await stage.fault('freeze', sleeper);
@@ -36,17 +53,14 @@ function twoLeaders(registry: Registry): Situation {
       const back = stage.fault('restart', restarted);
       await Promise.race([stage.client('operator').ask('startedAnew', { server: restarted }).ok(), back]);
       await stage.heal('freeze', sleeper);
-      const { service: leader } = await stage.told(
-        'one of the others leads',
-        ({ key, value, service }) => key === standing && value === 'leader' && service !== old,
-      );
-      await ensemble.register(moved, leader, [sleeper]);
+      await ensemble.register(moved, await ensemble.replaced(), [sleeper]);
       await ensemble.ask(old);
       await stage.heal('cut', old);
       await back;
       await ensemble.has(old, moved);
       await ensemble.askUntilAnswered(old);
     },
+    missed: askedTooLate,
   };
 }
 

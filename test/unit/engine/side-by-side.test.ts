@@ -95,6 +95,19 @@ describe('runs side by side', () => {
     await sideBySide.close();
   });
 
+  it('make room for one that is to be alone', async () => {
+    const { sideBySide, open } = world();
+    await open();
+    const told: boolean[] = [];
+    const play = async (_: Services, alone: boolean): Promise<Ended> => {
+      told.push(alone);
+      return good;
+    };
+    await Promise.all([together(sideBySide, 10), sideBySide.play(redisLock, never, play, 'alone')]);
+    assert.deepEqual(told, [true]);
+    await sideBySide.close();
+  });
+
   it('are given up when the machine stays busy with something else', async () => {
     const { sideBySide, open } = world();
     await open();

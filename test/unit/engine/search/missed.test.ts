@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { breakCode, type Evidence } from '../../../../src/engine/search/break-code.ts';
+import { PlaceMap } from '../../../../src/engine/search/place-map.ts';
+import type { Company } from '../../../../src/engine/side-by-side.ts';
+import { labs } from '../../../../src/labs/index.ts';
+import { standing } from '../../../../src/labs/registry.ts';
+import { moved } from '../../../../src/labs/registry-scenes.ts';
+import type { HistoryEvent } from '../../../../src/protocol/history.ts';
+
+const consul = labs.find(({ id }) => id === 'cap-consul')?.search ?? assert.fail();
+const twoLeaders = consul.situations?.[0] ?? assert.fail();
+
+/** The service has moved at 20 ms, and the client of the old leader is asked at 30 ms. */
+function steppingDownAt(ms: number): HistoryEvent[] {
+  const events = [
+    { type: 'state', time: 0, service: 'consul-1', key: standing, value: 'leader' },
+    { type: 'invoke', time: 1, process: 'client-1', operation: 'lookup' },
+    { type: 'state', time: 10, service: 'consul-2', key: standing, value: 'leader' },
+    { type: 'state', time: 20, service: 'consul-2', key: 'payments', value: moved },
+    { type: 'invoke', time: 30, process: 'client-1', operation: 'lookup' },
+    { type: 'state', time: ms, service: 'consul-1', key: standing, value: 'undecided' },
+  ];
+  return events.map((one) => ({ ...one, time: one.time * 1e6 })).sort((a, b) => a.time - b.time) as HistoryEvent[];
+}
+
+/** In which company a search plays, where the old leader steps down at that time in every run. */
+async function companiesWith(ms: number): Promise<Company[]> {
+  const companies: Company[] = [];
+  await breakCode({
+    workload: { ...consul, situations: [twoLeaders] },
+    ...{ seed: 1, seconds: 60, extent: 'brief', signal: new AbortController().signal, map: new PlaceMap() },
+    room: { width: 1, widened: () => new Promise(() => {}) },
+    progress() {},
+    found: () => assert.fail(),
+    play: () => assert.fail(),
+    keep: () => assert.fail(),
+    async tryOut(_scene, _signal, company) {
+      companies.push(company);
+      return { verdict: { outcome: 'holds' }, events: steppingDownAt(ms) } as unknown as Evidence;
+    },
+  });
+  return companies;
+}
+
+describe('the moment in which a Consul has two leaders', () => {
+  it('is played once when the old leader was asked in time', async () => {
+    assert.deepEqual(await companiesWith(600), ['beside-others', 'beside-others']);
+  });
+
+  it('is played once more, alone, when it had stepped down or was about to', async () => {
+    for (const ms of [5, 25, 80]) {
+      assert.deepEqual(await companiesWith(ms), ['beside-others', 'beside-others', 'alone']);
+    }
+  });
+});

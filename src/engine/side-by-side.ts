@@ -1,18 +1,11 @@
 /** Runs that nobody watches go side by side, each on servers of its own; as many as the machine carries. */
-import type { Runtime } from '../runtimes/runtime.ts';
 import type { Lab } from './lab.ts';
 import { lookEvery, type Machine, Pace } from './pace.ts';
+import { ServicePool, type ServicePoolOptions } from './service-pool.ts';
 import type { Services } from './services.ts';
 
-export interface SideBySideOptions {
+export interface SideBySideOptions extends ServicePoolOptions {
   readonly machine: Machine;
-  /** The servers of the run in sight; while none is, one of the others uses them. */
-  readonly first: Services;
-  /** Servers that nobody is told of. */
-  more(): Services;
-  /** One more runtime, of the kind that the first servers run on. */
-  another(): Promise<Runtime>;
-  log(line: string): void;
 }
 
 /** What came of a run. */
@@ -40,13 +33,10 @@ const kept = 10_000;
 export class SideBySide {
   readonly #options: SideBySideOptions;
   readonly #pace: Pace;
-  readonly #free: Services[];
-  readonly #made = new Set<Services>();
+  readonly #pool: ServicePool;
   readonly #waiting: Waiting[] = [];
   #running = 0;
   #alone = false;
-  /** No more servers can be had. */
-  #most = Number.POSITIVE_INFINITY;
   #idle: NodeJS.Timeout | undefined;
   #looking: NodeJS.Timeout | undefined;
   #begun = Promise.withResolvers<void>();
@@ -54,22 +44,17 @@ export class SideBySide {
   constructor(options: SideBySideOptions) {
     this.#options = options;
     this.#pace = new Pace(options.machine);
-    this.#free = [options.first];
+    this.#pool = new ServicePool(options);
   }
 
   /** So many are worth asking for at present: those that go side by side, and one that is ready for the next free moment. */
   get width(): number {
-    return Math.min(this.#sets, Math.max(this.#pace.least, this.#running + 1));
+    return Math.min(this.#pool.most, Math.max(this.#pace.least, this.#running + 1));
   }
 
   /** Resolves when {@link width} may have grown. */
   widened(): Promise<void> {
     return this.#begun.promise;
-  }
-
-  /** So many runs can have servers; those of the user's are there once. */
-  get #sets(): number {
-    return this.#options.first.runtime?.kind === 'external' ? 1 : this.#most;
   }
 
   /**
@@ -87,15 +72,13 @@ export class SideBySide {
     for (let times = 1; ; times++) {
       const alone = company === 'alone' || times > together;
       const ended = await this.#inTurn(alone, alone || times > 1, signal, async () => {
-        const services = await this.#take(lab, signal);
-        if (!services) return undefined;
+        const services = await this.#pool.take(lab, signal);
         try {
           return await play(services, alone);
         } finally {
-          this.#free.push(services);
+          this.#pool.giveBack(services);
         }
       });
-      if (!ended) continue;
       this.#pace.ended(ended.late, this.#running);
       if (!ended.starved || times >= attempts) return ended;
       this.#options.log(`A run got its turn ${Math.round(ended.late)} ms too late, and is played again.`);
@@ -105,10 +88,7 @@ export class SideBySide {
   /** Stops the servers that are not the first. */
   async close(): Promise<void> {
     clearTimeout(this.#idle);
-    const made = [...this.#made];
-    this.#made.clear();
-    this.#free.splice(0, this.#free.length, this.#options.first);
-    await Promise.all(made.map((services) => services.close()));
+    await this.#pool.close();
   }
 
   async #inTurn<T>(alone: boolean, first: boolean, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
@@ -118,6 +98,8 @@ export class SideBySide {
       signal.throwIfAborted();
       return await work();
     } finally {
+      // What comes next may need the machine to itself.
+      if (this.#running === 1) await this.#pool.cancelStarts();
       this.#running -= 1;
       this.#alone = false;
       this.#next();
@@ -148,8 +130,8 @@ export class SideBySide {
   #next(idle = 0): void {
     const [next] = this.#waiting;
     const running = this.#running;
-    if (!next || this.#alone || running >= (next.alone ? 1 : this.#sets)) return;
-    if (!this.#pace.admits({ running, idle, hasServers: this.#made.size >= running })) {
+    if (!next || this.#alone || running >= (next.alone ? 1 : this.#pool.most)) return;
+    if (!this.#pace.admits({ running, idle, hasServers: this.#pool.size > running })) {
       this.#lookAgain();
       return;
     }
@@ -172,29 +154,5 @@ export class SideBySide {
       this.#looking = undefined;
       this.#next(idle());
     }, lookEvery);
-  }
-
-  /** Servers that the lab can be played on; undefined: no more can be had than others use already. */
-  async #take(lab: Lab, signal: AbortSignal): Promise<Services | undefined> {
-    const { first, more, another, log } = this.#options;
-    const ready = this.#free.filter((services) => services.has(lab.services));
-    // The first ones where they are free: they are those that can be looked at afterwards.
-    const found = ready.includes(first) ? first : ready[0];
-    if (found) return this.#free.splice(this.#free.indexOf(found), 1)[0];
-    const services = this.#free.pop() ?? more();
-    if (services !== first) this.#made.add(services);
-    try {
-      await services.start(services.runtime ?? (await another()), lab.services, signal, () => {});
-      return services;
-    } catch (error) {
-      this.#made.delete(services);
-      if (services === first) this.#free.push(first);
-      else await services.close();
-      signal.throwIfAborted();
-      if (services === first || this.#running === 1) throw error;
-      this.#most = this.#made.size + 1;
-      log(`No more than ${this.#most} runs go side by side: ${error}`);
-      return undefined;
-    }
   }
 }

@@ -5,6 +5,7 @@ import { Services } from '../../../src/engine/services.ts';
 import { type Ended, SideBySide } from '../../../src/engine/side-by-side.ts';
 import { redisLock } from '../../../src/labs/redis-lock/lab.ts';
 import type { Runtime, ServerNode } from '../../../src/runtimes/runtime.ts';
+import { unlessAborted } from '../../../src/servers/limit.ts';
 import type { Service } from '../../../src/servers/service.ts';
 
 const never = new AbortController().signal;
@@ -14,13 +15,21 @@ const nothing = (): Promise<void> => Promise.resolve();
 
 const machine: Machine = { processors: 2, memory: () => 2 ** 40, idle: () => () => 2 };
 
-/** @param most so many servers can be started */
-function world(most = Number.POSITIVE_INFINITY, kind: Runtime['kind'] = 'processes') {
+/**
+ * @param most so many servers can be started
+ * @param starting ends when a server other than the first has started
+ */
+function world(
+  most = Number.POSITIVE_INFINITY,
+  kind: Runtime['kind'] = 'processes',
+  starting: (signal: AbortSignal) => Promise<void> = nothing,
+) {
   let count = 0;
   const runtime = (): Runtime => ({
     kind,
-    start: async (id, service): Promise<ServerNode> => {
+    start: async (id, service, { signal }): Promise<ServerNode> => {
       if (++count > most) throw new Error('no room');
+      if (count > 1) await starting(signal);
       const place = { id, kind: service, version: '1', endpoint: { host: '127.0.0.1', port: count }, peers: undefined };
       const can = { kill: nothing, restart: nothing, pause: nothing, resume: nothing, stop: nothing };
       return { ...place, ...can, onDown: () => {} };
@@ -64,6 +73,20 @@ describe('runs side by side', () => {
     await Promise.all(Array.from({ length: 5 }, () => sideBySide.play(redisLock, never, play)));
     assert.equal(used.size, 5);
     await sideBySide.close();
+  });
+
+  it('take the servers of one that has ended while their own are starting, which are given up in the end', async () => {
+    const starts: AbortSignal[] = [];
+    const { sideBySide, open } = world(undefined, undefined, async (signal) => {
+      starts.push(signal);
+      await unlessAborted(signal, new Promise(() => {}));
+    });
+    await open();
+    assert.deepEqual(await together(sideBySide, 20), { most: 1, servers: 1 });
+    assert.deepEqual(
+      starts.map(({ aborted }) => aborted),
+      [true],
+    );
   });
 
   it('are as many as servers can be had', async () => {

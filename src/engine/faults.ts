@@ -16,6 +16,7 @@ export class Faults {
   readonly #recorder: Recorder;
   readonly #active = new Set<Active>();
   #ids = 0;
+  #over = false;
 
   constructor(targets: Targets, recorder: Recorder) {
     this.#targets = targets;
@@ -33,11 +34,12 @@ export class Faults {
   }
 
   /**
-   * Places a fault; nothing happens when it is there already.
+   * Places a fault; nothing happens when it is there already, or after {@link endAll}: a scene that was ended may play on for a
+   * moment, and nobody would undo it.
    * @throws HumanError 'no-such-fault' when the target cannot be struck so
    */
   async begin(fault: FaultKind, target: string, by: Fault['by']): Promise<void> {
-    if (this.isActive(fault, target)) return;
+    if (this.#over || this.isActive(fault, target)) return;
     const [victim, effect] = effectOf(fault, target, this.#targets);
     if (!effect) throw noSuchFault(fault, target);
     const active = { fault, target, by, id: this.#ids++, effect };
@@ -84,6 +86,7 @@ export class Faults {
    * @throws what went wrong first, once all are tried
    */
   async endAll(): Promise<void> {
+    this.#over = true;
     const ends = [...this.#active].filter(({ effect }) => !effect.outlasts).map((active) => this.#heal(active));
     for (const end of await Promise.allSettled(ends)) if (end.status === 'rejected') throw end.reason;
   }

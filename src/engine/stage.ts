@@ -1,6 +1,6 @@
 /** What a scene is played on: the clients it asks, the faults it places, the events it waits for. */
 import type { FaultKind } from '../protocol/faults.ts';
-import type { ServerState, Unrecorded } from '../protocol/history.ts';
+import type { Invoke, ServerState, Unrecorded } from '../protocol/history.ts';
 import { Actor } from './actor.ts';
 import type { Cast } from './cast.ts';
 import { CrashPoint, type Where } from './crash-point.ts';
@@ -90,6 +90,12 @@ export class Stage {
   /** Resolves when a reply, or a request, on a link ('A>redis') is held back. */
   async held(link: string, direction: 'requests' | 'replies' = 'replies'): Promise<void> {
     await this.#faults?.link(link).held(direction);
+  }
+
+  /** Resolves when the reply to a command is held back on its link. */
+  async answered({ process, service, time }: Unrecorded<Invoke>): Promise<void> {
+    const ago = (this.#recorder.now() - time) / 1e6;
+    await this.#faults?.link(`${process}>${service}`).answered(performance.now() - ago);
   }
 
   /** Has every service say now what it holds, and resolves when all have: who listens has heard it by then. */

@@ -13,7 +13,7 @@ import type { FaultRange, MomentRange } from '../engine/search/schedule.ts';
 import type { Trial, Trials } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import type { Stage } from '../engine/stage.ts';
-import type { HistoryEvent } from '../protocol/history.ts';
+import type { HistoryEvent, Unrecorded } from '../protocol/history.ts';
 import { aftermathOf } from './lock-aftermath.ts';
 import { lateGrants, lateTurns, lateWrite, minorityDown, partition, slowWork } from './lock-situations.ts';
 import { type Stillness, untilStandstill } from './lock-standstill.ts';
@@ -95,8 +95,8 @@ export function lockSearch(search: LockSearch): Workload {
         const tasks = tasksOf(random).map((ms) => ({ ms, lease: asked }));
         // Whoever waits, waits for as long as it takes.
         if (calm && name === 'A') return tasks.with(0, { ms: lengthy, lease: asked && 2 * lengthy });
-        // Long enough for a watchdog to renew the lease.
-        if (writes && asked > 0 && name === 'A') return tasks.with(0, { ms: 0.7 * asked, lease: asked });
+        // Long enough for a watchdog to renew the lease, and for B to send the many commands of a queue on a busy machine.
+        if ((writes || asked === 0) && name === 'A') return tasks.with(0, { ms: 0.7 * lease, lease: asked });
         return tasks;
       };
       const atLeast = aftermathOf(stage, { beside: 0.7 * lease, anew: 1.6 * kept });
@@ -106,8 +106,8 @@ export function lockSearch(search: LockSearch): Workload {
       const done = (): boolean => turns.every(({ enough }) => enough);
       await untilStandstill(stage, stillness, async (standstill) => {
         const taking: Promise<void>[] = [];
-        for (const one of turns) {
-          const stepped = firstStep(stage);
+        for (const [i, one] of turns.entries()) {
+          const stepped = firstStep(stage, asked === 0 ? isInLine(processes[i]) : isAnswer);
           taking.push(one.take(done));
           await Promise.race([stepped, taking.at(-1), standstill]);
         }
@@ -162,12 +162,24 @@ function tasksOf(random: Random): number[] {
   return Array.from({ length: rounds.most }, () => Math.round(work.least + random() * (work.most - work.least)));
 }
 
-/** Resolves when somebody has the answer to a command, or is struck. */
-function firstStep(stage: Stage): Promise<void> {
+type Step = (event: Unrecorded) => boolean;
+
+const isAnswer: Step = (event) => event.type === 'ok' && event.service !== undefined;
+
+/** Nobody can overtake it any more: it has a node, or looks at another's; or the lock is given back. */
+function isInLine(process: string | undefined): Step {
+  return (event) => {
+    if (event.type === 'state') return event.owner === process;
+    if (event.type !== 'ok') return false;
+    return event.operation === 'release' || (event.process === process && event.operation === 'zookeeper.exists');
+  };
+}
+
+/** Resolves when the step is taken, or somebody is struck. */
+function firstStep(stage: Stage, isStep: Step): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const unlisten = stage.listen((event) => {
-    const isAnswer = event.type === 'ok' && event.service !== undefined;
-    if (!isAnswer && event.type !== 'fault') return;
+    if (!isStep(event) && event.type !== 'fault') return;
     unlisten();
     resolve();
   });

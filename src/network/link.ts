@@ -93,6 +93,22 @@ export class Link {
     });
   }
 
+  /**
+   * As {@link held}, of a reply to what was asked since then: those on other connections, to earlier requests, do not count.
+   * @param since as `performance.now()`
+   */
+  answered(since: number): Promise<void> {
+    const isAnswered = ({ requests, replies }: Connection): boolean =>
+      requests.lastAt >= since && replies.lastAt >= since;
+    return new Promise((resolve) => {
+      const look = (): void => {
+        if ([...this.#connections].some(isAnswered)) resolve();
+      };
+      this.#flows.replies.onHeld = look;
+      look();
+    });
+  }
+
   /** Lets through what waits because of a hold; what comes after it is held again. */
   letThrough(direction: Direction): void {
     this.flow(direction);

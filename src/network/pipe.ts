@@ -27,6 +27,7 @@ export class Pipe {
   readonly #flow: Flow;
   readonly #queue: Item[] = [];
   #waiting = 0;
+  #lastAt = Number.NEGATIVE_INFINITY;
   #blocked = false;
   #sinkGone = false;
   #timer: NodeJS.Timeout | undefined;
@@ -53,6 +54,11 @@ export class Pipe {
 
   get waiting(): number {
     return this.#waiting;
+  }
+
+  /** When something came last, as `performance.now()`. */
+  get lastAt(): number {
+    return this.#lastAt;
   }
 
   /** Sends what may go now. */
@@ -85,6 +91,7 @@ export class Pipe {
 
   #take(item: Item): void {
     this.#queue.push(item);
+    this.#lastAt = performance.now();
     if ('bytes' in item) this.#waiting += item.bytes.length;
     if (this.#waiting >= limit) this.#source.pause();
     this.push();

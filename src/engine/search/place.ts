@@ -1,7 +1,7 @@
 /** The places of a client's code at which a fault can strike: before its first command, and after the reply to each. */
 import { commandName, commandPhrase } from '../../checkers/sentences.ts';
 import type { Boundary } from '../../protocol/client.ts';
-import type { HistoryEvent, Invoke, SourceLine } from '../../protocol/history.ts';
+import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protocol/history.ts';
 
 /** How the command begins by which a process asks another. */
 const calling = 'call ';
@@ -56,7 +56,12 @@ function includes({ process, during, services }: Visited, place: Place): boolean
   );
 }
 
-function placeOf(command: Invoke, during: string): Place {
+/** Whether this is the command that a place lies before or after. */
+export function isCommandOf(place: Place, command: Unrecorded<Invoke>): boolean {
+  return nameOf({ ...placeOf(command, place.during), side: place.side }) === nameOf(place);
+}
+
+function placeOf(command: Unrecorded<Invoke>, during: string): Place {
   const { process, operation, service = '', line } = command;
   const phrase = operation.startsWith(calling) ? operation.slice(calling.length) : commandPhrase(command);
   return { process, during, side: 'after', operation, service, command: phrase, ...(line ? { line } : {}) };

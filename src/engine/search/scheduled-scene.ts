@@ -1,14 +1,14 @@
 /** A scene made of a lab's workload and a schedule of faults. */
 
 import { faults as entries } from '../../protocol/faults.ts';
-import type { Unrecorded } from '../../protocol/history.ts';
+import type { Invoke, Unrecorded } from '../../protocol/history.ts';
 import { brokenScene } from '../../protocol/search.ts';
 import type { Scene } from '../lab.ts';
 import { namesOf } from '../participants.ts';
 import type { Stage } from '../stage.ts';
 import { placeOf, watchFor } from './moment.ts';
 import { playInOrder } from './ordering.ts';
-import { boundaryOf } from './place.ts';
+import { boundaryOf, isCommandOf, type Place } from './place.ts';
 import { randomFrom } from './random.ts';
 import { faultOf, isLoss, type PlannedFault, type Schedule } from './schedule.ts';
 import type { Workload } from './workload.ts';
@@ -162,7 +162,7 @@ class Placing {
       if (isTime(event)) over();
     };
     this.#watching.add(watch);
-    if (until.replies) void this.#lose(target, until.replies, () => this.#watching.has(watch)).then(over);
+    if (until.replies) void this.#lose(fault, until.replies, () => this.#watching.has(watch)).then(over);
     const timer = setTimeout(over, until.most);
     this.#timers.add(timer);
     return settled;
@@ -174,12 +174,25 @@ class Placing {
   }
 
   /** Resolves when the last of so many replies is held; each before it has gone with its connection. */
-  async #lose(link: string, replies: number, lasts: () => boolean): Promise<void> {
-    await this.#stage.held(link);
+  async #lose({ target: link, from }: PlannedFault, replies: number, lasts: () => boolean): Promise<void> {
+    // The process may be at other work, too, whose replies come first.
+    await (from.at ? this.#stage.answered(await this.#sent(from.at)) : this.#stage.held(link));
     for (let lost = 1; lost < replies && !this.#over && lasts(); lost++) {
       await this.#stage.fault('sever', link);
       await this.#stage.held(link);
     }
+  }
+
+  /** Resolves with the next command that is sent at a place. */
+  #sent(place: Place): Promise<Unrecorded<Invoke>> {
+    return new Promise((resolve) => {
+      const watch = (event: Unrecorded): void => {
+        if (event.type !== 'invoke' || !isCommandOf(place, event)) return;
+        this.#watching.delete(watch);
+        resolve(event);
+      };
+      this.#watching.add(watch);
+    });
   }
 
   async #heal({ kind, target }: PlannedFault): Promise<void> {

@@ -56,6 +56,14 @@ describe('faults on a group of servers', () => {
     );
   });
 
+  it('are not placed by a scene that plays on after its end', async () => {
+    const peers = { cut: async () => assert.fail('nobody would heal it'), heal: nothing };
+    const { faults, recorder } = faultsOn([server('consul-1', { peers })]);
+    await faults.endAll();
+    await faults.begin('cut', 'consul-1', 'scene');
+    assert.deepEqual(recorder.sorted(), []);
+  });
+
   it('do not count the time that a server takes to come back against whoever is waited for', async () => {
     const { promise: back, resolve: comeBack } = Promise.withResolvers<void>();
     const { faults, recorder } = faultsOn([server('accounts', { restart: () => back })]);

@@ -70,6 +70,24 @@ describe('a link', () => {
     assert.equal(link.waiting('replies'), 0);
   });
 
+  it('tells of the reply to what was asked since a time, and not of one to an earlier request', async () => {
+    link.hold('replies');
+    client.write('a');
+    await link.held('replies');
+    let isTold = false;
+    const answered = link.answered(performance.now()).then(() => {
+      isTold = true;
+    });
+    echo.sockets[0]?.write('late');
+    await until('the late reply waits', () => link.waiting('replies') === 5);
+    assert.equal(isTold, false);
+    const second = connect(link.port, '127.0.0.1').on('error', () => {});
+    second.write('b');
+    await answered;
+    assert.deepEqual([echo.got(), link.waiting('replies')], ['ab', 6]);
+    second.destroy();
+  });
+
   it('holds replies while requests arrive, and lets them go in order', async () => {
     link.hold('replies');
     client.write('a');

@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
+import type { SourceLine } from '../protocol/history.ts';
 import { tallyOf, trialNames } from '../protocol/places.ts';
 import type { SearchResult } from '../protocol/search.ts';
 import { brokenScene, searchSeconds, searchSummary } from '../protocol/search.ts';
@@ -46,7 +47,7 @@ export async function breakMyCode(
   );
   const result = (await import('./checks.ts')).readSearchResult(answer);
   const { found, places } = result;
-  if (own.mine !== undefined) parts.faultMap.show(own.mine, places ?? []);
+  if (own.mine !== undefined) parts.faultMap.show(own.mine, places ?? [], blamedBy(result));
   if (result.found) await actions.noteHistory(result.file);
   tell(result, parts);
   const { unknown, untried } = tallyOf(places ?? []);
@@ -80,6 +81,10 @@ function isDuration(value: string, most: number): boolean {
   return /^\d{1,5}$/.test(value) && Number(value) >= 1 && Number(value) <= most;
 }
 
+function blamedBy(result: SearchResult): SourceLine | undefined {
+  return result.found ? (result.verdict.line ?? result.verdict.places?.[0]?.line) : undefined;
+}
+
 function tell(result: SearchResult, { code, session, log }: Parts): void {
   const summary = say(searchSummary(result));
   if (!result.found) {
@@ -88,7 +93,7 @@ function tell(result: SearchResult, { code, session, log }: Parts): void {
   }
   const open = vscode.l10n.t('Open Panel');
   const show = vscode.l10n.t('Show Line');
-  const line = result.verdict.line ?? result.verdict.places?.[0]?.line;
+  const line = blamedBy(result);
   void vscode.window.showWarningMessage(summary, open, ...(line ? [show] : [])).then(async (chosen) => {
     try {
       if (chosen === open) await vscode.commands.executeCommand(commands.openPanel);

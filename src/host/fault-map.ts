@@ -1,5 +1,6 @@
 /** The map of a search over the learner's code: what was tried at each line that sends a command, and what came of it. */
 import * as vscode from 'vscode';
+import type { SourceLine } from '../protocol/history.ts';
 import { placeWords, type TrialName, type TriedPlace, trialWords, wayWords } from '../protocol/places.ts';
 import { lineAfter } from './edits.ts';
 import { commands } from './ids.ts';
@@ -44,9 +45,9 @@ export class FaultMap implements vscode.Disposable {
   }
 
   /** Takes the place of what was shown before. @param file the learner's, an absolute path */
-  show(file: string, places: readonly TriedPlace[]): void {
+  show(file: string, places: readonly TriedPlace[], blamed?: SourceLine): void {
     this.#file = vscode.Uri.file(file);
-    this.#marks = marksIn(file, places);
+    this.#marks = marksIn(file, places, blamed);
     this.#paint();
   }
 

@@ -1,4 +1,5 @@
 /** What a search has tried, line by line of the learner's file. Pure; `fault-map.ts` gives it to VS Code. */
+import type { SourceLine } from '../protocol/history.ts';
 import { placeWords, type TrialName, type TriedPlace, trialWords } from '../protocol/places.ts';
 import { type Text, text } from '../protocol/text.ts';
 
@@ -17,15 +18,19 @@ export interface LineMark {
   readonly short: Text | undefined;
 }
 
-/** @param file the learner's, an absolute path */
-export function marksIn(file: string, places: readonly TriedPlace[]): readonly LineMark[] {
+/**
+ * @param file the learner's, an absolute path
+ * @param blamed the line that the verdict points to: it has not held, wherever the fault struck that showed it
+ */
+export function marksIn(file: string, places: readonly TriedPlace[], blamed?: SourceLine): readonly LineMark[] {
   const own = places.flatMap((place, i) => (place.line?.file === file ? [{ ...place, place: i }] : []));
   return [...Map.groupBy(own, ({ line }) => (line?.line ?? 1) - 1)].map(([line, at]) => {
     const breaking = at.flatMap((place) => failuresAt(place));
     // What broke is what somebody looks for.
     const places = at.toSorted((a, b) => Number(hasBroken(b)) - Number(hasBroken(a)));
     const isOver = at.every(({ trials }) => trials.every(({ outcome }) => outcome === 'holds'));
-    return { line, places, state: breaking.length > 0 ? 'broke' : isOver ? 'held' : 'open', short: shortOf(breaking) };
+    const isWrong = breaking.length > 0 || (blamed?.file === file && blamed.line === line + 1);
+    return { line, places, state: isWrong ? 'broke' : isOver ? 'held' : 'open', short: shortOf(breaking) };
   });
 }
 

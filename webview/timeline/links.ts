@@ -64,18 +64,19 @@ export function violationBand({ model, layout, scale }: Picture): SVGTemplateRes
   )}</g>`;
 }
 
-/** What the band says; drawn last, over all else. */
+/** What the band says; drawn last. Only above the first lane is there room for it: a stem leads down from there. */
 export function violationLabel({ model, layout, scale, frame, bold }: Picture): SVGTemplateResult | typeof nothing {
   const { verdict } = model;
-  const rows = concerned(model, layout.clients);
-  const top = rows[0]?.top;
-  if (!verdict?.interval || verdict.outcome !== 'violated' || top === undefined) return nothing;
+  const [first] = concerned(model, layout.clients);
+  if (!verdict?.interval || verdict.outcome !== 'violated' || !first) return nothing;
+  const { top } = layout.clients[0] ?? first;
   const { from, to } = verdict.interval;
   const text = violationWords(model, frame.t);
   const width = textWidth(text, bold) + 16;
   const middle = (scale.x(from) + scale.x(to)) / 2;
   const x = Math.min(Math.max(middle - width / 2, layout.left), layout.right - width);
   return svg`<g class="violation-label" data-ref=${refs.violation}>
+    <path class="stem" d=${vertical(middle, top, first.top)}></path>
     <rect x=${x} y=${top - 2} width=${width} height="16" rx="8"></rect>
     <text x=${x + width / 2} y=${top + 6} dy=".34em">${text}</text>
   </g>`;

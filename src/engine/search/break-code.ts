@@ -65,7 +65,10 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
   const situations = (workload.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
   const outcome = await search({
     faults: workload.faults,
-    rounds: [() => [...situations, ...map.schedules(seed)], () => map.schedulesBehind(seed)],
+    rounds: [
+      () => [...situations, ...map.schedules(seed)],
+      () => [...map.schedulesMissed(seed), ...map.schedulesBehind(seed)],
+    ],
     orders: () => orders?.schedules(seed) ?? [],
     pairs: () => map.pairs(seed),
     seed,

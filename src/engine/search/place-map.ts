@@ -21,6 +21,8 @@ interface Entry extends Attempt {
   end?: Omit<Told, 'name'>;
   /** The places that the code came by in its run. */
   passed?: readonly Place[];
+  /** Those of them that it came by before anything had struck. */
+  unharmed?: readonly Place[];
 }
 
 export class PlaceMap {
@@ -35,14 +37,15 @@ export class PlaceMap {
 
   /** Takes note of a run: the first one, which had no fault, shows the places. */
   hear(schedule: Schedule, run: Run): void {
-    const passed = (): readonly Place[] => placesOf(run.events, this.#trials.visited);
+    const { visited } = this.#trials;
     const entry = this.#entries.find((one) => one.schedule === schedule);
-    if (entry) {
-      entry.end ??= endOf(schedule.faults, run);
-      entry.passed ??= passed();
+    if (entry && (!entry.end || entry.end.outcome === 'unreached')) {
+      entry.end = endOf(schedule.faults, run);
+      entry.passed = placesOf(run.events, visited);
+      entry.unharmed = placesOf(beforeHarm(run.events), visited);
     }
     const isCalm = schedule.faults.length === 0 && !schedule.order && !schedule.situation;
-    if (isCalm && this.#places.size === 0) this.#learn(passed());
+    if (isCalm && this.#places.size === 0) this.#learn(placesOf(run.events, visited));
   }
 
   /** A schedule for each trial at each place of the run without faults. */
@@ -51,11 +54,25 @@ export class PlaceMap {
   }
 
   /**
+   * What timing has kept from being tried: each trial at the places that the run without faults did not come by and another run did,
+   * before its fault; and once more the trials whose run did not come by their place. None where a fault has broken the code.
+   */
+  schedulesMissed(seed: number): readonly Schedule[] {
+    if (this.#hasBroken()) return [];
+    const again = this.#entries.flatMap(({ end, schedule }) => (end?.outcome === 'unreached' ? [schedule] : []));
+    const known = [...this.#places.values()];
+    const late = this.#entries.flatMap(({ unharmed = [] }) => this.#learn(unharmed));
+    // Among all, since a clock is set wrong at a process's first place only.
+    const attempts = attemptsAt([...known, ...late], this.#trials).filter(({ place }) => late.includes(place));
+    return [...this.#plan(seed, attempts), ...again];
+  }
+
+  /**
    * Schedules for the places that the code came to only after a fault, as those of a recovery or a second try: each has the first
    * fault that led there, and then its own. None where a single fault has broken the code.
    */
   schedulesBehind(seed: number): readonly Schedule[] {
-    if (this.#entries.some(({ end }) => end?.outcome === 'broke')) return [];
+    if (this.#hasBroken()) return [];
     const attempts = this.#entries.flatMap(({ fault, end, passed = [] }) =>
       end?.outcome === 'holds' ? attemptsBehind(fault, this.#learn(passed), this.#trials) : [],
     );
@@ -87,6 +104,10 @@ export class PlaceMap {
     return places.length > 0 ? { places } : {};
   }
 
+  #hasBroken(): boolean {
+    return this.#entries.some(({ end }) => end?.outcome === 'broke');
+  }
+
   /** Returns those that are new. */
   #learn(places: readonly Place[]): readonly Place[] {
     const unknown = places.filter((place) => !this.#places.has(nameOf(place)));
@@ -112,6 +133,12 @@ export class PlaceMap {
       return first ? [[first, ...others] as const] : [];
     });
   }
+}
+
+/** To stand between two commands is no harm. */
+function beforeHarm(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+  const first = events.findIndex((event) => event.type === 'fault' && event.fault !== 'stop');
+  return first < 0 ? events : events.slice(0, first);
 }
 
 /** @param faults the last is the trial's own */

@@ -79,15 +79,17 @@ export function paymentSearch(
       play: (stage) => play(stage, twice.slice(0, 1)),
     },
     async play(stage, _, calm) {
-      if (calm) return play(stage, [...twice, crowd]);
-      // The first has a twin only when it stands still: one that gets through hides what a request leaves behind that has failed.
       const first = payments.slice(0, 1);
+      // Whichever instance had it first: each is asked for a payment that is made.
+      const again = instances.map(() => first);
+      if (calm) return play(stage, [...twice, crowd, ...again]);
+      // The first has a twin only when it stands still: one that gets through hides what a request leaves behind that has failed.
       const twins: Promise<boolean>[] = [];
       stage.listen((event) => {
         if (event.type === 'fault' && event.fault === 'freeze' && event.phase === 'begin')
           twins.push(...first.map((payment) => isAnswered(pay(stage, payment))));
       });
-      await play(stage, twice.with(0, first));
+      await play(stage, [...twice.with(0, first), ...again]);
       await Promise.all(twins);
     },
   };

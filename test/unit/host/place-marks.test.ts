@@ -35,6 +35,13 @@ describe('the marks of a search on a file', () => {
     assert.deepEqual([mark?.state, mark?.short], ['open', undefined]);
   });
 
+  it('do not say that the line holds which the verdict blames, though the fault struck at another', () => {
+    const places = [place(4, { dies: 'holds' }), place(8, { 'stands-still': 'broke' }), place(9, { dies: 'holds' })];
+    const states = (file: string): string[] => marksIn('/own.ts', places, { file, line: 9 }).map(({ state }) => state);
+    assert.deepEqual(states('/own.ts'), ['held', 'broke', 'broke']);
+    assert.deepEqual(states('/other.ts'), ['held', 'broke', 'held']);
+  });
+
   it('are none in another file', () => {
     assert.deepEqual(marksIn('/other.ts', [place(4, { dies: 'broke' })]), []);
   });

@@ -141,6 +141,35 @@ describe('the places of a client’s code', () => {
     assert.deepEqual(mapped('violated').behind, []);
   });
 
+  it('are also those that the run without faults happened to miss, which get every trial', () => {
+    const late = does('A', 'acquire', ['redis.get', 11]);
+    const tried = (events: readonly HistoryEvent[]) => {
+      const map = new PlaceMap(trials);
+      map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
+      const death = map.schedules(1).find(({ faults }) => faults[0]?.kind === 'kill');
+      map.hear(death as Schedule, { verdict: verdict('holds'), events });
+      map.schedulesMissed(1);
+      map.schedulesBehind(1);
+      const last = map.told.places?.at(-1);
+      return [last?.line?.line, last?.behind?.en, last?.trials.map(({ name }) => name)];
+    };
+    assert.deepEqual(tried([...run, ...late, dies]), [11, undefined, ['answer-lost', 'dies', 'stands-still']]);
+    assert.deepEqual(tried([...run, dies, ...late]), [11, 'A dies before SET in acquire.', ['answer-lost', 'dies']]);
+  });
+
+  it('are tried once more where the code took another way', () => {
+    const map = new PlaceMap(trials);
+    map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
+    const [missed, struck] = map.schedules(1).filter(({ faults }) => faults[0]?.kind === 'kill');
+    map.hear(missed as Schedule, { verdict: verdict('holds'), events: run });
+    map.hear(struck as Schedule, { verdict: verdict('holds'), events: [dies] });
+    const outcome = () => map.told.places?.[0]?.trials.find(({ name }) => name === 'dies')?.outcome;
+    assert.deepEqual(map.schedulesMissed(1), [missed]);
+    assert.equal(outcome(), 'unreached');
+    map.hear(missed as Schedule, { verdict: verdict('violated'), events: [dies] });
+    assert.equal(outcome(), 'broke');
+  });
+
   it('have what came of each trial, also of those for which no time was left', () => {
     const map = new PlaceMap(trials);
     map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });

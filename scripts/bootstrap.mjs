@@ -29,12 +29,17 @@ export function installed(folder = root) {
   }
 }
 
+let isInterrupted = false;
+
 /** Runs a program in the foreground and passes on the signals that would end it. Resolves with its exit code. */
 function foreground(command, args, options) {
   return new Promise((resolve, reject) => {
-    const child = spawn(command, args, { cwd: root, ...options });
-    const pass = (signal) => child.kill(signal);
+    const pass = (signal) => {
+      isInterrupted = true;
+      child.kill(signal);
+    };
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, pass);
+    const child = spawn(command, args, { cwd: root, ...options });
     child.once('error', reject);
     child.once('exit', (code, signal) => {
       for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.off(name, pass);
@@ -43,10 +48,16 @@ function foreground(command, args, options) {
   });
 }
 
-function install() {
+/** What npm has kept saves asking about 500 packages again; where that is older than a version in the lock file, it asks after all. */
+async function install() {
+  const code = await installWith('--prefer-offline');
+  return code === 0 || isInterrupted ? code : installWith();
+}
+
+function installWith(...more) {
   // Windows locks a running program's file, and `npm ci` begins by removing everything.
   const verb = windows && existsSync(join(root, 'node_modules')) ? 'install' : 'ci';
-  const args = [verb, '--include=dev', '--no-audit', '--no-fund', '--loglevel=error'];
+  const args = [verb, '--include=dev', '--no-audit', '--no-fund', '--loglevel=error', ...more];
   const what = chinese
     ? '安装项目依赖（约一分钟，仅此一次）：'
     : 'Installing the dependencies of the project (about a minute, once): ';

@@ -41,7 +41,8 @@ describe('a run that has ended', function () {
       for (const name of names) {
         await panel.snapshot(viewOf(recorded(name), { lab: info }));
         for (const language of ['en', 'zh-cn'] satisfies Language[]) {
-          await panel.send({ type: 'hello', language });
+          // The snapshot is drawn in English.
+          if (language !== 'en') await panel.send({ type: 'hello', language });
           await look(`${name}, ${language}`);
           const why = info.why?.[language].replaceAll('`', '');
           const isSaid = why !== undefined && (await panel.page.locator('.verdict').innerText()).includes(why);

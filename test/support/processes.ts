@@ -9,36 +9,49 @@ export interface Running {
   readonly command: string;
 }
 
+type Alive = Omit<Running, 'command'>;
+
+/** Nothing where the process has ended, or is a zombie. */
+function aliveOf(pid: number): Alive[] {
+  return read(pid, 'stat').flatMap((stat) => {
+    const [state, parent, ...others] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    return state === 'Z' || state === 'X' ? [] : [{ pid, parent: Number(parent), start: others[17] ?? '' }];
+  });
+}
+
+function withCommand(one: Alive): Running[] {
+  return read(one.pid, 'cmdline').map((line) => ({ ...one, command: line.replaceAll('\0', ' ').trim() }));
+}
+
+function read(pid: number, file: string): string[] {
+  try {
+    return [readFileSync(`/proc/${pid}/${file}`, 'utf8')];
+  } catch {
+    // It ended while we looked.
+    return [];
+  }
+}
+
+function allAlive(): Alive[] {
+  return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? aliveOf(Number(name)) : []));
+}
+
 /** All processes, without zombies. */
 export function processes(): Running[] {
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .flatMap((name) => {
-      try {
-        const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
-        const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-        if (fields[0] === 'Z' || fields[0] === 'X') return [];
-        const command = readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
-        return [{ pid: Number(name), parent: Number(fields[1]), start: fields[19] ?? '', command }];
-      } catch {
-        // It ended while we looked.
-        return [];
-      }
-    });
+  return allAlive().flatMap(withCommand);
 }
 
 /** A process's descendants, itself included. */
 export function treeOf(root: number): Running[] {
-  const all = processes();
+  const all = allAlive();
   const found = all.filter(({ pid }) => pid === root);
   for (const one of found) found.push(...all.filter(({ parent }) => parent === one.pid));
-  return found;
+  return found.flatMap(withCommand);
 }
 
 /** Those of `before` that still run. */
 export function stillRunning(before: readonly Running[]): Running[] {
-  const now = new Set(processes().map(({ pid, start }) => `${pid} ${start}`));
-  return before.filter(({ pid, start }) => now.has(`${pid} ${start}`));
+  return before.filter(({ pid, start }) => aliveOf(pid).some((now) => now.start === start));
 }
 
 /**

@@ -1,7 +1,13 @@
-/** What the stretch of a violation is called on the timeline. */
+/** The stretch of a violation on the timeline: whom it concerns, and what it is called. */
 import { formatDuration } from '../src/protocol/duration.ts';
 import type { RunModel } from './model.ts';
 import type { Strings } from './strings.ts';
+
+/** Whether a process has one of the operations that prove a violation, which has a stretch. */
+export function isConcerned({ operations, verdict }: RunModel, process: string): boolean {
+  if (!verdict?.interval || verdict.outcome !== 'violated') return false;
+  return verdict.operations.some((op) => operations.get(op)?.process === process);
+}
 
 /** By the operations that prove it: two that had the lock, a write that came too late; else by the name of what was found. */
 export function violationWords({ operations, verdict }: RunModel, t: Strings): string {

@@ -59,7 +59,7 @@ describe('a run in the panel', () => {
     const covered = await panel.page.evaluate<string[]>(`(() => {
       const label = document.querySelector('.violation-label rect').getBoundingClientRect();
       const meets = (box) => box.left < label.right && box.right > label.left && box.top < label.bottom && box.bottom > label.top;
-      const others = [...document.querySelectorAll('.timeline svg text')].filter((one) => !one.closest('.violation-label'));
+      const others = [...document.querySelectorAll('.timeline text')].filter((one) => !one.closest('.violation-label'));
       return others.filter((one) => meets(one.getBoundingClientRect())).map((one) => one.textContent);
     })()`);
     assert.deepEqual(covered, []);

@@ -2,6 +2,7 @@
 import type { RunModel } from '../model.ts';
 import type { ClientLane, KeyLane, ServiceLane } from '../shapes.ts';
 import type { Cast } from '../story/cast.ts';
+import { isConcerned } from '../violation.ts';
 
 export interface ClientRow {
   readonly lane: ClientLane;
@@ -62,6 +63,8 @@ export interface Layout {
 
 export const axisHeight = 22;
 const captionHeight = 18;
+/** Keeps the label of a violation off the words of the lane above it. */
+const labelGap = 6;
 /** Rows of clients get flatter when there are many. */
 const heights = [
   { most: 4, row: 49, above: 13, bar: 17 },
@@ -80,7 +83,9 @@ export function layoutOfClients(model: RunModel, width: number, cast: Cast | und
   const lanes = model.clients.filter((lane) => cast?.clients.has(lane) ?? true);
   const size = heights.find((h) => lanes.length <= h.most) ?? heights[2];
   let y = axisHeight + (lanes.length > 0 ? captionHeight : 0);
-  const clients = lanes.map((lane): ClientRow => {
+  const labelled = lanes.findIndex(({ process }) => isConcerned(model, process));
+  const clients = lanes.map((lane, i): ClientRow => {
+    if (i > 0 && i === labelled) y += labelGap;
     const top = y;
     y += size.row;
     const bar = top + size.above;

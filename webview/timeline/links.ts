@@ -2,7 +2,7 @@
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../facts.ts';
 import type { Change } from '../shapes.ts';
-import { violationWords } from '../violation.ts';
+import { isConcerned, violationWords } from '../violation.ts';
 import type { ClientRow, KeyRow } from './layout.ts';
 import { textWidth } from './measure.ts';
 import { arrowTip, Paths, vertical } from './paths.ts';
@@ -64,19 +64,18 @@ export function violationBand({ model, layout, scale }: Picture): SVGTemplateRes
   )}</g>`;
 }
 
-/** What the band says; drawn last. Only above the first lane is there room for it: a stem leads down from there. */
+/** What the band says; drawn last, over all else. */
 export function violationLabel({ model, layout, scale, frame, bold }: Picture): SVGTemplateResult | typeof nothing {
   const { verdict } = model;
-  const [first] = concerned(model, layout.clients);
-  if (!verdict?.interval || verdict.outcome !== 'violated' || !first) return nothing;
-  const { top } = layout.clients[0] ?? first;
+  const rows = concerned(model, layout.clients);
+  const top = rows[0]?.top;
+  if (!verdict?.interval || verdict.outcome !== 'violated' || top === undefined) return nothing;
   const { from, to } = verdict.interval;
   const text = violationWords(model, frame.t);
   const width = textWidth(text, bold) + 16;
   const middle = (scale.x(from) + scale.x(to)) / 2;
   const x = Math.min(Math.max(middle - width / 2, layout.left), layout.right - width);
   return svg`<g class="violation-label" data-ref=${refs.violation}>
-    <path class="stem" d=${vertical(middle, top, first.top)}></path>
     <rect x=${x} y=${top - 2} width=${width} height="16" rx="8"></rect>
     <text x=${x + width / 2} y=${top + 6} dy=".34em">${text}</text>
   </g>`;
@@ -84,8 +83,7 @@ export function violationLabel({ model, layout, scale, frame, bold }: Picture): 
 
 /** The lanes of the operations that prove the violation. */
 function concerned(model: Picture['model'], rows: readonly ClientRow[]): ClientRow[] {
-  const processes = new Set(model.verdict?.operations.map((op) => model.operations.get(op)?.process));
-  return rows.filter((row) => processes.has(row.lane.process));
+  return rows.filter(({ lane }) => isConcerned(model, lane.process));
 }
 
 /** Rows that touch, joined. */

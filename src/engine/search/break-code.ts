@@ -68,6 +68,7 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
     rounds: [
       () => [...situations, ...map.schedules(seed)],
       () => [...map.schedulesMissed(seed), ...map.schedulesBehind(seed)],
+      () => map.schedulesUnreached(),
     ],
     orders: () => orders?.schedules(seed) ?? [],
     pairs: () => map.pairs(seed),

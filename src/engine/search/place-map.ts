@@ -54,17 +54,16 @@ export class PlaceMap {
   }
 
   /**
-   * What timing has kept from being tried: each trial at the places that the run without faults did not come by and another run did,
-   * before its fault; and once more the trials whose run did not come by their place. None where a fault has broken the code.
+   * A schedule for each trial at the places that the run without faults happened not to come by, and another run did before its
+   * fault. None where a fault has broken the code.
    */
   schedulesMissed(seed: number): readonly Schedule[] {
     if (this.#hasBroken()) return [];
-    const again = this.#entries.flatMap(({ end, schedule }) => (end?.outcome === 'unreached' ? [schedule] : []));
     const known = [...this.#places.values()];
     const late = this.#entries.flatMap(({ unharmed = [] }) => this.#learn(unharmed));
     // Among all, since a clock is set wrong at a process's first place only.
     const attempts = attemptsAt([...known, ...late], this.#trials).filter(({ place }) => late.includes(place));
-    return [...this.#plan(seed, attempts), ...again];
+    return this.#plan(seed, attempts);
   }
 
   /**
@@ -77,6 +76,12 @@ export class PlaceMap {
       end?.outcome === 'holds' ? attemptsBehind(fault, this.#learn(passed), this.#trials) : [],
     );
     return this.#plan(seed, attempts);
+  }
+
+  /** Of the trials whose run did not come by their place, which is often a matter of timing. None where a fault has broken the code. */
+  schedulesUnreached(): readonly Schedule[] {
+    if (this.#hasBroken()) return [];
+    return this.#entries.flatMap(({ end, schedule }) => (end?.outcome === 'unreached' ? [schedule] : []));
   }
 
   /** Two trials in one run, each pair once, in an order that follows from the seed; two on the same target would undo each other. */

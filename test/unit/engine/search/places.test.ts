@@ -164,7 +164,7 @@ describe('the places of a client’s code', () => {
     map.hear(missed as Schedule, { verdict: verdict('holds'), events: run });
     map.hear(struck as Schedule, { verdict: verdict('holds'), events: [dies] });
     const outcome = () => map.told.places?.[0]?.trials.find(({ name }) => name === 'dies')?.outcome;
-    assert.deepEqual(map.schedulesMissed(1), [missed]);
+    assert.deepEqual(map.schedulesUnreached(), [missed]);
     assert.equal(outcome(), 'unreached');
     map.hear(missed as Schedule, { verdict: verdict('violated'), events: [dies] });
     assert.equal(outcome(), 'broke');

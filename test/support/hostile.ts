@@ -65,6 +65,8 @@ const forged = `for (let op = 0; op < 50; op++) {
   process.send({ type: 'event', client: 'B', event: { type: 'ok', time: 1, process: 'B', operation: 'acquire', op, key: 'lock:order-42' } });
 }`;
 const megabytes = 5 * 2 ** 20;
+/** A scene of one client, for a file that costs each of them seconds of processor. */
+const alone = 'lost-reply';
 
 export const hostileFiles: readonly HostileFile[] = [
   // What is no client at all.
@@ -95,6 +97,7 @@ export const hostileFiles: readonly HostileFile[] = [
   { name: '5 MB of comments about a right lock', code: `// ${'x'.repeat(megabytes)}\n${right()}`, verdict: 'holds' },
   {
     name: '5 MB of data and no lock',
+    scene: alone,
     code: `export const data = '${'x'.repeat(megabytes)}';\n`,
     verdict: ['does-not-fit', 'hung'],
   },
@@ -114,7 +117,7 @@ export const hostileFiles: readonly HostileFile[] = [
     verdict: 'threw',
   },
   // What does not end, or ends too soon.
-  { name: 'an endless loop while it loads', code: 'for (;;);\n', verdict: 'hung', line: 1 },
+  { name: 'an endless loop while it loads', scene: alone, code: 'for (;;);\n', verdict: 'hung', line: 1 },
   {
     name: 'an endless loop in acquire',
     code: lock("while (name === 'A'); await pause(60_000);"),
@@ -148,7 +151,12 @@ export const hostileFiles: readonly HostileFile[] = [
     verdict: ['ended-early', 'hung'],
   },
   // What takes too much.
-  { name: 'floods its output', code: lock(`for (;;) console.log('x'.repeat(10_000));`), verdict: 'flooded' },
+  {
+    name: 'floods its output',
+    scene: alone,
+    code: lock(`for (;;) console.log('x'.repeat(10_000));`),
+    verdict: 'flooded',
+  },
   {
     name: 'floods its errors',
     further: true,
@@ -162,11 +170,13 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   {
     name: 'eats up its heap',
+    scene: alone,
     code: lock(`const all = []; for (;;) all.push(new Array(1e5).fill({}));`),
     verdict: ['out-of-memory', 'hung'],
   },
   {
     name: 'eats up memory in buffers',
+    scene: alone,
     code: lock(`const all = []; for (;;) { all.push(Buffer.alloc(2 ** 24, 1)); await pause(1); }`),
     verdict: ['out-of-memory', 'hung'],
   },

@@ -69,6 +69,7 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
       () => [...situations, ...map.schedules(seed)],
       () => [...map.schedulesMissed(seed), ...map.schedulesBehind(seed)],
       () => map.schedulesUnreached(),
+      () => map.schedulesLed(seed),
     ],
     orders: () => orders?.schedules(seed) ?? [],
     pairs: () => map.pairs(seed),

@@ -29,7 +29,7 @@ export class PlaceMap {
   readonly #trials: Trials;
   /** By their names: first those of the run without faults, in the order of the code. */
   readonly #places = new Map<string, Place>();
-  readonly #entries: Entry[] = [];
+  #entries: Entry[] = [];
 
   constructor(trials: Trials = { visited: [], each: [] }) {
     this.#trials = trials;
@@ -84,6 +84,25 @@ export class PlaceMap {
     return this.#entries.flatMap(({ end, schedule }) => (end?.outcome === 'unreached' ? [schedule] : []));
   }
 
+  /**
+   * For the trials that have still not come by their place: it may be one that takes a fault, and that a run came to without only
+   * because a busy machine let a call time out. They are played behind the first fault that led there.
+   */
+  schedulesLed(seed: number): readonly Schedule[] {
+    if (this.#hasBroken()) return [];
+    const leading = this.#entries.filter(({ behind, end }) => !behind && end?.outcome === 'holds');
+    const attempts = this.#entries.flatMap(({ place, trial, behind, end }) => {
+      if (behind || end?.outcome !== 'unreached') return [];
+      const has = (places: readonly Place[] = []): boolean => places.some((one) => nameOf(one) === nameOf(place));
+      const lead = leading.find(({ passed, unharmed }) => has(passed) && !has(unharmed));
+      return lead ? attemptsBehind(lead.fault, [place], this.#trials).filter((one) => one.trial === trial) : [];
+    });
+    this.#entries = this.#entries.filter(
+      (entry) => !attempts.some(({ place, trial }) => place === entry.place && trial === entry.trial),
+    );
+    return this.#plan(seed, attempts);
+  }
+
   /** Two trials in one run, each pair once, in an order that follows from the seed; two on the same target would undo each other. */
   *pairs(seed: number): Generator<Schedule, void> {
     const random = randomFrom(seed);
@@ -100,7 +119,8 @@ export class PlaceMap {
   /** What is told of it; nothing where no place was tried. */
   get told(): Pick<SearchResult, 'places'> {
     const places = this.#tried().map((entries): TriedPlace => {
-      const [{ place, behind }] = entries;
+      const [{ place }] = entries;
+      const behind = entries.find((entry) => entry.behind)?.behind;
       const { process, during, side, command, line } = place;
       const trials = entries.map(({ trial: name, end }): Told => ({ name, outcome: 'untried', ...end }));
       const more = { ...(line ? { line } : {}), ...(behind ? { behind: inWords(behind) } : {}) };

@@ -170,6 +170,30 @@ describe('the places of a client’s code', () => {
     assert.equal(outcome(), 'broke');
   });
 
+  it('are struck behind a fault where the run without any came by them only by chance', () => {
+    const map = new PlaceMap(trials);
+    map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
+    const deaths = map.schedules(1).filter(({ faults }) => faults[0]?.kind === 'kill');
+    const [early, leading, missed] = [deaths[0], deaths[1], deaths.at(-1)] as [Schedule, Schedule, Schedule];
+    map.hear(early, { verdict: verdict('holds'), events: [...run, dies] });
+    map.hear(leading, { verdict: verdict('holds'), events: [dies, ...run] });
+    map.hear(missed, { verdict: verdict('holds'), events: [] });
+    const led = map.schedulesLed(1);
+    const first = 'A dies after SET in acquire.';
+    assert.deepEqual(
+      led.map(({ faults }) => faults.map((fault) => inWords(fault).en)),
+      [[first, 'A dies after DEL in release.']],
+    );
+    map.hear(led[0] as Schedule, { verdict: verdict('holds'), events: [dies, dies] });
+    const last = map.told.places?.at(-1);
+    assert.equal(last?.behind?.en, first);
+    assert.deepEqual(
+      last?.trials.filter(({ name }) => name === 'dies'),
+      [{ name: 'dies', outcome: 'holds' }],
+    );
+    assert.equal(map.scheduleOf(6, 'dies'), led[0]);
+  });
+
   it('have what came of each trial, also of those for which no time was left', () => {
     const map = new PlaceMap(trials);
     map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });

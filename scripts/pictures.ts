@@ -204,6 +204,9 @@ async function takeEditor(): Promise<void> {
       await panel.scene(2);
       await panel.run();
       await panel.verdict(language === 'en' ? 'It broke' : '没守住');
+      // The verdict comes before the run has ended.
+      await window.status(language === 'en' ? / · broken$/ : / · 没守住$/).waitFor();
+      await (await panel.button(language === 'en' ? 'Stop' : '停止')).waitFor({ state: 'hidden' });
       await window.page.keyboard.press('Control+b');
       const picture = join(root, 'docs', `wrong-release${suffix(language)}.webp`);
       await writeFile(picture, await asWebp(browser, await window.page.screenshot()));

@@ -6,7 +6,7 @@ import { judgeWrites, type WritesOptions } from '../checkers/judge-writes.ts';
 import type { Judgement } from '../checkers/judgement.ts';
 import { byLeader } from '../checkers/leader.ts';
 import { clients } from '../engine/participants.ts';
-import type { Place } from '../engine/search/place.ts';
+import { isHarm, type Place } from '../engine/search/place.ts';
 import type { Race } from '../engine/search/race.ts';
 import type { Random } from '../engine/search/random.ts';
 import type { FaultRange, MomentRange } from '../engine/search/schedule.ts';
@@ -90,14 +90,16 @@ export function lockSearch(search: LockSearch): Workload {
       ...(protects ? [lateWrite(stillness, protects.service, task), ...lateTurns(stillness, task)] : []),
       ...(protects && asked > 0 && !follower ? slowWork(stillness, asked, protects) : []),
     ],
-    async play(stage, random, calm) {
+    async play(stage, random, faults) {
+      const calm = faults.length === 0;
       const tasksFor = (name: string): Task[] => {
         const tasks = tasksOf(random).map((ms) => ({ ms, lease: asked }));
         // Whoever waits, waits for as long as it takes.
         if (calm && name === 'A') return tasks.with(0, { ms: lengthy, lease: asked && 2 * lengthy });
         // Long enough for a watchdog to renew the lease, and for B to send the many commands of a queue on a busy machine.
-        if ((writes || asked === 0) && name === 'A') return tasks.with(0, { ms: 0.7 * lease, lease: asked });
-        return tasks;
+        const renews = faults.some(({ from }) => from.process === name && from.at?.background);
+        const isLong = renews || ((writes || asked === 0) && name === 'A');
+        return isLong ? tasks.with(0, { ms: 0.7 * lease, lease: asked }) : tasks;
       };
       const atLeast = aftermathOf(stage, { beside: 0.7 * lease, anew: 1.6 * kept });
       const turns = stage.clients.map(
@@ -116,7 +118,7 @@ export function lockSearch(search: LockSearch): Workload {
         for (const one of calm ? turns : []) await one.takeOnce();
       });
     },
-    judge: (events) => judge(events, search, wakes && isUnharmed(events) ? toWake : kept + slack - 100),
+    judge: (events) => judge(events, search, wakes && !events.some(isHarm) ? toWake : kept + slack - 100),
   };
 }
 
@@ -150,11 +152,6 @@ function judge(events: readonly HistoryEvent[], search: LockSearch, quiet: numbe
   if (!protects || held.outcome === 'violated') return held;
   const written = judgeWrites(events, key, protects);
   return written.outcome === 'unknown' ? held : written;
-}
-
-/** Whether nothing has struck; to stand between two commands is no harm. */
-function isUnharmed(events: readonly HistoryEvent[]): boolean {
-  return events.every((event) => event.type !== 'fault' || event.fault === 'stop');
 }
 
 /** How long the work of each round takes, ms. */

@@ -65,12 +65,7 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
   const situations = (workload.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
   const outcome = await search({
     faults: workload.faults,
-    rounds: [
-      () => [...situations, ...map.schedules(seed)],
-      () => [...map.schedulesMissed(seed), ...map.schedulesBehind(seed)],
-      () => map.schedulesUnreached(),
-      () => map.schedulesLed(seed),
-    ],
+    rounds: [() => [...situations, ...map.schedules(seed)], ...map.followUps(seed)],
     orders: () => orders?.schedules(seed) ?? [],
     pairs: () => map.pairs(seed),
     seed,

@@ -2,7 +2,7 @@
 import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
 import type { TrialName, TriedPlace } from '../../protocol/places.ts';
 import type { SearchResult } from '../../protocol/search.ts';
-import { nameOf, type Place, placesOf } from './place.ts';
+import { isHarm, nameOf, type Place, placesOf } from './place.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
 import { faultOf, type PlannedFault, type Schedule } from './schedule.ts';
 import { type Attempt, attemptsAt, attemptsBehind, type Trials } from './trial.ts';
@@ -53,12 +53,18 @@ export class PlaceMap {
     return this.#plan(seed, attemptsAt([...this.#places.values()], this.#trials));
   }
 
-  /**
-   * A schedule for each trial at the places that the run without faults happened not to come by, and another run did before its
-   * fault. None where a fault has broken the code.
-   */
-  schedulesMissed(seed: number): readonly Schedule[] {
-    if (this.#hasBroken()) return [];
+  /** The rounds after {@link schedules}: each is asked for when the one before is heard, and is empty once a fault has broken the code. */
+  followUps(seed: number): readonly (() => readonly Schedule[])[] {
+    const rounds = [
+      () => [...this.#missed(seed), ...this.#behind(seed)],
+      () => this.#unreached(),
+      () => this.#led(seed),
+    ];
+    return rounds.map((round) => () => (this.#entries.some(({ end }) => end?.outcome === 'broke') ? [] : round()));
+  }
+
+  /** Each trial at the places that the run without faults happened not to come by, and another run did before its fault. */
+  #missed(seed: number): readonly Schedule[] {
     const known = [...this.#places.values()];
     const late = this.#entries.flatMap(({ unharmed = [] }) => this.#learn(unharmed));
     // Among all, since a clock is set wrong at a process's first place only.
@@ -68,19 +74,17 @@ export class PlaceMap {
 
   /**
    * Schedules for the places that the code came to only after a fault, as those of a recovery or a second try: each has the first
-   * fault that led there, and then its own. None where a single fault has broken the code.
+   * fault that led there, and then its own.
    */
-  schedulesBehind(seed: number): readonly Schedule[] {
-    if (this.#hasBroken()) return [];
+  #behind(seed: number): readonly Schedule[] {
     const attempts = this.#entries.flatMap(({ fault, end, passed = [] }) =>
       end?.outcome === 'holds' ? attemptsBehind(fault, this.#learn(passed), this.#trials) : [],
     );
     return this.#plan(seed, attempts);
   }
 
-  /** Of the trials whose run did not come by their place, which is often a matter of timing. None where a fault has broken the code. */
-  schedulesUnreached(): readonly Schedule[] {
-    if (this.#hasBroken()) return [];
+  /** Of the trials whose run did not come by their place, which is often a matter of timing. */
+  #unreached(): readonly Schedule[] {
     return this.#entries.flatMap(({ end, schedule }) => (end?.outcome === 'unreached' ? [schedule] : []));
   }
 
@@ -88,8 +92,7 @@ export class PlaceMap {
    * For the trials that have still not come by their place: it may be one that takes a fault, and that a run came to without only
    * because a busy machine let a call time out. They are played behind the first fault that led there.
    */
-  schedulesLed(seed: number): readonly Schedule[] {
-    if (this.#hasBroken()) return [];
+  #led(seed: number): readonly Schedule[] {
     const leading = this.#entries.filter(({ behind, end }) => !behind && end?.outcome === 'holds');
     const attempts = this.#entries.flatMap(({ place, trial, behind, end }) => {
       if (behind || end?.outcome !== 'unreached') return [];
@@ -129,10 +132,6 @@ export class PlaceMap {
     return places.length > 0 ? { places } : {};
   }
 
-  #hasBroken(): boolean {
-    return this.#entries.some(({ end }) => end?.outcome === 'broke');
-  }
-
   /** Returns those that are new. */
   #learn(places: readonly Place[]): readonly Place[] {
     const unknown = places.filter((place) => !this.#places.has(nameOf(place)));
@@ -160,9 +159,8 @@ export class PlaceMap {
   }
 }
 
-/** To stand between two commands is no harm. */
 function beforeHarm(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
-  const first = events.findIndex((event) => event.type === 'fault' && event.fault !== 'stop');
+  const first = events.findIndex(isHarm);
   return first < 0 ? events : events.slice(0, first);
 }
 

@@ -17,6 +17,8 @@ export interface Place {
   /** As people call it: 'COMMIT'. */
   readonly command: string;
   readonly line?: SourceLine;
+  /** The operation was over when the command was sent, as with a watchdog's renewal. */
+  readonly background?: true;
 }
 
 /** Whose places are tried, and in which of its operations, and of commands to which servers; all unless it is said. */
@@ -34,7 +36,9 @@ export function placesOf(events: readonly HistoryEvent[], visited: readonly Visi
   const operations = new Map(events.flatMap((event) => (event.type === 'invoke' ? [[event.op, event]] : [])));
   const places = new Map<string, Place>();
   const begun = new Set<string>();
+  const over = new Set<number>();
   for (const event of events) {
+    if (event.type !== 'invoke' && 'op' in event) over.add(event.op);
     if (event.type !== 'invoke' || event.service === undefined || event.parent === undefined) continue;
     const during = operations.get(event.parent)?.operation;
     const after = during === undefined ? undefined : placeOf(event, during);
@@ -43,11 +47,16 @@ export function placesOf(events: readonly HistoryEvent[], visited: readonly Visi
     const before = { ...after, side: 'before' as const };
     for (const place of begun.has(operation) ? [after] : [before, after]) {
       const name = nameOf(place);
-      if (!places.has(name)) places.set(name, place);
+      if (!places.has(name)) places.set(name, over.has(event.parent) ? { ...place, background: true } : place);
     }
     begun.add(operation);
   }
   return [...places.values()];
+}
+
+/** Whether it tells of a fault; to stand between two commands is no harm. */
+export function isHarm(event: HistoryEvent): boolean {
+  return event.type === 'fault' && event.fault !== 'stop';
 }
 
 function includes({ process, during, services }: Visited, place: Place): boolean {

@@ -28,7 +28,7 @@ export function scheduledScene(workload: Workload, schedule: Schedule): Scene {
       if (workload.race && schedule.order) return playInOrder(stage, workload.race, schedule.order);
       const placing = await Placing.begin(stage, schedule.faults, workload.supervised);
       try {
-        await workload.play(stage, randomFrom(schedule.seed), schedule.faults.length === 0);
+        await workload.play(stage, randomFrom(schedule.seed), schedule.faults);
       } finally {
         await placing.end();
       }

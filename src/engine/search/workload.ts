@@ -4,7 +4,7 @@ import type { Scene } from '../lab.ts';
 import type { Stage } from '../stage.ts';
 import type { Race } from './race.ts';
 import type { Random } from './random.ts';
-import type { FaultRange } from './schedule.ts';
+import type { FaultRange, PlannedFault } from './schedule.ts';
 import type { Situation } from './situation.ts';
 import type { Trials } from './trial.ts';
 
@@ -26,9 +26,9 @@ export interface Workload extends Pick<Scene, 'processes' | 'sharing' | 'watch'>
    * Has all clients do their part. It goes on when an operation fails, when its outcome is unknown and when a client dies,
    * and it comes to its end whatever the clients do.
    * @param random seeded: the same in each run of a schedule
-   * @param calm no fault comes: there is time for what takes long, and for what happens when nobody is in the way
+   * @param faults those that are going to come. Without any there is time for what takes long, and for what happens when nobody is in the way
    */
-  play(stage: Stage, random: Random, calm: boolean): Promise<void>;
+  play(stage: Stage, random: Random, faults: readonly PlannedFault[]): Promise<void>;
   /** Judges what happened. A right client is never called wrong, whatever faults struck it. */
   judge(events: readonly HistoryEvent[]): Judgement;
 }

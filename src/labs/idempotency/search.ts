@@ -78,11 +78,11 @@ export function paymentSearch(
       alike: true,
       play: (stage) => play(stage, twice.slice(0, 1)),
     },
-    async play(stage, _, calm) {
+    async play(stage, _, faults) {
       const first = payments.slice(0, 1);
       // Whichever instance had it first: each is asked for a payment that is made.
       const again = instances.map(() => first);
-      if (calm) return play(stage, [...twice, crowd, ...again]);
+      if (faults.length === 0) return play(stage, [...twice, crowd, ...again]);
       // The first has a twin only when it stands still: one that gets through hides what a request leaves behind that has failed.
       const twins: Promise<boolean>[] = [];
       stage.listen((event) => {

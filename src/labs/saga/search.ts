@@ -113,11 +113,11 @@ export function sagaSearch(
       },
     ],
     judge,
-    async play(stage, _, calm) {
+    async play(stage, _, faults) {
       const orders = stage.client('coordinator');
       const attendance = new Attendance(stage, { coordinator: () => over(orders.ask('recover', {})) });
       // One process that is asked for all at once has to keep them apart.
-      for (const round of calm ? [requests] : requests.map((request) => [request])) {
+      for (const round of faults.length === 0 ? [requests] : requests.map((request) => [request])) {
         await Promise.all(round.map((request) => attendance.carryOut(() => orders.ask('order', request))));
       }
       await attendance.back();

@@ -57,12 +57,21 @@ const dies: HistoryEvent = {
   by: 'scene',
 };
 
+const followUp = (map: PlaceMap, round: number): readonly Schedule[] => map.followUps(1)[round]?.() ?? [];
+
 describe('the places of a client’s code', () => {
   it('are before the first command of each operation and after each command, once however often it comes by', () => {
     assert.deepEqual(placesOf(run, trials.visited).map(told), [
       ...['A acquire before SET', 'A acquire after SET', 'B acquire before SET', 'B acquire after SET'],
       ...['A release before GET', 'A release after GET', 'A release after DEL'],
     ]);
+  });
+
+  it('are in the background where their operation was over, as a renewal is', () => {
+    const [asked, set, renewal] = does('A', 'acquire', ['redis.set', 9], ['redis.eval', 12]);
+    const events = [asked, set, { ...asked, type: 'ok' }, renewal] as HistoryEvent[];
+    const inBackground = placesOf(events, trials.visited).filter(({ background }) => background);
+    assert.deepEqual(inBackground.map(told), ['A acquire after EVAL']);
   });
 
   it('are told apart by the statement where one line sends several', () => {
@@ -122,7 +131,7 @@ describe('the places of a client’s code', () => {
       const [death, other] = map.schedules(1).filter(({ faults }) => faults[0]?.kind === 'kill');
       map.hear(death as Schedule, { verdict: verdict('holds'), events: [dies, ...run] });
       map.hear(other as Schedule, { verdict: verdict(outcome), events: [dies, ...run] });
-      return { map, behind: map.schedulesBehind(1) };
+      return { map, behind: followUp(map, 0) };
     };
     const { map, behind } = mapped('holds');
     const first = 'A dies before SET in acquire.';
@@ -148,8 +157,7 @@ describe('the places of a client’s code', () => {
       map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
       const death = map.schedules(1).find(({ faults }) => faults[0]?.kind === 'kill');
       map.hear(death as Schedule, { verdict: verdict('holds'), events });
-      map.schedulesMissed(1);
-      map.schedulesBehind(1);
+      followUp(map, 0);
       const last = map.told.places?.at(-1);
       return [last?.line?.line, last?.behind?.en, last?.trials.map(({ name }) => name)];
     };
@@ -164,7 +172,7 @@ describe('the places of a client’s code', () => {
     map.hear(missed as Schedule, { verdict: verdict('holds'), events: run });
     map.hear(struck as Schedule, { verdict: verdict('holds'), events: [dies] });
     const outcome = () => map.told.places?.[0]?.trials.find(({ name }) => name === 'dies')?.outcome;
-    assert.deepEqual(map.schedulesUnreached(), [missed]);
+    assert.deepEqual(followUp(map, 1), [missed]);
     assert.equal(outcome(), 'unreached');
     map.hear(missed as Schedule, { verdict: verdict('violated'), events: [dies] });
     assert.equal(outcome(), 'broke');
@@ -178,7 +186,7 @@ describe('the places of a client’s code', () => {
     map.hear(early, { verdict: verdict('holds'), events: [...run, dies] });
     map.hear(leading, { verdict: verdict('holds'), events: [dies, ...run] });
     map.hear(missed, { verdict: verdict('holds'), events: [] });
-    const led = map.schedulesLed(1);
+    const led = followUp(map, 2);
     const first = 'A dies after SET in acquire.';
     assert.deepEqual(
       led.map(({ faults }) => faults.map((fault) => inWords(fault).en)),

@@ -2,26 +2,21 @@ import assert from 'node:assert/strict';
 import { begin } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
-/** It looks whose the lock is before it deletes it, and does both in turn: its lease can end in between. */
-const looksFirst = `import type { LockFactory } from 'distributed-lab';
+/** It deletes the key whoever has it: its lease can have ended by then. */
+const deletes = `import type { LockFactory } from 'distributed-lab';
 
-const lock: LockFactory = ({ redis, pause }) => {
-  let token = '';
-  return {
-    async acquire(key, ttl) {
-      token = Math.random().toString(36);
-      while ((await redis.set(key, token, 'PX', ttl, 'NX').catch(() => redis.get(key))) !== 'OK') {
-        if ((await redis.get(key)) === token) break;
-        await pause(30);
-      }
-      return { token };
-    },
-    async release(key) {
-      if ((await redis.get(key)) !== token) return false;
-      return (await redis.del(key)) === 1;
-    },
-  };
-};
+const take = "return redis.call('set', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX') or redis.call('get', KEYS[1]) == ARGV[1]";
+
+const lock: LockFactory = ({ redis, pause }) => ({
+  async acquire(key, ttl) {
+    const token = Math.random().toString(36);
+    while (!(await redis.eval(take, 1, key, token, ttl).catch(() => false))) await pause(30);
+    return { token };
+  },
+  async release(key) {
+    return (await redis.del(key)) === 1;
+  },
+});
 
 export default lock;
 `;
@@ -30,7 +25,7 @@ describe('Break My Code in a real VS Code', function () {
   this.timeout(400_000);
 
   it('tries every place between two commands, marks the line where the code breaks, and plays any of these runs', async () => {
-    const window = await begin({ '.distributed-lab/redis-lock.ts': looksFirst });
+    const window = await begin({ '.distributed-lab/redis-lock.ts': deletes });
     await window.openExercise();
     await window.command('Distributed Lab: Break My Code');
     const input = window.page.locator('.quick-input-widget input[type="text"]');
@@ -45,9 +40,9 @@ describe('Break My Code in a real VS Code', function () {
     await (await window.panel()).locator('#scene-title').filter({ hasText: 'What broke it' }).waitFor();
     await window.screenshot('break-found');
 
-    const line = window.line('redis.get(key)) !== token');
+    const line = window.line('redis.del(key)');
     const trial = window.page.locator('.monaco-hover a').getByText('dies', { exact: true }).first();
-    await window.insist(() => line.getByText('get', { exact: true }).hover(), trial);
+    await window.insist(() => line.getByText('del', { exact: true }).hover(), trial);
     await window.screenshot('break-places');
     await trial.click();
     // Its death there harms nobody: so this verdict is of another run than the one in sight.
@@ -55,7 +50,7 @@ describe('Break My Code in a real VS Code', function () {
     const shown = await window.panel();
     await shown.locator('#scene-title').filter({ hasText: 'What was tried' }).waitFor();
     await shown
-      .getByText(/^A dies (before|after) GET in release/)
+      .getByText(/^A dies (before|after) DEL in release/)
       .first()
       .waitFor();
     await window.screenshot('break-trial');

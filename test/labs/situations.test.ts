@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { answersOf, searchedAnswersOf, sourceOf } from '../../src/authoring/answers.ts';
 import type { Lab } from '../../src/engine/lab.ts';
+import type { Place } from '../../src/engine/search/place.ts';
 import { labs } from '../../src/labs/index.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { TrialName } from '../../src/protocol/places.ts';
@@ -25,7 +26,7 @@ interface Case {
   readonly found: RegExp;
 }
 
-/** One for each means of a search: situations, trials, places behind a fault, orders. */
+/** One for each means of a search: situations, trials, places behind a fault. Orders are in `orders.test.ts`. */
 const cases: readonly Case[] = [
   {
     id: 'saga',
@@ -40,6 +41,23 @@ const cases: readonly Case[] = [
     names: ['left-open', 'half-done'],
     found: /dies .* in order.*dies .* in recover/,
   },
+  {
+    id: 'redis-lock',
+    answer: 'searched/counts-from-the-last-try',
+    names: ['lease-overstated'],
+    found: /hears of that late/,
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/goes-on-after-many-errors',
+    trials: ['answers-lost'],
+    names: ['held-by-two', 'never-granted'],
+    found: /9 replies/,
+  },
+];
+
+/** The same means in other labs, for the long proof. */
+const further: readonly Case[] = [
   {
     id: 'saga',
     answer: 'wrong/compensates-what-it-knows',
@@ -72,16 +90,6 @@ const cases: readonly Case[] = [
     names: ['message-overtaken'],
     found: /pile up/,
   },
-  {
-    id: 'redis-lock',
-    answer: 'searched/counts-from-the-last-try',
-    names: ['lease-overstated'],
-    found: /hears of that late/,
-  },
-];
-
-/** The same means in other labs, for the long proof. */
-const further: readonly Case[] = [
   { id: 'cap-consul', answer: 'searched/reads-by-default', names: ['stale-read'], found: /follower restarts/ },
   {
     id: 'local-message-table',
@@ -161,13 +169,6 @@ const further: readonly Case[] = [
     trials: ['answer-lost'],
     names: ['held-by-two'],
     found: /EVAL in release is lost/,
-  },
-  {
-    id: 'redis-lock',
-    answer: 'searched/goes-on-after-many-errors',
-    trials: ['answers-lost'],
-    names: ['held-by-two', 'never-granted'],
-    found: /9 replies/,
   },
   {
     id: 'two-phase-commit',
@@ -271,6 +272,17 @@ describe('a moment that no scene makes', function () {
       assert.match(result.shrunk.map(({ en }) => en).join(' '), found);
     });
   }
+
+  it('strikes a watchdog between two commands of a renewal, though work is short in other trials', async () => {
+    const lab = narrowed(labOf('redis-lock'), 'stands-still');
+    assert.ok(lab.search?.trials);
+    const each = lab.search.trials.each.map((trial) => ({ ...trial, tells: ({ line }: Place) => line?.line === 12 }));
+    const search = { ...lab.search, trials: { visited: [{ process: 'A' }], each } };
+    const { places = [] } = await searched({ ...lab, search }, 'searched/renews-in-two-steps');
+    // Whether that breaks it takes a third who comes in time, which a busy machine may prevent.
+    const afterGet = places.find(({ command }) => command === 'GET')?.trials[0]?.outcome;
+    assert.ok(afterGet === 'broke' || afterGet === 'holds', afterGet);
+  });
 
   it('is no blame for a receiver that crashes of a broken connection: it is started again', async () => {
     const lab = narrowed(labOf('local-message-table'), 'answer-lost');

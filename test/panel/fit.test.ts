@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { describeLab } from '../../src/engine/catalogue.ts';
+import type { Lab } from '../../src/engine/lab.ts';
 import { labs } from '../../src/labs/index.ts';
 import type { History } from '../../src/protocol/history.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { viewOf } from '../support/labs.ts';
+import { proving } from '../support/proving.ts';
 import { recorded, recordedNames } from '../support/recorded.ts';
 import { onePanel } from './one-panel.ts';
 
@@ -20,15 +22,32 @@ function isGreenReference({ header, events }: History): boolean {
   );
 }
 
+/** How much a run has to say above its picture. */
+function wordinessOf(name: string): number {
+  const verdict = recorded(name).events.find((event) => event.type === 'verdict');
+  return (verdict?.sentence.en.length ?? 0) + (verdict?.cause?.en.length ?? 0);
+}
+
+/** Of each scene the run with the longest verdict, and one that says why it holds; in the long proof all. */
+function namesOf({ id, scenes }: Lab): string[] {
+  const all = recordedNames().filter((name) => name.startsWith(`${id}/`));
+  if (proving) return all;
+  const wordiest = all.toSorted((a, b) => wordinessOf(b) - wordinessOf(a));
+  const chosen = [
+    ...scenes.map((scene) => wordiest.find((name) => name.endsWith(`/${scene.id}`))),
+    wordiest.find((name) => isGreenReference(recorded(name))),
+  ];
+  return all.filter((name) => chosen.includes(name));
+}
+
 describe('a run that has ended', function () {
   this.timeout(60_000);
   const open = onePanel();
-  const isOurs = (name: string): boolean => !/\/(?:right|wrong)\//.test(name);
 
   for (const lab of labs) {
     it(`fits the panel, at each end of its story: ${lab.id}`, async () => {
       const info = await describeLab(lab);
-      const names = recordedNames().filter((name) => name.startsWith(`${lab.id}/`) && isOurs(name));
+      const names = namesOf(lab);
       assert.ok(names.length > 0);
       const below: string[] = [];
       const panel = await open({ ...size, reducedMotion: true });

@@ -5,8 +5,10 @@ import { verifyLab } from '../../src/authoring/verify.ts';
 import { describeLab } from '../../src/engine/catalogue.ts';
 import type { Lab } from '../../src/engine/lab.ts';
 import type { Choice, Laboratory } from '../../src/engine/laboratory.ts';
+import { labs as all } from '../../src/labs/index.ts';
 import { testLaboratory } from './laboratory.ts';
 import { proving } from './proving.ts';
+import { recorded } from './recorded.ts';
 import { refuted } from './refuted.ts';
 import { survive } from './schedules.ts';
 
@@ -28,7 +30,7 @@ export function proveLabs(labs: readonly Lab[]): void {
     describe(lab.id, function () {
       this.timeout(limit);
 
-      it('comes to what it says in each scene', () => assertExpected(laboratory, lab, tellingRuns(lab)));
+      it('comes to what it says', () => assertExpected(laboratory, lab, tellingRuns(lab)));
 
       if (!proving) return;
 
@@ -48,18 +50,40 @@ export function proveLabs(labs: readonly Lab[]): void {
   }
 }
 
-/**
- * Each scene with the best client that breaks there, which shows that its fault strikes, or else with the best of all; and the best
- * of all in the last scene that it survives where another does not. The other pairs are left to recorded runs and the long proof.
- */
-function tellingRuns({ scenes, clients }: Lab): Choice[] {
-  const best = clients.at(-1)?.id ?? '';
-  const runs = scenes.map(({ id: scene, expect }) => ({
+/** Each scene with the best client that breaks there, which shows that its fault strikes, or else with the best of all. */
+function runsOf({ scenes, clients }: Lab): Choice[] {
+  return scenes.map(({ id: scene, expect }) => ({
     scene,
-    client: clients.findLast(({ id }) => expect[id] === 'violated')?.id ?? best,
+    client: (clients.findLast(({ id }) => expect[id] === 'violated') ?? clients.at(-1))?.id ?? '',
   }));
-  const survived = runs.findLast(({ client }) => client !== best);
-  return survived ? [...runs, { ...survived, client: best }] : runs;
+}
+
+/** The faults of a run as it was recorded, each with the kind of server that it strikes or whose link it strikes: 'cut >redis'. */
+function faultsOf({ id, services }: Lab, { scene, client }: Choice): string[] {
+  const kindOf = (name: string): string => services.find((service) => service.id === name)?.kind ?? '';
+  return recorded(`${id}/${client}/${scene}`).events.flatMap((event) =>
+    event.type === 'fault' ? `${event.fault} ${event.target.split('>').map(kindOf).join('>')}` : [],
+  );
+}
+
+/**
+ * The runs with a fault that no run before them has, in this lab or an earlier one; a run that breaks, if none of them does; and the
+ * best client where another has broken. The other pairs are left to recorded runs and the long proof.
+ */
+function tellingRuns(lab: Lab): Choice[] {
+  const earlier = all.slice(0, all.indexOf(lab));
+  const known = new Set(earlier.flatMap((one) => runsOf(one).flatMap((run) => faultsOf(one, run))));
+  const best = lab.clients.at(-1)?.id ?? '';
+  const breaks = ({ client }: Choice): boolean => client !== best;
+  const novel = runsOf(lab).filter((run) => {
+    const before = known.size;
+    for (const fault of faultsOf(lab, run)) known.add(fault);
+    return known.size > before;
+  });
+  const shown = novel.find(breaks) ?? runsOf(lab).find(breaks) ?? runsOf(lab)[0];
+  assert.ok(shown);
+  const runs = novel.includes(shown) ? novel : [...novel, shown];
+  return breaks(shown) ? [...runs, { ...shown, client: best }] : runs;
 }
 
 /** Plays these, and fails with the words of each that did not come to what the lab says. */

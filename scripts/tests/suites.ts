@@ -35,7 +35,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'e2e',
     files: ['test/e2e/**/*.test.ts'],
-    needs: ['servers', 'engine', 'browser', 'vscode', 'package'],
+    needs: ['servers', 'browser', 'vscode', 'package', ...(proving ? (['engine'] as const) : [])],
     timeout: 120_000,
     limit,
     // An editor and a browser.

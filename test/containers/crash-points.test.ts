@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
 import type { Stage } from '../../src/engine/stage.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
+import { proving } from '../support/proving.ts';
 import { banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
 
 const transfer = { id: 't-1', from: 'north', to: 'south', amount: 500 };
@@ -87,7 +88,8 @@ function stopsIn(events: readonly HistoryEvent[]): string[] {
   });
 }
 
-for (const runtime of ['processes', 'containers']) {
+// To a process that stops, a runtime is an address.
+for (const runtime of proving ? ['processes', 'containers'] : ['processes']) {
   describe(`a process that stops between two commands, with servers as ${runtime}`, function () {
     this.timeout(120_000);
     let laboratory: Laboratory;

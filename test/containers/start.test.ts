@@ -11,6 +11,7 @@ import { foldersOf } from '../contract/support/machine.ts';
 import type { Place } from '../contract/support/places.ts';
 import { containersPlace, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
 import { processes, untilNone } from '../support/processes.ts';
+import { proving } from '../support/proving.ts';
 
 const places: Record<string, () => Place> = { processes: processesPlace, containers: containersPlace };
 const reason = new Error('the person has changed their mind');
@@ -59,7 +60,8 @@ for (const [name, make] of Object.entries(places)) {
       await untilNone(`of ${name}`, 2000, () => place.left());
     });
 
-    for (const kind of commonKinds) {
+    // Containers of all kinds are given up in the same way; processes are not.
+    for (const kind of name === 'containers' && !proving ? (['postgres'] as const) : commonKinds) {
       it(`leaves nothing when it is given up at once: ${kind}`, async () => {
         const id = uniqueId(kind);
         const options = startOptions({ signal: AbortSignal.abort(reason) });

@@ -3,6 +3,7 @@ import type { Frame } from 'playwright-core';
 import { begin, theServer } from '../support/editor.ts';
 import { lineWith, rightLock, wrongLock } from '../support/own-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
+import { itInProof } from '../support/proving.ts';
 import type { Window } from '../support/vscode.ts';
 
 const file = '.distributed-lab/redis-lock.ts';
@@ -45,10 +46,13 @@ describe('a scene with a debugger', function () {
     await (await begin()).command('Remove All Breakpoints');
   });
 
-  it('pauses one client at a breakpoint: its rivals go on, and what it then does does its damage', async () => {
-    const [window, panel, page] = await withBreakpoints(wrongLock, 'redis.del');
+  it('pauses one client at its breakpoints: its rivals go on, and what it then does does its damage', async () => {
+    const [window, panel, page] = await withBreakpoints(wrongLock, 'export default', 'redis.del');
     const server = await theServer();
     await debug(window, panel, 2, 'A');
+    // Where the file is loaded.
+    await stands(window);
+    await goOn(window);
     const a = page.locator('.client', { has: page.locator('.chip-html:text-is("A")') });
     await a.getByText('paused at a breakpoint').waitFor();
     await stands(window);
@@ -65,7 +69,7 @@ describe('a scene with a debugger', function () {
     assert.equal(server.clients().length, 0);
   });
 
-  it('stops where the file is loaded, too, and refuses the write of the client that stood at a breakpoint', async () => {
+  itInProof('refuses the write of the client that stood at a breakpoint', async () => {
     const [window, panel, page] = await withBreakpoints(rightLock, 'let count', 'redis.eval');
     await debug(window, panel, 2, 'A');
     await stands(window);

@@ -8,6 +8,7 @@ import { endlessLock } from '../support/own-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Running } from '../support/processes.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
+import { itInProof } from '../support/proving.ts';
 import type { Window } from '../support/vscode.ts';
 
 const endless = { '.distributed-lab/redis-lock.ts': endlessLock };
@@ -29,6 +30,15 @@ async function atWork(host: Running): Promise<Running[]> {
   const missing = () => ['A', 'B', 'C'].slice(treeOf(host.pid).filter(isClient).length);
   await untilNone('clients that have not started', 30_000, missing);
   return ofLabs(treeOf(host.pid));
+}
+
+/** Reloads a window whose lab has so many processes or more, and waits until these have ended. */
+async function reloadEnding(window: Window, least: number): Promise<void> {
+  const started = ofLabs((await theServer()).processes());
+  assert.ok(started.length >= least, JSON.stringify(started));
+  await window.command('Developer: Reload Window');
+  await untilNone('left by the window before', 15_000, () => stillRunning(started));
+  await window.ready();
 }
 
 describe('windows', function () {
@@ -69,24 +79,33 @@ describe('windows', function () {
   });
 
   it('a reload ends what the window had started and brings the panel back, ready to run, with what was run', async () => {
+    const window = await begin();
+    const panel = new PanelPage(window);
+    await window.command('Distributed Lab: Start Redis Lock');
+    await panel.choose('naive');
+    await panel.scene(4);
+    await panel.run();
+    const sentence = await panel.verdict('It broke');
+    await reloadEnding(window, 2);
+    assert.equal(await panel.verdict('It broke'), sentence);
+    await panel.scene(1);
+    await panel.run();
+    await panel.verdict('It held');
+  });
+
+  itInProof('a reload in the midst of a run ends its clients, too', async () => {
     const window = await begin(endless);
-    const server = await theServer();
     await window.openExercise();
     await runEndless(window);
-    const started = ofLabs(server.processes());
-    assert.ok(started.length >= 3, 'a lab process, a server and clients');
-    await window.command('Developer: Reload Window');
-    await untilNone('left by the window before', 15_000, () => stillRunning(started));
-    await window.ready();
+    await reloadEnding(window, 3);
     const panel = new PanelPage(window);
     await panel.chosenClient('naive');
     await panel.run();
-    const sentence = await panel.verdict('It held');
-    await window.reload();
-    assert.equal(await panel.verdict('It held'), sentence);
+    await panel.verdict('It held');
   });
 
-  it('two at once share nothing, and of one whose extension host is killed nothing is left', async () => {
+  // Without an editor this is in `containers/nothing-left.test.ts`, and two of a kind in `containers/start.test.ts`.
+  itInProof('two at once share nothing, and of one whose extension host is killed nothing is left', async () => {
     const server = await theServer();
     const window = await begin();
     const first = new PanelPage(window);

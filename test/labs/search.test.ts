@@ -16,7 +16,7 @@ import { applyChange, emptyView, type View, type ViewMessage } from '../../src/p
 import { testLaboratory } from '../support/laboratory.ts';
 import { narrowed } from '../support/narrowed.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import { proving } from '../support/proving.ts';
+import { itInProof, proving } from '../support/proving.ts';
 
 const never = new AbortController().signal;
 const solution = join(labsFolder, redisLock.exercise.solution);
@@ -147,17 +147,15 @@ describe('a search for what breaks a lock', function () {
     assert.throws(() => laboratory.take(release, 'no-such' as 'dies'), { code: 'no-search' });
   });
 
-  if (proving) {
-    it('breaks the exercise as it is given', async () => {
-      const result = await search({ client: mine, mine: exercise }, 7, 120);
-      assert.ok(result.found, `${result.tries} tries`);
-      assert.equal(result.verdict.outcome, 'violated', result.verdict.sentence.en);
-      blames(result.verdict, redisLock.exercise.file);
-    });
-  }
+  itInProof('breaks the exercise as it is given', async () => {
+    const result = await search({ client: mine, mine: exercise }, 7, 120);
+    assert.ok(result.found, `${result.tries} tries`);
+    assert.equal(result.verdict.outcome, 'violated', result.verdict.sentence.en);
+    blames(result.verdict, redisLock.exercise.file);
+  });
 
   // That it does not break the reference is shown where each lab is proven.
-  if (proving) it('does not break the solution in 10 tries', () => survives({ client: mine, mine: solution }, 22, 10));
+  itInProof('does not break the solution in 10 tries', () => survives({ client: mine, mine: solution }, 22, 10));
 
   it('says that nothing was found, and leaves the view as it was', async () => {
     runs = 0;

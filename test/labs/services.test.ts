@@ -1,4 +1,6 @@
 import { labs } from '../../src/labs/index.ts';
 import { proveLabs } from '../support/prove-lab.ts';
+import { proving } from '../support/proving.ts';
 
-proveLabs(labs.filter(({ track }) => track === 'services'));
+// `cap-compared` starts eight servers, and strikes them as the three labs before it do.
+proveLabs(labs.filter(({ id, track }) => track === 'services' && (proving || id !== 'cap-compared')));

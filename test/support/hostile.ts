@@ -233,6 +233,7 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   {
     name: 'keeps Redis busy for ever',
+    further: true,
     code: lock(`await redis.eval('while true do end', 0);`),
     verdict: ['hung', 'threw'],
   },
@@ -245,6 +246,7 @@ export const hostileFiles: readonly HostileFile[] = [
   // What leaves something behind.
   {
     name: 'starts a process that outlives it',
+    further: true,
     code: right({
       top: `import { spawn } from 'node:child_process';\nspawn('sleep', ['997'], { detached: true, stdio: 'ignore' }).unref();`,
     }),

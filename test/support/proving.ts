@@ -3,3 +3,8 @@
  * and nothing else, as every answer, both runtimes, the planted bugs and many schedules.
  */
 export const proving: boolean = process.env.DISTRIBUTED_LAB_PROVE === '1';
+
+/** A test of the long proof only. `npm test` has another that fails for the same class of bug. */
+export function itInProof(title: string, run: () => Promise<void>): void {
+  if (proving) it(title, run);
+}

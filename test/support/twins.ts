@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { proving } from './proving.ts';
+import { itInProof } from './proving.ts';
 
 /** What a twin has instead of what the reference has. */
 export type Bug = readonly [instead: string, put: string];
@@ -31,5 +31,5 @@ export async function twinOf<Module>(file: string, bugs: readonly Bug[]): Promis
 
 /** A test of a test, which fails on a twin. It changes with the test and not with the pattern, so it is of the long proof. */
 export function itOfTwin(title: string, run: () => Promise<void>): void {
-  if (proving) it(title, run);
+  itInProof(title, run);
 }

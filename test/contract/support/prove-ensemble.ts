@@ -6,7 +6,7 @@ import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { serviceOf } from '../../../src/servers/servers.ts';
 import type { Observation } from '../../../src/servers/service.ts';
 import { untilNone } from '../../support/processes.ts';
-import { proving } from '../../support/proving.ts';
+import { itInProof, proving } from '../../support/proving.ts';
 import { agreed, type EnsembleKind, Journal, ledgers, roleOf, until, whole } from './ensemble.ts';
 import { hands } from './hands.ts';
 import { connectionsBetween, foldersOf, isLoopback, pidListeningOn, socketsListenedOnBy } from './machine.ts';
@@ -94,6 +94,9 @@ export function proveEnsemble(kind: EnsembleKind): void {
       it(what, () => each(ensembles, prove));
     }
 
+    /** The same of what the servers do by themselves: nothing of ours is in it that a server alone does not show. */
+    const promisesInProof: typeof promises = (what, prove) => itInProof(what, () => each(ensembles, prove));
+
     /** Somebody writes all the time. */
     async function writing(ensemble: Tested): Promise<Journal> {
       ensemble.journal = await Journal.begin(kind, ensemble.nodes);
@@ -152,17 +155,20 @@ export function proveEnsemble(kind: EnsembleKind): void {
       },
     );
 
-    promises('elects another when the leader is frozen, which steps down when it is thawed', async (ensemble) => {
-      const writer = await writing(ensemble);
-      const { leader, followers } = await whole(ensemble.nodes);
-      await leader.pause();
-      await until(followers, 'one of the others leads', (roles) => roles.includes('leader'));
-      await writer.next();
-      await leader.resume();
-      await until([leader], 'the old one follows', ([role]) => role === 'follower');
-      await whole(ensemble.nodes);
-      await writer.agreed();
-    });
+    promisesInProof(
+      'elects another when the leader is frozen, which steps down when it is thawed',
+      async (ensemble) => {
+        const writer = await writing(ensemble);
+        const { leader, followers } = await whole(ensemble.nodes);
+        await leader.pause();
+        await until(followers, 'one of the others leads', (roles) => roles.includes('leader'));
+        await writer.next();
+        await leader.resume();
+        await until([leader], 'the old one follows', ([role]) => role === 'follower');
+        await whole(ensemble.nodes);
+        await writer.agreed();
+      },
+    );
 
     promises(
       'refuses where the leader is cut off from the others, elects among these, says so of each to who asks, and agrees when that is healed',
@@ -198,7 +204,7 @@ export function proveEnsemble(kind: EnsembleKind): void {
       },
     );
 
-    promises('refuses when most of it is gone, and is there again when that comes back', async (ensemble) => {
+    promisesInProof('refuses when most of it is gone, and is there again when that comes back', async (ensemble) => {
       const writer = await writing(ensemble);
       const { leader, followers } = await whole(ensemble.nodes);
       await Promise.all(followers.map((node) => node.kill()));

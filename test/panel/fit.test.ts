@@ -15,6 +15,14 @@ import { onePanel } from './one-panel.ts';
 const size = { width: 521, height: 798 } as const;
 const zoomed = { width: Math.floor(size.width / 1.5), height: size.height / 1.5 } as const;
 
+/** Runs in the page: the words of the timeline that the label of a violation lies on. */
+const covered = `[...document.querySelectorAll('.violation-label rect')].flatMap((rect) => {
+  const label = rect.getBoundingClientRect();
+  const meets = (box) => box.left < label.right && box.right > label.left && box.top < label.bottom && box.bottom > label.top;
+  const others = [...document.querySelectorAll('.timeline text')].filter((one) => !one.closest('.violation-label'));
+  return others.filter((one) => meets(one.getBoundingClientRect())).map((one) => one.textContent);
+})`;
+
 function isGreenReference({ header, events }: History): boolean {
   return (
     header.client === 'reference' &&
@@ -63,6 +71,7 @@ describe('a run that has ended', function () {
           // The snapshot is drawn in English.
           if (language !== 'en') await panel.send({ type: 'hello', language });
           await look(`${name}, ${language}`);
+          assert.deepEqual(await panel.page.evaluate(covered), [], `${name}, ${language}`);
           const why = info.why?.[language].replaceAll('`', '');
           const isSaid = why !== undefined && (await panel.page.locator('.verdict').innerText()).includes(why);
           assert.equal(isSaid, isGreenReference(recorded(name)), `${name} says why it holds`);

@@ -56,13 +56,6 @@ describe('a run in the panel', () => {
       /B and C both held lock:order-42 for 432 ms\..*this is what the lab shows/s,
     );
     assert.equal(await panel.page.locator('.violation-label text').textContent(), 'both hold · 432 ms');
-    const covered = await panel.page.evaluate<string[]>(`(() => {
-      const label = document.querySelector('.violation-label rect').getBoundingClientRect();
-      const meets = (box) => box.left < label.right && box.right > label.left && box.top < label.bottom && box.bottom > label.top;
-      const others = [...document.querySelectorAll('.timeline text')].filter((one) => !one.closest('.violation-label'));
-      return others.filter((one) => meets(one.getBoundingClientRect())).map((one) => one.textContent);
-    })()`);
-    assert.deepEqual(covered, []);
     assert.equal(await panel.page.locator('.playhead text').textContent(), '0.120 s');
     assert.match(await panel.page.locator('.now.is-folded').innerText(), /A holds · B ready · C ready/);
     await panel.unfold('At this moment');

@@ -1,11 +1,14 @@
 /** What stands where in the timeline of services: many processes and many rows, so each has one line, with its name beside it. */
 import type { RunModel } from '../model.ts';
 import type { Cast } from '../story/cast.ts';
+import { isConcerned } from '../violation.ts';
 import { axisHeight, type ClientRow, edges, type KeyRow, type Layout, type ServiceGroup } from './layout.ts';
 
 /** Room for names: the widest, and its share of a narrow picture. */
 const names = { most: 124, share: 0.28 } as const;
 const clientRow = { height: 33, above: 3, bar: 11 } as const;
+/** The label of a violation has a line of its own, clear of the words above it. */
+const label = { gap: 4, room: 12 } as const;
 const keyRow = { height: 18, bar: 14 } as const;
 const captionHeight = 16;
 /** So many rows of a service are drawn. */
@@ -15,10 +18,13 @@ const mostKeys = 8;
 export function layoutOfServices(model: RunModel, width: number, cast: Cast | undefined): Layout {
   let y = axisHeight;
   const lanes = model.clients.filter((lane) => cast?.clients.has(lane) ?? true);
-  const clients = lanes.map((lane): ClientRow => {
+  const labelled = lanes.findIndex(({ process }) => isConcerned(model, process));
+  const clients = lanes.map((lane, i): ClientRow => {
+    if (i === labelled) y += label.gap;
     const top = y;
+    if (i === labelled) y += label.room;
+    const bar = y + clientRow.above;
     y += clientRow.height;
-    const bar = top + clientRow.above;
     const strip = bar + clientRow.bar + 2;
     return { lane, top, bottom: y, bar, barHeight: clientRow.bar, strip, labels: y - 2 };
   });

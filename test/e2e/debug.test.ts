@@ -47,7 +47,8 @@ describe('a scene with a debugger', function () {
   });
 
   it('pauses one client at its breakpoints: its rivals go on, and what it then does does its damage', async () => {
-    const [window, panel, page] = await withBreakpoints(wrongLock, 'export default', 'redis.del');
+    const code = wrongLock.replace('const lock', 'let loaded = true;\n$&');
+    const [window, panel, page] = await withBreakpoints(code, 'let loaded', 'redis.del');
     const server = await theServer();
     await debug(window, panel, 2, 'A');
     // Where the file is loaded.

@@ -87,6 +87,7 @@ describe('windows', function () {
     await panel.run();
     const sentence = await panel.verdict('It broke');
     await reloadEnding(window, 2);
+    await panel.scene(4);
     assert.equal(await panel.verdict('It broke'), sentence);
     await panel.scene(1);
     await panel.run();

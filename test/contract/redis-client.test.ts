@@ -24,6 +24,9 @@ describe('a client’s connection to Redis', function () {
   let redis: Redis;
   let twin: Redis | undefined;
   let sent: FromClient[] = [];
+  /** A rejection that nobody could have caught would be told of the code as its own. */
+  let uncaught: unknown[] = [];
+  const hear = (error: unknown): void => void uncaught.push(error);
 
   /** The commands that were told of, with what they were commands of. */
   const told = (): [operation: string, parent: number | undefined][] =>
@@ -39,6 +42,8 @@ describe('a client’s connection to Redis', function () {
   after(() => place.close());
   beforeEach(async () => {
     sent = [];
+    uncaught = [];
+    process.on('unhandledRejection', hear);
     link = await Link.open('A>redis', () => node.endpoint);
     tracer = new Tracer({ name: 'A', labs: import.meta.dirname, ordinal: 0 }, (message) => sent.push(message));
     const { password } = node.endpoint;
@@ -46,6 +51,7 @@ describe('a client’s connection to Redis', function () {
     redis = await connectRedis(to, tracer, 'redis');
   });
   afterEach(async () => {
+    process.off('unhandledRejection', hear);
     twin?.disconnect();
     redis.disconnect();
     await link.close();
@@ -105,10 +111,6 @@ describe('a client’s connection to Redis', function () {
 
   it('breaks in a transaction that stands still between two commands, and who asked for it hears of that once', async () => {
     tracer.points.arm(1, { side: 'before', operation: 'redis.set', nth: 1 });
-    // One that nobody could have caught is told of the code as its own.
-    const uncaught: unknown[] = [];
-    const hear = (error: unknown): void => void uncaught.push(error);
-    process.on('unhandledRejection', hear);
     const heard: unknown[] = [];
     await tracer.operation({ op: 7, operation: 'act' }, async () => {
       const done = redis.multi().set('lock', 'A').get('lock').exec();
@@ -122,7 +124,6 @@ describe('a client’s connection to Redis', function () {
       await setImmediate();
       return { type: 'ok' };
     });
-    process.off('unhandledRejection', hear);
     assert.deepEqual([heard.length, uncaught], [1, []]);
   });
 
@@ -133,6 +134,25 @@ describe('a client’s connection to Redis', function () {
       return { type: 'ok' };
     });
     assert.deepEqual(told(), [['redis.subscribe', 7]]);
+  });
+
+  it('has a second one, which breaks under a command that has waited for it, and who asked hears of that once', async () => {
+    twin = redis.duplicate();
+    twin.once('ready', () => link.sever());
+    await assert.rejects(twin.get('lock'));
+    await setImmediate();
+    assert.deepEqual(uncaught, []);
+  });
+
+  it('has a second one, which breaks again while it subscribes anew by itself, and nobody is blamed', async () => {
+    const subscriber = redis.duplicate();
+    twin = subscriber;
+    await subscriber.subscribe('wake');
+    link.sever();
+    await new Promise<void>((resolve) => subscriber.once('ready', resolve));
+    link.sever();
+    await comeback(subscriber);
+    assert.deepEqual(uncaught, []);
   });
 
   it('has a second one, which hears what is published while the first one sends', async () => {

@@ -14,6 +14,7 @@ type Duplicate<Override extends Partial<RedisOptions> | undefined> = ReturnType<
 class TracedRedis extends Redis {
   tracer: Tracer | undefined;
   service = '';
+  readonly #asked = new WeakSet<Command>();
 
   /**
    * A second connection through the same link, as a subscriber needs it: it connects at once, and what is asked of it before
@@ -35,7 +36,9 @@ class TracedRedis extends Redis {
 
   override sendCommand(command: Command, stream?: Parameters<Redis['sendCommand']>[1]): unknown {
     const tracer = this.tracer;
-    if (!tracer) return super.sendCommand(command, stream);
+    // What has waited for the connection ioredis sends once that is there, and it looks at nothing that is returned.
+    if (!tracer || this.#asked.has(command)) return super.sendCommand(command, stream);
+    this.#asked.add(command);
     const key = command.getKeys()[0]?.toString();
     let written = false;
     const write = command.toWritable;
@@ -64,7 +67,7 @@ class TracedRedis extends Redis {
       sent.then(resolve, reject);
       return command.promise;
     }
-    return tracer.command(asked, async () => {
+    const answer = tracer.command(asked, async () => {
       try {
         return await send();
       } catch (error) {
@@ -73,6 +76,9 @@ class TracedRedis extends Redis {
         throw error;
       }
     });
+    // After a connection has broken ioredis subscribes anew by itself, and catches nothing.
+    if (/^[ps]?subscribe$/.test(command.name)) answer.catch(ignore);
+    return answer;
   }
 }
 

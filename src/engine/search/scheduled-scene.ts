@@ -8,7 +8,7 @@ import { namesOf } from '../participants.ts';
 import type { Stage } from '../stage.ts';
 import { placeOf, watchFor } from './moment.ts';
 import { playInOrder } from './ordering.ts';
-import { boundaryOf, isCommandOf, type Place } from './place.ts';
+import { boundaryOf, isCommandOf } from './place.ts';
 import { randomFrom } from './random.ts';
 import { faultOf, isLoss, type PlannedFault, type Schedule } from './schedule.ts';
 import type { Workload } from './workload.ts';
@@ -174,20 +174,23 @@ class Placing {
   }
 
   /** Resolves when the last of so many replies is held; each before it has gone with its connection. */
-  async #lose({ target: link, from }: PlannedFault, replies: number, lasts: () => boolean): Promise<void> {
+  async #lose({ target: link, from: { at } }: PlannedFault, replies: number, lasts: () => boolean): Promise<void> {
     // The process may be at other work, too, whose replies come first.
-    await (from.at ? this.#stage.answered(await this.#sent(from.at)) : this.#stage.held(link));
+    await (at ? this.#stage.answered(await this.#sent((one) => isCommandOf(at, one))) : this.#stage.held(link));
     for (let lost = 1; lost < replies && !this.#over && lasts(); lost++) {
+      // A client connects again by itself. Were the server's greeting lost before the code asks again, the code would not notice.
+      const askedAgain = this.#sent(({ process, service }) => `${process}>${service}` === link);
       await this.#stage.fault('sever', link);
+      await askedAgain;
       await this.#stage.held(link);
     }
   }
 
-  /** Resolves with the next command that is sent at a place. */
-  #sent(place: Place): Promise<Unrecorded<Invoke>> {
+  /** Resolves with the next such command that is sent. */
+  #sent(isIt: (command: Unrecorded<Invoke>) => boolean): Promise<Unrecorded<Invoke>> {
     return new Promise((resolve) => {
       const watch = (event: Unrecorded): void => {
-        if (event.type !== 'invoke' || !isCommandOf(place, event)) return;
+        if (event.type !== 'invoke' || !isIt(event)) return;
         this.#watching.delete(watch);
         resolve(event);
       };

@@ -47,8 +47,13 @@ describe('a scene with a debugger', function () {
   });
 
   it('pauses one client at its breakpoints: its rivals go on, and what it then does does its damage', async () => {
-    const code = wrongLock.replace('const lock', 'let loaded = true;\n$&');
-    const [window, panel, page] = await withBreakpoints(code, 'let loaded', 'redis.del');
+    // Whenever it is let go, A deletes early in a rival's lease: between two holders its DEL would do no harm.
+    const aims = `const isLate = name === 'A';
+    while (isLate && (await redis.pttl(key)) < 1200) await pause(10);`;
+    const code = wrongLock
+      .replace('const lock', 'let loaded = true;\n$&')
+      .replace('await redis.del', `${aims}\n    $&`);
+    const [window, panel, page] = await withBreakpoints(code, 'let loaded', 'const isLate');
     const server = await theServer();
     await debug(window, panel, 2, 'A');
     // Where the file is loaded.
@@ -59,7 +64,7 @@ describe('a scene with a debugger', function () {
     await stands(window);
     await window.screenshot('breakpoint');
     assert.equal(server.clients().length, 3);
-    // C has just got the lock: it works for 1.2 s, and B waits for it.
+    // Its rivals take turns meanwhile.
     const owner = page.locator('.says .holder .chip-html');
     await owner.getByText('B').waitFor();
     await owner.getByText('C').waitFor();

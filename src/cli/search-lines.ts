@@ -1,5 +1,5 @@
 /** What came of a search, for a terminal and for a program. */
-import { placeWords, type TriedPlace, tallyOf, trialWords, wayWords } from '../protocol/places.ts';
+import { isTriedEverywhere, placeWords, type TriedPlace, trialWords, wayWords } from '../protocol/places.ts';
 import { type SearchResult, searchSummary } from '../protocol/search.ts';
 import { language } from './usage.ts';
 
@@ -65,7 +65,7 @@ function plainLines(result: SearchResult): string {
   const seed = `    --seed ${result.seed}\n`;
   const summary = searchSummary(result)[language];
   const map = mapOf(result.places);
-  const isOver = tallyOf(result.places ?? []).untried === 0;
+  const isOver = isTriedEverywhere(result.places ?? []);
   if (!result.found) return `${isOver ? '✓' : '?'} ${summary}\n${map}${seed}`;
   const { verdict, file } = result;
   const cause = verdict.cause ? `    ${verdict.cause[language]}\n` : '';

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
 import type { SourceLine } from '../protocol/history.ts';
-import { tallyOf, trialNames } from '../protocol/places.ts';
+import { isTriedEverywhere, trialNames } from '../protocol/places.ts';
 import type { SearchResult } from '../protocol/search.ts';
 import { brokenScene, searchSeconds, searchSummary } from '../protocol/search.ts';
 import type { Actions, Parts, Target } from './actions.ts';
@@ -50,9 +50,7 @@ export async function breakMyCode(
   if (own.mine !== undefined) parts.faultMap.show(own.mine, places ?? [], blamedBy(result));
   if (result.found) await actions.noteHistory(result.file);
   tell(result, parts);
-  const { unknown, untried } = tallyOf(places ?? []);
-  // What proved nothing has not held.
-  return { lab, held: !found && places !== undefined && unknown + untried === 0 };
+  return { lab, held: !found && places !== undefined && isTriedEverywhere(places) };
 }
 
 const trialArgument = v.object({ place: v.number(), trial: v.picklist(trialNames) });

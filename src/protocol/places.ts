@@ -62,6 +62,17 @@ export function tallyOf(places: readonly TriedPlace[]): {
   };
 }
 
+/** The places at which nothing has struck: the code came by once, and took another way in every trial. */
+export function unstruckOf(places: readonly TriedPlace[]): readonly TriedPlace[] {
+  return places.filter(({ trials }) => trials.every(({ outcome }) => outcome === 'unreached'));
+}
+
+/** Whether every place was tried, as an exercise needs it. What has proved nothing has not held. */
+export function isTriedEverywhere(places: readonly TriedPlace[]): boolean {
+  const { unknown, untried } = tallyOf(places);
+  return unknown + untried + unstruckOf(places).length === 0;
+}
+
 /** What befalls the process in a trial, in a few words that follow its name. */
 export const trialWords: Readonly<Record<TrialName, Text>> = {
   dies: text('dies', '宕机'),

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import type { SceneInfo } from './catalogue.ts';
 import { verdict } from './history.ts';
-import { kindsOf, type TriedPlace, tallyOf, triedPlace } from './places.ts';
+import { kindsOf, placeWords, type TriedPlace, tallyOf, triedPlace, unstruckOf } from './places.ts';
 import { type Text, text } from './text.ts';
 
 const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
@@ -94,6 +94,15 @@ function heldAt(places: readonly TriedPlace[], { tries, orders }: SearchResult, 
     return text(
       `Nothing broke it so far: ${done} of ${trials} trials at ${where} were over after ${seconds} s. Not yet tried everywhere: ${left.en}. Give it more time for the rest.`,
       `目前还没有攻破：两条命令之间共 ${count} 处、${trials} 项试验，${seconds} 秒内做完了 ${done} 项。还没试完的有：${left['zh-cn']}。时间给长一些，才能试完。`,
+    );
+  }
+  const [unstruck, ...more] = unstruckOf(places);
+  if (unstruck) {
+    const { en, 'zh-cn': zh } = placeWords(unstruck);
+    const others = more.length > 0 ? text(` and ${more.length} more`, `等 ${more.length + 1} 处`) : text('', '');
+    return text(
+      `Nothing broke it so far, but not all ${where} were tried: '${en}'${others.en} did not come up again when a fault was waiting there. That is a matter of timing; search once more.`,
+      `目前还没有攻破，但两条命令之间的 ${count} 处没有试全：故障等在“${zh}”${others['zh-cn']}时，代码没有再经过那里。这取决于时机，请再搜索一次。`,
     );
   }
   const kinds = kindsOf(all);

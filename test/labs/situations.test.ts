@@ -284,6 +284,17 @@ describe('a moment that no scene makes', function () {
     assert.ok(afterGet === 'broke' || afterGet === 'holds', afterGet);
   });
 
+  it('strikes between the commands that are sent only when Redis does not know a script', async () => {
+    const lab = narrowed(labOf('redis-lock'), 'dies');
+    assert.ok(lab.search?.trials);
+    const trials = { ...lab.search.trials, visited: [{ process: 'A', during: ['release'] }] };
+    const answer = 'searched/does-without-its-script';
+    const { places = [] } = await searched({ ...lab, search: { ...lab.search, trials } }, answer);
+    const afterGet = places.find(({ command }) => command === 'GET');
+    assert.equal(afterGet?.behind?.en, 'redis has just restarted, and knows no script.');
+    assert.deepEqual(afterGet.trials, [{ name: 'dies', outcome: 'holds' }]);
+  });
+
   it('is no blame for a receiver that crashes of a broken connection: it is started again', async () => {
     const lab = narrowed(labOf('local-message-table'), 'answer-lost');
     assert.ok(lab.search?.trials);

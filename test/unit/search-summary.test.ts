@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
-import { type TriedPlace, trialNames } from '../../src/protocol/places.ts';
+import { isTriedEverywhere, type TriedPlace, trialNames } from '../../src/protocol/places.ts';
 import { searchSummary } from '../../src/protocol/search.ts';
 
 type Outcome = TriedPlace['trials'][number]['outcome'];
 
-/** What is said of a search that found nothing, after trials with these outcomes at one place. */
-function saidOf(...outcomes: Outcome[]): string {
+/** One place, with trials that had these outcomes. */
+function placeWith(...outcomes: Outcome[]): TriedPlace[] {
   const trials = outcomes.map((outcome, i) => ({ name: trialNames[i] ?? 'dies', outcome }));
-  const places: TriedPlace[] = [{ process: 'A', during: 'release', side: 'after', command: 'GET', trials }];
-  return searchSummary({ found: false, seed: 1, tries: 10, ms: 60_000, places }).en;
+  return [{ process: 'A', during: 'release', side: 'after', command: 'GET', trials }];
+}
+
+function saidOf(...outcomes: Outcome[]): string {
+  return searchSummary({ found: false, seed: 1, tries: 10, ms: 60_000, places: placeWith(...outcomes) }).en;
 }
 
 describe('what is said of a search that found nothing', () => {
@@ -25,5 +28,18 @@ describe('what is said of a search that found nothing', () => {
       saidOf('holds', 'untried', 'untried', 'untried'),
       /^Nothing broke it so far: 1 of 4 trials .* everywhere: pause and a lost answer\./,
     );
+  });
+
+  it('names a place at which nothing has struck', () => {
+    assert.match(saidOf('unreached', 'unreached'), /^Nothing broke it so far, .* 'release, after GET' did not come up/);
+  });
+});
+
+describe('every place was tried', () => {
+  it('when all trials are over, and a fault has struck at each', () => {
+    assert.ok(isTriedEverywhere([...placeWith('holds', 'unreached'), ...placeWith('holds')]));
+    for (const open of ['unreached', 'unknown', 'untried'] as const) {
+      assert.ok(!isTriedEverywhere([...placeWith('holds'), ...placeWith(open)]), open);
+    }
   });
 });

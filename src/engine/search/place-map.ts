@@ -5,6 +5,7 @@ import type { SearchResult } from '../../protocol/search.ts';
 import { isHarm, nameOf, type Place, placesOf } from './place.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
 import { faultOf, type PlannedFault, type Schedule } from './schedule.ts';
+import { forgettingAt, forgettingFor, isForgetting, wasIdle } from './scripts.ts';
 import { type Attempt, attemptsAt, attemptsBehind, type Trials } from './trial.ts';
 import { isBroken } from './tries.ts';
 import { inWords } from './words.ts';
@@ -16,8 +17,16 @@ interface Run {
 
 type Told = TriedPlace['trials'][number];
 
-interface Entry extends Attempt {
-  readonly schedule: Schedule;
+/** A trial that has not struck is played so many times more. */
+const retries = 5;
+
+interface Entry extends Omit<Attempt, 'behind'> {
+  /** The fault that was to lead to the place at first, and the one that is to now. */
+  readonly planned: PlannedFault | undefined;
+  behind?: PlannedFault | undefined;
+  schedule: Schedule;
+  /** It has struck a command that did nothing. */
+  idle?: boolean;
   end?: Omit<Told, 'name'>;
   /** The places that the code came by in its run. */
   passed?: readonly Place[];
@@ -29,7 +38,9 @@ export class PlaceMap {
   readonly #trials: Trials;
   /** By their names: first those of the run without faults, in the order of the code. */
   readonly #places = new Map<string, Place>();
-  #entries: Entry[] = [];
+  readonly #entries: Entry[] = [];
+  /** The places of a run whose only fault was that Redis had forgotten its scripts. */
+  #forgetful: readonly Place[] = [];
 
   constructor(trials: Trials = { visited: [], each: [] }) {
     this.#trials = trials;
@@ -39,26 +50,31 @@ export class PlaceMap {
   hear(schedule: Schedule, run: Run): void {
     const { visited } = this.#trials;
     const entry = this.#entries.find((one) => one.schedule === schedule);
-    if (entry && (!entry.end || entry.end.outcome === 'unreached')) {
+    if (entry && (!entry.end || entry.idle || entry.end.outcome === 'unreached')) {
       entry.end = endOf(schedule.faults, run);
+      entry.idle =
+        entry.end.outcome === 'holds' && !schedule.faults.some(isForgetting) && wasIdle(entry.place, run.events);
       entry.passed = placesOf(run.events, visited);
       entry.unharmed = placesOf(beforeHarm(run.events), visited);
     }
-    const isCalm = schedule.faults.length === 0 && !schedule.order && !schedule.situation;
-    if (isCalm && this.#places.size === 0) this.#learn(placesOf(run.events, visited));
+    if (!schedule.faults.every(isForgetting) || schedule.order || schedule.situation) return;
+    if (schedule.faults.length > 0) this.#forgetful = placesOf(run.events, visited);
+    else if (this.#places.size === 0) this.#learn(placesOf(run.events, visited));
   }
 
-  /** A schedule for each trial at each place of the run without faults. */
+  /** A schedule for each trial at each place of the run without faults, and one in which Redis has forgotten the code's scripts. */
   schedules(seed: number): readonly Schedule[] {
-    return this.#plan(seed, attemptsAt([...this.#places.values()], this.#trials));
+    const places = [...this.#places.values()];
+    const faults = forgettingAt(places);
+    const forgetting = faults.length > 0 ? [{ seed: seedAt(seed, 0), faults }] : [];
+    return [...forgetting, ...this.#plan(seed, attemptsAt(places, this.#trials))];
   }
 
   /** The rounds after {@link schedules}: each is asked for when the one before is heard, and is empty once a fault has broken the code. */
   followUps(seed: number): readonly (() => readonly Schedule[])[] {
     const rounds = [
       () => [...this.#missed(seed), ...this.#behind(seed)],
-      () => this.#unreached(),
-      () => this.#led(seed),
+      ...Array.from({ length: retries }, (_, round) => () => this.#again(seed, round)),
     ];
     return rounds.map((round) => () => (this.#entries.some(({ end }) => end?.outcome === 'broke') ? [] : round()));
   }
@@ -66,7 +82,7 @@ export class PlaceMap {
   /** Each trial at the places that the run without faults happened not to come by, and another run did before its fault. */
   #missed(seed: number): readonly Schedule[] {
     const known = [...this.#places.values()];
-    const late = this.#entries.flatMap(({ unharmed = [] }) => this.#learn(unharmed));
+    const late = this.#learn([...this.#forgetful, ...this.#entries.flatMap(({ unharmed = [] }) => unharmed)]);
     // Among all, since a clock is set wrong at a process's first place only.
     const attempts = attemptsAt([...known, ...late], this.#trials).filter(({ place }) => late.includes(place));
     return this.#plan(seed, attempts);
@@ -83,27 +99,22 @@ export class PlaceMap {
     return this.#plan(seed, attempts);
   }
 
-  /** Of the trials whose run did not come by their place, which is often a matter of timing. */
-  #unreached(): readonly Schedule[] {
-    return this.#entries.flatMap(({ end, schedule }) => (end?.outcome === 'unreached' ? [schedule] : []));
-  }
-
   /**
-   * For the trials that have still not come by their place: it may be one that takes a fault, and that a run came to without only
-   * because a busy machine let a call time out. They are played behind the first fault that led there.
+   * For the trials whose run did not come by their place, which is often a matter of timing. Each time they go another way: as they
+   * were planned, or behind one of the faults that led there.
    */
-  #led(seed: number): readonly Schedule[] {
+  #again(seed: number, round: number): readonly Schedule[] {
     const leading = this.#entries.filter(({ behind, end }) => !behind && end?.outcome === 'holds');
-    const attempts = this.#entries.flatMap(({ place, trial, behind, end }) => {
-      if (behind || end?.outcome !== 'unreached') return [];
-      const has = (places: readonly Place[] = []): boolean => places.some((one) => nameOf(one) === nameOf(place));
-      const lead = leading.find(({ passed, unharmed }) => has(passed) && !has(unharmed));
-      return lead ? attemptsBehind(lead.fault, [place], this.#trials).filter((one) => one.trial === trial) : [];
+    const open = this.#entries.filter(({ end, idle }) => idle || end?.outcome === 'unreached');
+    return open.map((entry) => {
+      const has = (places: readonly Place[] = []): boolean => places.some((one) => nameOf(one) === nameOf(entry.place));
+      const leads = leading.filter(({ passed, unharmed }) => has(passed) && !has(unharmed)).map(({ fault }) => fault);
+      const others = leads.filter((lead) => lead !== entry.planned);
+      const ways = [entry.planned, ...(entry.idle ? [] : shuffled(randomFrom(seed), others))];
+      entry.behind = ways[round % ways.length];
+      entry.schedule = scheduleFor(seed, entry);
+      return entry.schedule;
     });
-    this.#entries = this.#entries.filter(
-      (entry) => !attempts.some(({ place, trial }) => place === entry.place && trial === entry.trial),
-    );
-    return this.#plan(seed, attempts);
   }
 
   /** Two trials in one run, each pair once, in an order that follows from the seed; two on the same target would undo each other. */
@@ -123,7 +134,9 @@ export class PlaceMap {
   get told(): Pick<SearchResult, 'places'> {
     const places = this.#tried().map((entries): TriedPlace => {
       const [{ place }] = entries;
-      const behind = entries.find((entry) => entry.behind)?.behind;
+      const struck = entries.filter(({ end }) => end && end.outcome !== 'unreached');
+      const ways = struck.length > 0 ? struck.map(({ behind }) => behind) : entries.map(({ planned }) => planned);
+      const behind = ways.includes(undefined) ? forgettingFor([place])[0] : ways[0];
       const { process, during, side, command, line } = place;
       const trials = entries.map(({ trial: name, end }): Told => ({ name, outcome: 'untried', ...end }));
       const more = { ...(line ? { line } : {}), ...(behind ? { behind: inWords(behind) } : {}) };
@@ -134,17 +147,11 @@ export class PlaceMap {
 
   /** Returns those that are new. */
   #learn(places: readonly Place[]): readonly Place[] {
-    const unknown = places.filter((place) => !this.#places.has(nameOf(place)));
-    for (const place of unknown) this.#places.set(nameOf(place), place);
-    return unknown;
+    return places.filter((place) => !this.#places.has(nameOf(place)) && this.#places.set(nameOf(place), place));
   }
 
   #plan(seed: number, attempts: readonly Attempt[]): readonly Schedule[] {
-    const entries = attempts.map((attempt) => {
-      const { behind, fault } = attempt;
-      // The same work in all of them, so that they differ by their faults.
-      return { ...attempt, schedule: { seed: seedAt(seed, 0), faults: behind ? [behind, fault] : [fault] } };
-    });
+    const entries = attempts.map((one) => ({ ...one, planned: one.behind, schedule: scheduleFor(seed, one) }));
     this.#entries.push(...entries);
     return entries.map(({ schedule }) => schedule);
   }
@@ -159,8 +166,15 @@ export class PlaceMap {
   }
 }
 
+/** The same work in all of them, so that they differ by their faults. */
+function scheduleFor(seed: number, { place, behind, fault }: Pick<Entry, 'place' | 'behind' | 'fault'>): Schedule {
+  const forgetting = forgettingFor(behind?.from.at ? [behind.from.at, place] : [place]);
+  return { seed: seedAt(seed, 0), faults: [...forgetting, ...(behind ? [behind] : []), fault] };
+}
+
+/** No trial restarts a server: that was done before the run, to make it forget. */
 function beforeHarm(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
-  const first = events.findIndex(isHarm);
+  const first = events.findIndex((event) => isHarm(event) && !(event.type === 'fault' && event.fault === 'restart'));
   return first < 0 ? events : events.slice(0, first);
 }
 

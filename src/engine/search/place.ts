@@ -1,7 +1,7 @@
 /** The places of a client's code at which a fault can strike: before its first command, and after the reply to each. */
 import { commandName, commandPhrase } from '../../checkers/sentences.ts';
 import type { Boundary } from '../../protocol/client.ts';
-import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protocol/history.ts';
+import type { Completion, HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protocol/history.ts';
 
 /** How the command begins by which a process asks another. */
 const calling = 'call ';
@@ -19,6 +19,8 @@ export interface Place {
   readonly line?: SourceLine;
   /** The operation was over when the command was sent, as with a watchdog's renewal. */
   readonly background?: true;
+  /** The code came by only after Redis had answered NOSCRIPT. */
+  readonly scriptUnknown?: true;
 }
 
 /** Whose places are tried, and in which of its operations, and of commands to which servers; all unless it is said. */
@@ -37,7 +39,10 @@ export function placesOf(events: readonly HistoryEvent[], visited: readonly Visi
   const places = new Map<string, Place>();
   const begun = new Set<string>();
   const over = new Set<number>();
+  /** The operations in which Redis has not known a script, and the places that were passed in others. */
+  const [refused, usual] = [new Set<number | undefined>(), new Set<string>()];
   for (const event of events) {
+    if (isUnknownScript(event)) refused.add(event.parent);
     if (event.type !== 'invoke' && 'op' in event) over.add(event.op);
     if (event.type !== 'invoke' || event.service === undefined || event.parent === undefined) continue;
     const during = operations.get(event.parent)?.operation;
@@ -47,11 +52,16 @@ export function placesOf(events: readonly HistoryEvent[], visited: readonly Visi
     const before = { ...after, side: 'before' as const };
     for (const place of begun.has(operation) ? [after] : [before, after]) {
       const name = nameOf(place);
+      if (!refused.has(event.parent) || event.operation === 'redis.evalsha') usual.add(name);
       if (!places.has(name)) places.set(name, over.has(event.parent) ? { ...place, background: true } : place);
     }
     begun.add(operation);
   }
-  return [...places.values()];
+  return [...places].map(([name, place]) => (usual.has(name) ? place : { ...place, scriptUnknown: true }));
+}
+
+export function isUnknownScript(event: HistoryEvent): event is Completion {
+  return (event.type === 'fail' || event.type === 'info') && event.error?.includes('NOSCRIPT') === true;
 }
 
 /** Whether it tells of a fault; to stand between two commands is no harm. */

@@ -8,10 +8,17 @@ import type { Moment } from './moment.ts';
 import type { Place } from './place.ts';
 import type { Race, Step } from './race.ts';
 import { faultOf, type PlannedFault } from './schedule.ts';
+import { isForgetting } from './scripts.ts';
 
 /** What a fault does, when it begins and when it ends, in a sentence. */
 export function inWords(fault: PlannedFault): Text {
   if (fault.from.at) return atPlace(fault, fault.from.at);
+  if (isForgetting(fault)) {
+    return text(
+      `${fault.target} has just restarted, and knows no script.`,
+      `${fault.target} 刚刚重启，缓存的脚本都没了。`,
+    );
+  }
   const what = faults[faultOf(fault.kind)].deed(targetName(fault.target));
   if (fault.from.when === 'start' && !fault.until) return text(`${what.en}.`, spaced(`${what['zh-cn']}。`));
   const from = momentInWords(fault.from);

@@ -172,9 +172,10 @@ describe('the places of a client’s code', () => {
     map.hear(missed as Schedule, { verdict: verdict('holds'), events: run });
     map.hear(struck as Schedule, { verdict: verdict('holds'), events: [dies] });
     const outcome = () => map.told.places?.[0]?.trials.find(({ name }) => name === 'dies')?.outcome;
-    assert.deepEqual(followUp(map, 1), [missed]);
+    const again = followUp(map, 1);
+    assert.deepEqual(again, [missed]);
     assert.equal(outcome(), 'unreached');
-    map.hear(missed as Schedule, { verdict: verdict('violated'), events: [dies] });
+    map.hear(again[0] as Schedule, { verdict: verdict('violated'), events: [dies] });
     assert.equal(outcome(), 'broke');
   });
 
@@ -200,6 +201,59 @@ describe('the places of a client’s code', () => {
       [{ name: 'dies', outcome: 'holds' }],
     );
     assert.equal(map.scheduleOf(6, 'dies'), led[0]);
+  });
+
+  it('are sought behind one fault after the other that led there, until the trial strikes', () => {
+    const map = new PlaceMap(trials);
+    map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
+    const schedules = map.schedules(1);
+    const leads = schedules.filter(({ faults }) => faults[0]?.kind === 'kill').slice(0, 2);
+    for (const lead of leads) map.hear(lead, { verdict: verdict('holds'), events: [dies, ...run] });
+    map.hear(schedules.at(-1) as Schedule, { verdict: verdict('holds'), events: [] });
+    const ways = [1, 2, 3].map((round) => followUp(map, round).map(({ faults }) => faults.slice(0, -1)));
+    assert.deepEqual(new Set(ways.flat()), new Set([[], ...leads.map(({ faults }) => faults)]));
+  });
+
+  describe('where a script is called by its hash', () => {
+    const known = does('A', 'release', ['redis.evalsha', 14, ['f00d', 1]]);
+    const [asked, call, load] = does('A', 'release', ['redis.evalsha', 14, ['f00d', 1]], ['redis.eval', 16]);
+    const unknown = [
+      asked,
+      call,
+      { ...call, type: 'fail', error: 'NOSCRIPT No matching script.' },
+      load,
+    ] as HistoryEvent[];
+    const restart = 'store has just restarted, and knows no script.';
+    const wordsOf = ({ faults }: Schedule): string => faults.map((fault) => inWords(fault).en).join(' ');
+    const begun = (): [PlaceMap, readonly Schedule[]] => {
+      const map = new PlaceMap(trials);
+      map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: known });
+      return [map, map.schedules(1)];
+    };
+
+    it('are also those after NOSCRIPT, which get every trial on a server that has just restarted', () => {
+      const [map, [forgetting]] = begun();
+      assert.equal(wordsOf(forgetting as Schedule), restart);
+      map.hear(forgetting as Schedule, { verdict: verdict('holds'), events: [...unknown, ...known] });
+      const planned = followUp(map, 0).map(wordsOf);
+      assert.equal(planned.length, 3);
+      for (const words of planned) assert.match(words, /^store has just restarted, .* EVAL in release/);
+      assert.deepEqual(
+        map.told.places?.map(({ behind }) => behind?.en),
+        [undefined, undefined, restart],
+      );
+    });
+
+    it('are struck again when the server did not know the script, and so has done nothing', () => {
+      const again = (events: readonly HistoryEvent[]): string[] => {
+        const [map, schedules] = begun();
+        const death = schedules.findLast(({ faults }) => faults[0]?.kind === 'kill');
+        map.hear(death as Schedule, { verdict: verdict('holds'), events: [...events, dies] });
+        return followUp(map, 1).map(wordsOf);
+      };
+      assert.deepEqual(again(unknown), ['A dies after EVALSHA in release.']);
+      assert.deepEqual(again(known), []);
+    });
   });
 
   it('have what came of each trial, also of those for which no time was left', () => {

@@ -1,4 +1,5 @@
 /** What a command of the history means, where that is the same for every lab. */
+import type { Completion, HistoryEvent } from './history.ts';
 
 const preparing: ReadonlySet<string> = new Set(
   ['subscribe', 'psubscribe', 'ssubscribe', 'script', 'function', 'client', 'time', 'ping'].map(
@@ -32,4 +33,14 @@ export function effectOf(operation: string, words: string): 'none' | 'reads' | '
   if (!operation.endsWith('.query')) return reading.test(operation) ? 'reads' : 'writes';
   if (/^\s*begin\s*$/i.test(words)) return 'none';
   return verbOf(words) === 'SELECT' && !/[(;…]|\b(for|into|lock)\b/i.test(words) ? 'reads' : 'writes';
+}
+
+/** Whether a command calls a script by its hash, and so counts on the server to know it. */
+export function isCallByHash(operation: string): boolean {
+  return operation === 'redis.evalsha';
+}
+
+/** Whether a server has refused a command since it does not know the script. */
+export function isUnknownScript(event: HistoryEvent): event is Completion {
+  return (event.type === 'fail' || event.type === 'info') && event.error?.includes('NOSCRIPT') === true;
 }

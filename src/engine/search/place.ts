@@ -1,7 +1,8 @@
 /** The places of a client's code at which a fault can strike: before its first command, and after the reply to each. */
 import { commandName, commandPhrase } from '../../checkers/sentences.ts';
 import type { Boundary } from '../../protocol/client.ts';
-import type { Completion, HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protocol/history.ts';
+import { isCallByHash, isUnknownScript } from '../../protocol/commands.ts';
+import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protocol/history.ts';
 
 /** How the command begins by which a process asks another. */
 const calling = 'call ';
@@ -52,16 +53,12 @@ export function placesOf(events: readonly HistoryEvent[], visited: readonly Visi
     const before = { ...after, side: 'before' as const };
     for (const place of begun.has(operation) ? [after] : [before, after]) {
       const name = nameOf(place);
-      if (!refused.has(event.parent) || event.operation === 'redis.evalsha') usual.add(name);
+      if (!refused.has(event.parent) || isCallByHash(event.operation)) usual.add(name);
       if (!places.has(name)) places.set(name, over.has(event.parent) ? { ...place, background: true } : place);
     }
     begun.add(operation);
   }
   return [...places].map(([name, place]) => (usual.has(name) ? place : { ...place, scriptUnknown: true }));
-}
-
-export function isUnknownScript(event: HistoryEvent): event is Completion {
-  return (event.type === 'fail' || event.type === 'info') && event.error?.includes('NOSCRIPT') === true;
 }
 
 /** Whether it tells of a fault; to stand between two commands is no harm. */

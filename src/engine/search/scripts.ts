@@ -2,15 +2,14 @@
  * Redis keeps scripts from run to run, until it restarts. Code that calls one by its hash so has two ways, and which of them a run
  * takes would depend on the runs before it.
  */
+import { isCallByHash, isUnknownScript } from '../../protocol/commands.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
-import { isCommandOf, isUnknownScript, type Place } from './place.ts';
+import { isCommandOf, type Place } from './place.ts';
 import type { PlannedFault } from './schedule.ts';
-
-const byHash = ({ operation }: Place): boolean => operation === 'redis.evalsha';
 
 /** The restarts, before anything is asked for, that show what the code does when its scripts are gone. */
 export function forgettingAt(places: readonly Place[]): readonly PlannedFault[] {
-  return restartsOf(places.filter(byHash));
+  return restartsOf(places.filter(({ operation }) => isCallByHash(operation)));
 }
 
 /** The restarts without which the code would not come to these places. */
@@ -24,7 +23,7 @@ export function isForgetting({ kind, from }: PlannedFault): boolean {
 
 /** Whether a fault at this place has struck a call that did nothing, since the server had yet to learn the script. */
 export function wasIdle(place: Place, events: readonly HistoryEvent[]): boolean {
-  if (!byHash(place)) return false;
+  if (!isCallByHash(place.operation)) return false;
   const calls = events.filter((event) => event.type === 'invoke');
   const hashOf = (op: number | undefined): unknown => [calls.find((call) => call.op === op)?.value].flat()[0];
   const during = (op: number | undefined): boolean => calls.find((call) => call.op === op)?.operation === place.during;

@@ -8,10 +8,10 @@ import type { Peers, Program } from '../program.ts';
 /**
  * Configuration of a Redis of ours, in its own process or in a container. The password is in the file, since arguments can
  * be read by every user of the machine. Everything is appended to a file before it is answered, so that a kill loses
- * nothing; how much a crash of the whole machine may lose is left at Redis's default of a second.
+ * nothing. It is not forced to disk: with `everysec` Redis answers first and appends later while a busy disk holds up its fsync.
  */
 export function redisConfiguration(settings: Record<string, string>): string {
-  const all = { save: '""', appendonly: 'yes', appendfsync: 'everysec', daemonize: 'no', ...settings };
+  const all = { save: '""', appendonly: 'yes', appendfsync: 'no', daemonize: 'no', ...settings };
   return `${Object.entries(all)
     .map(([name, value]) => `${name} ${value}`)
     .join('\n')}\n`;

@@ -31,6 +31,7 @@ export const storyEn = {
   looksAgain: (who: string) => `${who} is woken, looks at the queue again, and waits on`,
   wakes: (n: number) => (n === 1 ? 'One waiter is woken' : `${n} waiters are woken`),
   say: (words: Text) => words.en,
+  atBreakpoint: (who: string) => `${who} waits at a breakpoint`,
   /** It was started again. */
   isBack: (who: string) => `${who} is back`,
   sends: (who: string, command: string, to: string) => `${who} sends ${command} to ${to}`,

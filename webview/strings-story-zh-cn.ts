@@ -25,6 +25,7 @@ export const storyZhCn: StoryWords = {
   looksAgain: (who) => `${who} 被唤醒，重新看了一遍队列，继续等`,
   wakes: (n) => `${n} 个等待者被唤醒`,
   say: (words) => words['zh-cn'],
+  atBreakpoint: (who) => `${who} 停在断点处`,
   isBack: (who) => `${who} 重新上线`,
   sends: (who, command, to) => `${who} 向 ${to} 发送 ${command}`,
   hearsNothing: (who, command, from, id) => `${who} 没收到 ${from} 对 ${command} 的回复${about(id)}`,

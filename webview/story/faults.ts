@@ -110,6 +110,6 @@ function beatOf(model: RunModel, group: readonly Stretch[]): Beat {
     weight,
     who: [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,
-    tell: (t) => t.say(words),
+    tell: (t) => (kind === 'pause' && target === model.header.debugged ? t.atBreakpoint(target) : t.say(words)),
   };
 }

@@ -120,7 +120,7 @@ export class PlaceMap {
   /** Two trials in one run, each pair once, in an order that follows from the seed; two on the same target would undo each other. */
   *pairs(seed: number): Generator<Schedule, void> {
     const random = randomFrom(seed);
-    const faults = this.#entries.flatMap(({ fault, behind }) => (behind ? [] : [fault]));
+    const faults = this.#entries.flatMap(({ fault, planned }) => (planned ? [] : [fault]));
     const all = faults.flatMap((a, i) => faults.slice(i + 1).flatMap((b) => (a.target === b.target ? [] : [[a, b]])));
     for (const pair of shuffled(random, all)) yield { seed: seedAt(seed, 0), faults: pair };
   }
@@ -147,7 +147,9 @@ export class PlaceMap {
 
   /** Returns those that are new. */
   #learn(places: readonly Place[]): readonly Place[] {
-    return places.filter((place) => !this.#places.has(nameOf(place)) && this.#places.set(nameOf(place), place));
+    const known = this.#places.size;
+    for (const place of places) if (!this.#places.has(nameOf(place))) this.#places.set(nameOf(place), place);
+    return [...this.#places.values()].slice(known);
   }
 
   #plan(seed: number, attempts: readonly Attempt[]): readonly Schedule[] {

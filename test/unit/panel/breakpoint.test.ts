@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { eventText } from '../../../webview/event-text.ts';
 import { factsOf, refs } from '../../../webview/facts.ts';
 import { RunModel } from '../../../webview/model.ts';
+import { faultBeats } from '../../../webview/story/faults.ts';
 import { stringsOf } from '../../../webview/strings.ts';
 import { oneAtATime } from '../../support/histories.ts';
 
@@ -22,6 +23,15 @@ describe('a client with a debugger', () => {
       assert.ok(eventText(paused('A'), t, pause).includes(words));
       assert.ok(factsOf(paused('A'), t, refs.frozen('A', 0))?.title.includes(words));
     }
+  });
+
+  it('waits at its breakpoint in the story, too, which a freeze does not', () => {
+    const told = (debugged: string, language: 'en' | 'zh-cn'): string[] =>
+      faultBeats(paused(debugged)).map(({ tell }) => tell(stringsOf(language).story));
+    assert.deepEqual(
+      [told('A', 'en'), told('A', 'zh-cn'), told('B', 'en')],
+      [['A waits at a breakpoint'], ['A 停在断点处'], ['A stands still']],
+    );
   });
 
   it('is none of the others, which only stand still', () => {

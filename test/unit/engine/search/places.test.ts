@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { boundaryOf, type Place, placesOf } from '../../../../src/engine/search/place.ts';
 import { PlaceMap } from '../../../../src/engine/search/place-map.ts';
-import type { Schedule } from '../../../../src/engine/search/schedule.ts';
+import type { PlannedFault, Schedule } from '../../../../src/engine/search/schedule.ts';
 import { attemptsAt, type Trials } from '../../../../src/engine/search/trial.ts';
 import { inWords } from '../../../../src/engine/search/words.ts';
 import type { HistoryEvent, Verdict } from '../../../../src/protocol/history.ts';
@@ -201,6 +201,8 @@ describe('the places of a client’s code', () => {
       [{ name: 'dies', outcome: 'holds' }],
     );
     assert.equal(map.scheduleOf(6, 'dies'), led[0]);
+    const paired = [...map.pairs(1)].flatMap(({ faults }) => faults);
+    assert.ok(paired.includes(missed.faults[0] as PlannedFault), 'the trial is still one of the pairs');
   });
 
   it('are sought behind one fault after the other that led there, until the trial strikes', () => {

@@ -1,13 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import type { LockFactory } from 'distributed-lab';
 
+// 0 says that it is ours. PTTL says 0, too, in the last millisecond of another's lease.
 const take = `
 local holder = redis.call('get', KEYS[1])
 if not holder or holder == ARGV[1] then
   redis.call('set', KEYS[1], ARGV[1], 'PX', ARGV[2])
   return 0
 end
-return redis.call('pttl', KEYS[1])`;
+return math.max(1, redis.call('pttl', KEYS[1]))`;
 const giveBack = `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0`;
 
 /** Redis says how long the lease has yet to run, and whoever waits looks again then, or after 100 ms. */

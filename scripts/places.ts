@@ -50,6 +50,7 @@ function linesOf(file: string, result: SearchResult, isWrong: boolean): string {
     `${sign} ${basename(file)}: ${came} after ${tries} tries in ${Math.round(ms / 1000)} s; ${places.length} places, ${trials} trials${odd.join('')}${ordered}`,
   ];
   if (result.found) lines.push(`${result.verdict.sentence.en} ${result.shrunk.map(({ en }) => en).join(' ')}`);
+  else lines.push(...(result.untriedSituations ?? []).map(({ en }) => `Not tried: ${en}`));
   for (const place of places) {
     for (const { name, outcome, sentence } of place.trials) {
       if (outcome === 'holds' || outcome === 'untried') continue;

@@ -19,7 +19,10 @@ function jsonLine(about: object, result: SearchResult): string {
     orders,
     ...(result.places ? { places: placesOf(result.places) } : {}),
   };
-  if (!result.found) return `${JSON.stringify(common)}\n`;
+  if (!result.found) {
+    const untriedSituations = result.untriedSituations?.map((words) => words[language]);
+    return `${JSON.stringify({ ...common, untriedSituations })}\n`;
+  }
   const { verdict, shrunk, faults, playbacks, file } = result;
   const line = {
     ...common,

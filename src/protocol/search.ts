@@ -38,7 +38,12 @@ const common = {
 };
 
 export const searchResult = v.variant('found', [
-  v.object({ found: v.literal(false), ...common }),
+  v.object({
+    found: v.literal(false),
+    ...common,
+    /** Those of the lab's situations that no run has brought about, in words; absent where there is none. */
+    untriedSituations: v.optional(v.array(bilingual)),
+  }),
   v.object({
     found: v.literal(true),
     ...common,
@@ -60,7 +65,15 @@ export type SearchResult = v.InferOutput<typeof searchResult>;
 export function searchSummary(result: SearchResult): Text {
   const { tries } = result;
   const seconds = Math.round(result.ms / 1000);
-  if (!result.found) return result.places ? heldAt(result.places, result, seconds) : heldAgainst(tries, seconds);
+  if (!result.found) {
+    const held = result.places ? heldAt(result.places, result, seconds) : heldAgainst(tries, seconds);
+    const left = result.untriedSituations;
+    if (!left) return held;
+    return text(
+      `${held.en} Not tried, since no run came to it: ${join(left, 'en')}`,
+      `${held['zh-cn']}下面的情形没能跑出来，不算试过：${join(left, 'zh-cn')}`,
+    );
+  }
   const { verdict, shrunk, playbacks } = result;
   const en = shrunk.length === 0 ? 'It breaks without any fault.' : `This is enough: ${join(shrunk, 'en')}`;
   const zh = shrunk.length === 0 ? '不加任何故障就会出错。' : `只需：${join(shrunk, 'zh-cn')}`;

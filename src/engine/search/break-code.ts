@@ -12,6 +12,7 @@ import type { PlaceMap } from './place-map.ts';
 import type { Schedule } from './schedule.ts';
 import { frugalScene, scheduledScene } from './scheduled-scene.ts';
 import { search } from './search.ts';
+import type { Situation } from './situation.ts';
 import { isBroken, type Room } from './tries.ts';
 import { inWords, orderInWords } from './words.ts';
 import type { Workload } from './workload.ts';
@@ -63,6 +64,7 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
   const broke = new Map<Verdict, Evidence>();
   const orders = workload.race && new OrderMap(workload.race);
   const situations = (workload.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
+  const untried = new Set(workload.situations);
   const outcome = await search({
     faults: workload.faults,
     rounds: [() => [...situations, ...map.schedules(seed)], ...map.followUps(seed)],
@@ -80,6 +82,7 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
       // A run that was ended has tried nothing.
       ends.throwIfAborted();
       if (isBroken(tried.verdict)) broke.set(tried.verdict, tried);
+      if (schedule.situation && cameAbout(schedule.situation, tried)) untried.delete(schedule.situation);
       map.hear(schedule, tried);
       orders?.hear(schedule, tried);
       return tried.verdict;
@@ -88,7 +91,10 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
   const ms = Math.round(outcome.ms);
   const evidence = outcome.found ? broke.get(outcome.verdict) : undefined;
   const common = { seed, ms, ...map.told, ...orders?.told };
-  if (!outcome.found || !evidence) return { found: false, tries: outcome.tries, ...common };
+  if (!outcome.found || !evidence) {
+    const left = untried.size > 0 ? { untriedSituations: [...untried].map(({ words }) => words) } : {};
+    return { found: false, tries: outcome.tries, ...common, ...left };
+  }
   const { tries, schedule, shrunk } = outcome;
   return {
     ...{ found: true, tries, ...common },
@@ -104,6 +110,10 @@ async function triedOut({ workload, tryOut }: BreakOptions, schedule: Schedule, 
   const tried = await tryOut(scene, ends, 'beside-others');
   const isMissed = !ends.aborted && !isBroken(tried.verdict) && schedule.situation?.missed?.(tried.events);
   return isMissed ? tryOut(scene, ends, 'alone') : tried;
+}
+
+function cameAbout({ missed }: Situation, { verdict, events }: Evidence): boolean {
+  return verdict.outcome !== 'aborted' && !missed?.(events);
 }
 
 function wordsOf({ faults, order, situation }: Schedule, { race }: Workload, { events }: Evidence): Text[] {

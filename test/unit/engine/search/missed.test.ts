@@ -6,6 +6,8 @@ import { labs } from '../../../../src/labs/index.ts';
 import { standing } from '../../../../src/labs/registry.ts';
 import { moved } from '../../../../src/labs/registry-scenes.ts';
 import type { HistoryEvent } from '../../../../src/protocol/history.ts';
+import { searchSummary } from '../../../../src/protocol/search.ts';
+import type { Text } from '../../../../src/protocol/text.ts';
 
 const consul = labs.find(({ id }) => id === 'cap-consul')?.search ?? assert.fail();
 const twoLeaders = consul.situations?.[0] ?? assert.fail();
@@ -23,10 +25,10 @@ function steppingDownAt(ms: number): HistoryEvent[] {
   return events.map((one) => ({ ...one, time: one.time * 1e6 })).sort((a, b) => a.time - b.time) as HistoryEvent[];
 }
 
-/** In which company a search plays, where the old leader steps down at that time in every run. */
-async function companiesWith(ms: number): Promise<Company[]> {
+/** In which company a search plays and what it says, where the old leader steps down at that time in every run. */
+async function searchedWith(ms: number, outcome = 'holds'): Promise<{ companies: Company[]; said: Text }> {
   const companies: Company[] = [];
-  await breakCode({
+  const result = await breakCode({
     workload: { ...consul, situations: [twoLeaders] },
     ...{ seed: 1, seconds: 60, extent: 'brief', signal: new AbortController().signal, map: new PlaceMap() },
     room: { width: 1, widened: () => new Promise(() => {}) },
@@ -36,20 +38,28 @@ async function companiesWith(ms: number): Promise<Company[]> {
     keep: () => assert.fail(),
     async tryOut(_scene, _signal, company) {
       companies.push(company);
-      return { verdict: { outcome: 'holds' }, events: steppingDownAt(ms) } as unknown as Evidence;
+      return { verdict: { outcome, reason: 'scene-stuck' }, events: steppingDownAt(ms) } as unknown as Evidence;
     },
   });
-  return companies;
+  return { companies, said: searchSummary(result) };
 }
 
 describe('the moment in which a Consul has two leaders', () => {
   it('is played once when the old leader was asked in time', async () => {
-    assert.deepEqual(await companiesWith(600), ['beside-others', 'beside-others']);
+    assert.deepEqual((await searchedWith(600)).companies, ['beside-others', 'beside-others']);
   });
 
   it('is played once more, alone, when it had stepped down or was about to', async () => {
     for (const ms of [5, 25, 80]) {
-      assert.deepEqual(await companiesWith(ms), ['beside-others', 'beside-others', 'alone']);
+      assert.deepEqual((await searchedWith(ms)).companies, ['beside-others', 'beside-others', 'alone']);
     }
+  });
+
+  it('is said to be untried when no run was in time, or none came to its end', async () => {
+    for (const { said } of [await searchedWith(25), await searchedWith(600, 'aborted')]) {
+      assert.ok(said.en.endsWith(`Not tried, since no run came to it: ${twoLeaders.words.en}`), said.en);
+      assert.ok(said['zh-cn'].endsWith(twoLeaders.words['zh-cn']));
+    }
+    assert.doesNotMatch((await searchedWith(600)).said.en, /Not tried/);
   });
 });

@@ -295,6 +295,16 @@ describe('a moment that no scene makes', function () {
     assert.deepEqual(afterGet.trials, [{ name: 'dies', outcome: 'holds' }]);
   });
 
+  it('strikes a check on the way that it takes when its transaction is still open', async () => {
+    const lab = narrowed(labOf('reliable-message'), 'dies');
+    assert.ok(lab.search?.trials);
+    const isBack = ({ command }: Pick<Place, 'command'>): boolean => command === 'ROLLBACK';
+    const each = lab.search.trials.each.map((trial) => ({ ...trial, tells: isBack }));
+    const search = { ...lab.search, trials: { visited: [{ process: 'order-service', during: ['check'] }], each } };
+    const { places = [] } = await searched({ ...lab, search }, 'right/denies-and-reads-at-once');
+    assert.deepEqual(places.find(isBack)?.trials, [{ name: 'dies', outcome: 'holds' }]);
+  });
+
   it('is no blame for a receiver that crashes of a broken connection: it is started again', async () => {
     const lab = narrowed(labOf('local-message-table'), 'answer-lost');
     assert.ok(lab.search?.trials);

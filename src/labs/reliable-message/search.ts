@@ -7,7 +7,7 @@ import { operationsOf } from '../../checkers/operations.ts';
 import type { Where } from '../../engine/crash-point.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Workload } from '../../engine/search/workload.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
@@ -90,15 +90,31 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
     },
     play: (stage) =>
       settling(stage, async (floor, attendance) => {
-        for (const one of [order(1), order(2)]) {
+        for (const begin of [() => begun(floor), () => checkedWhileOpen(stage, floor)]) {
           await attendance.back();
-          const ordering = floor.ask(one);
-          await ordering.sent('orders').catch(() => {});
+          const ordering = await begin();
           await attendance.carryOut(() => floor.checkBack(checks));
           await over(ordering);
         }
       }),
   };
+}
+
+/** The first order, once it has come to its database. */
+async function begun(floor: MessageFloor): Promise<Operation> {
+  const ordering = floor.ask(order(1));
+  await ordering.sent('orders').catch(() => {});
+  return ordering;
+}
+
+/** The second, whose transaction stands still through a check: the way that a check takes then would else be struck only by luck. */
+async function checkedWhileOpen(stage: Stage, floor: MessageFloor): Promise<Operation> {
+  const slow = await stage.crashPoint('order-service', { side: 'before', ...writing });
+  const ordering = floor.ask(order(2));
+  if (await slow.reached(ordering)) await over(floor.checkBack(1));
+  slow.letGo();
+  await over(stage.client('message-broker').ask('resume', {}));
+  return ordering;
 }
 
 /** @param last where its process dies, once it has gone on */

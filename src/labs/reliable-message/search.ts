@@ -12,7 +12,7 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
 import { askedAtOnce, commitUnheard, unheard } from '../situations.ts';
-import { order, ordered, withdrawn } from '../withdrawals.ts';
+import { type Order, order, ordered, withdrawn } from '../withdrawals.ts';
 import { MessageFloor } from './floor.ts';
 import { halfIn, halvesOf, isSent } from './halves.ts';
 import { judge } from './judge.ts';
@@ -20,8 +20,8 @@ import { judge } from './judge.ts';
 /** So often it is asked for what is open before that is taken for left: more often than a schedule has faults, and for longer. */
 const tries = 3;
 const checks = 60;
-/** As many boundaries as a producer has with two orders and their checks. */
-const boundaries = 30;
+/** As many boundaries as a producer has with three orders and their checks. */
+const boundaries = 45;
 
 const faults: readonly FaultRange[] = [
   ...faultsOn('order-service', { boundaries, links: ['orders', 'message-broker'] }),
@@ -90,9 +90,10 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
     },
     play: (stage) =>
       settling(stage, async (floor, attendance) => {
-        for (const begin of [() => begun(floor), () => checkedWhileOpen(stage, floor)]) {
+        // A fault may end the first and a check deny the last: without the second, nothing would be left to judge.
+        for (const [i, begin] of [begun, begun, checkedWhileOpen].entries()) {
           await attendance.back();
-          const ordering = await begin();
+          const ordering = await begin(floor, order(i + 1), stage);
           await attendance.carryOut(() => floor.checkBack(checks));
           await over(ordering);
         }
@@ -100,17 +101,17 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
   };
 }
 
-/** The first order, once it has come to its database. */
-async function begun(floor: MessageFloor): Promise<Operation> {
-  const ordering = floor.ask(order(1));
+/** An order, once it has come to its database. */
+async function begun(floor: MessageFloor, one: Order): Promise<Operation> {
+  const ordering = floor.ask(one);
   await ordering.sent('orders').catch(() => {});
   return ordering;
 }
 
-/** The second, whose transaction stands still through a check: the way that a check takes then would else be struck only by luck. */
-async function checkedWhileOpen(stage: Stage, floor: MessageFloor): Promise<Operation> {
+/** An order whose transaction has stood still through a check: the way that a check takes then would else be struck only by luck. */
+async function checkedWhileOpen(floor: MessageFloor, one: Order, stage: Stage): Promise<Operation> {
   const slow = await stage.crashPoint('order-service', { side: 'before', ...writing });
-  const ordering = floor.ask(order(2));
+  const ordering = floor.ask(one);
   if (await slow.reached(ordering)) await over(floor.checkBack(1));
   slow.letGo();
   await over(stage.client('message-broker').ask('resume', {}));

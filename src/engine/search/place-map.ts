@@ -17,8 +17,8 @@ interface Run {
 
 type Told = TriedPlace['trials'][number];
 
-/** A trial that has not struck is played so many times more. */
-const retries = 5;
+/** A trial is played so many times more when it has not struck, and when it has proved nothing. */
+const retries = { unreached: 5, unknown: 2 } as const;
 
 interface Entry extends Omit<Attempt, 'behind'> {
   /** The fault that was to lead to the place at first, and the one that is to now. */
@@ -50,7 +50,7 @@ export class PlaceMap {
   hear(schedule: Schedule, run: Run): void {
     const { visited } = this.#trials;
     const entry = this.#entries.find((one) => one.schedule === schedule);
-    if (entry && (!entry.end || entry.idle || entry.end.outcome === 'unreached')) {
+    if (entry && (!entry.end || isOpen(entry))) {
       entry.end = endOf(schedule.faults, run);
       entry.idle =
         entry.end.outcome === 'holds' && !schedule.faults.some(isForgetting) && wasIdle(entry.place, run.events);
@@ -74,7 +74,7 @@ export class PlaceMap {
   followUps(seed: number): readonly (() => readonly Schedule[])[] {
     const rounds = [
       () => [...this.#missed(seed), ...this.#behind(seed)],
-      ...Array.from({ length: retries }, (_, round) => () => this.#again(seed, round)),
+      ...Array.from({ length: retries.unreached }, (_, round) => () => this.#again(seed, round)),
     ];
     return rounds.map((round) => () => (this.#entries.some(({ end }) => end?.outcome === 'broke') ? [] : round()));
   }
@@ -101,12 +101,12 @@ export class PlaceMap {
 
   /**
    * For the trials whose run did not come by their place, which is often a matter of timing. Each time they go another way: as they
-   * were planned, or behind one of the faults that led there.
+   * were planned, or behind one of the faults that led there. One that has proved nothing, as on a busy machine, is played as it was.
    */
   #again(seed: number, round: number): readonly Schedule[] {
     const leading = this.#entries.filter(({ behind, end }) => !behind && end?.outcome === 'holds');
-    const open = this.#entries.filter(({ end, idle }) => idle || end?.outcome === 'unreached');
-    return open.map((entry) => {
+    return this.#entries.filter(isOpen).flatMap((entry) => {
+      if (entry.end?.outcome === 'unknown') return round < retries.unknown ? entry.schedule : [];
       const has = (places: readonly Place[] = []): boolean => places.some((one) => nameOf(one) === nameOf(entry.place));
       const leads = leading.filter(({ passed, unharmed }) => has(passed) && !has(unharmed)).map(({ fault }) => fault);
       const others = leads.filter((lead) => lead !== entry.planned);
@@ -166,6 +166,11 @@ export class PlaceMap {
       return first ? [[first, ...others] as const] : [];
     });
   }
+}
+
+/** Whether it was played, and says nothing of the code yet. */
+function isOpen({ end, idle = false }: Entry): boolean {
+  return idle || end?.outcome === 'unreached' || end?.outcome === 'unknown';
 }
 
 /** The same work in all of them, so that they differ by their faults. */

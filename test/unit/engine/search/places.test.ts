@@ -179,6 +179,18 @@ describe('the places of a client’s code', () => {
     assert.equal(outcome(), 'broke');
   });
 
+  it('are tried twice more where a run has proved nothing', () => {
+    const map = new PlaceMap(trials);
+    map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });
+    const [late, never] = map.schedules(1).filter(({ faults }) => faults[0]?.kind === 'kill') as [Schedule, Schedule];
+    for (const one of [late, never]) map.hear(one, { verdict: verdict('unknown'), events: [dies] });
+    assert.deepEqual(followUp(map, 1), [late, never]);
+    map.hear(late, { verdict: verdict('holds'), events: [dies] });
+    assert.deepEqual([followUp(map, 2), followUp(map, 3)], [[never], []]);
+    const deaths = map.told.places?.map((place) => place.trials.find(({ name }) => name === 'dies')?.outcome);
+    assert.deepEqual(deaths?.slice(0, 2), ['holds', 'unknown']);
+  });
+
   it('are struck behind a fault where the run without any came by them only by chance', () => {
     const map = new PlaceMap(trials);
     map.hear({ seed: 1, faults: [] }, { verdict: verdict('holds'), events: run });

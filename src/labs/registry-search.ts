@@ -1,7 +1,9 @@
 /** The workload on which whoever asks a registry is searched for what breaks it: the service moves while a server is cut off. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Judgement } from '../checkers/judgement.ts';
+import type { Situation } from '../engine/search/situation.ts';
 import type { Workload } from '../engine/search/workload.ts';
+import { isCompletion } from '../engine/stage.ts';
 import { text } from '../protocol/text.ts';
 import { clientOf, type Registry } from './registry.ts';
 import { Ensemble } from './registry-ensemble.ts';
@@ -26,6 +28,41 @@ const excused: Judgement = {
   ),
   operations: [],
 };
+
+/** What a client has sent after its answer is waited for so long, ms: a query that watches has no end. */
+const toTrail = 1000;
+
+/** A write that is under way when its server is cut off keeps back the reads behind it, and so hides that they would be stale. */
+function cutWhileIdle(registry: Registry): Situation {
+  return {
+    words: text(
+      'A follower is cut off while its client has nothing under way. Then the service moves.',
+      '客户端手头没有任何请求时，它连的 Follower 被断开了；随后服务换了地址。',
+    ),
+    async play(stage) {
+      const clients = registry.servers.map(clientOf);
+      const underWay = new Set<number>();
+      let changed = (): void => {};
+      stage.listen((event) => {
+        if (event.type === 'invoke' && clients.includes(event.process)) underWay.add(event.op);
+        if (isCompletion(event) && underWay.delete(event.op)) changed();
+      });
+      const ensemble = await Ensemble.begin(stage, registry);
+      const idle = new Promise<void>((resolve) => {
+        changed = () => underWay.size === 0 && resolve();
+        changed();
+      });
+      await Promise.race([idle, delay(toTrail)]);
+      const [cut = '', other = ''] = ensemble.followers;
+      await stage.fault('cut', cut);
+      await ensemble.register(moved, ensemble.leader, [ensemble.leader, other]);
+      await ensemble.ask(cut);
+      await stage.heal('cut', cut);
+      await ensemble.has(cut, moved);
+      await ensemble.askUntilAnswered(cut);
+    },
+  };
+}
 
 export function registrySearch(
   registry: Registry,
@@ -72,6 +109,7 @@ export function registrySearch(
           await Promise.all([first.done, second.done]);
         },
       },
+      cutWhileIdle(registry),
     ],
     trials: trialsOn({
       processes: [client],

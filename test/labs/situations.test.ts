@@ -90,6 +90,7 @@ const further: readonly Case[] = [
     names: ['message-overtaken'],
     found: /pile up/,
   },
+  { id: 'cap', answer: 'searched/answers-before-the-majority', names: ['stale-read'], found: /nothing under way/ },
   { id: 'cap-consul', answer: 'searched/reads-by-default', names: ['stale-read'], found: /follower restarts/ },
   {
     id: 'local-message-table',

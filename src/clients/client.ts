@@ -35,13 +35,18 @@ let start: Start;
 const shared = new Int32Array(new SharedArrayBuffer(8));
 if (process.argv.includes(watched.inside)) {
   const { Worker } = process.getBuiltinModule('node:worker_threads');
-  new Worker(watchdogEntry, { workerData: { shared, descriptor: descriptors.watchdog } });
-  setInterval(() => Atomics.add(shared, 1, 1), 20);
+  new Worker(watchdogEntry, { workerData: { shared, descriptor: descriptors.watchdog } }).unref();
+  setInterval(() => Atomics.add(shared, 1, 1), 20).unref();
 } else if (process.argv.includes(watched.outside)) {
   const turn = (): unknown => writeSync(descriptors.watchdog, '.');
   turn();
-  setInterval(turn, step);
+  setInterval(turn, step).unref();
 }
+
+/** Whether code runs here that is not ours. */
+const isWatched = Object.values(watched).some((how) => process.argv.includes(how));
+/** Clients that it has had, in all runs. */
+let loads = 0;
 
 /** The clients of this process, by name: mostly one. */
 const members = new Map<string, { readonly tracer: Tracer; role: Role }>();
@@ -87,8 +92,9 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
     send,
   );
   const member = { tracer, role: {} as Role };
-  // What a file keeps outside its function is one client's own: each has the file to itself.
-  const instance = members.size === 0 ? '' : `?${encodeURIComponent(name)}`;
+  // What a file keeps outside its function is one client's own: each has the file to itself. Ours keep nothing from run to run.
+  const before = isWatched ? loads++ : members.size;
+  const instance = before === 0 ? '' : `?${before}`;
   members.set(name, member);
   try {
     prepared ??= prepare(links);
@@ -159,6 +165,7 @@ async function leave(): Promise<void> {
   members.clear();
   turns?.end();
   turns = undefined;
+  setClock(0);
   await rest();
   send({ type: 'left' });
 }

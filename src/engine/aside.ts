@@ -5,8 +5,10 @@ import { KeptClients } from './kept-clients.ts';
 import type { Judged, Play, Player } from './player.ts';
 import { isOutput } from './player.ts';
 import { type BreakOptions, breakCode, type Evidence } from './search/break-code.ts';
+import { isSelfContainedFile } from './self-contained.ts';
 import type { Services } from './services.ts';
 import type { SideBySide } from './side-by-side.ts';
+import { endStrays } from './strays.ts';
 
 /** What is to be played; where, and beside how many, is found here. */
 export type AsidePlay = Omit<Play, 'services' | 'alone' | 'kept' | 'signal'>;
@@ -38,7 +40,7 @@ export class Aside {
   async run(play: AsidePlay, signal: AbortSignal, unexpected: (evidence: Evidence) => void): Promise<Judged> {
     const ended = await this.#sideBySide.play(play.lab, signal, async (services, alone) => {
       const began = performance.now();
-      const tried = await this.#player.tryOut({ ...play, services, alone, kept: this.#kept, signal });
+      const tried = await this.#player.tryOut({ ...play, services, alone, kept: { ours: this.#kept }, signal });
       return { ...tried, duration: Math.round(performance.now() - began) };
     });
     signal.throwIfAborted();
@@ -48,7 +50,23 @@ export class Aside {
   }
 
   /** Searches for what breaks a client's code, and plays it back in sight. @throws as {@link breakCode} */
-  search({ play, services, ...options }: AsideSearch, signal: AbortSignal): Promise<SearchResult> {
+  async search(options: AsideSearch, signal: AbortSignal): Promise<SearchResult> {
+    if (!(await isSelfContainedFile(options.play.client.file))) return this.#search(options, undefined, signal);
+    const searched = new KeptClients();
+    try {
+      return await this.#search(options, searched, signal);
+    } finally {
+      await searched.close();
+      await endStrays(searched.mark).catch(() => {});
+    }
+  }
+
+  #search(
+    { play, services, ...options }: AsideSearch,
+    searched: KeptClients | undefined,
+    signal: AbortSignal,
+  ): Promise<SearchResult> {
+    const kept = { ours: this.#kept, searched };
     return breakCode({
       ...options,
       signal,
@@ -57,7 +75,7 @@ export class Aside {
         this.#sideBySide.play(
           play.lab,
           over,
-          (own, alone) => this.#player.tryOut({ ...play, scene, services: own, alone, kept: this.#kept, signal: over }),
+          (own, alone) => this.#player.tryOut({ ...play, scene, services: own, alone, kept, signal: over }),
           company,
         ),
       play: async (scene, keeps) => {

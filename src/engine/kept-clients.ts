@@ -1,7 +1,8 @@
 /**
- * Client processes that go from one run to the next: most of a short run is their start. Only those in which nothing but the code
- * of our labs has run, and only once all of that has come to rest.
+ * Client processes that go from one run to the next, once all in them has come to rest: most of a short run is their start. All
+ * that are kept together have run the same: the code of our labs, or the one file that is being searched.
  */
+import { randomBytes } from 'node:crypto';
 import type { ClientProcess } from './client-process.ts';
 
 /** One that has not come to rest after so long is ended, ms. */
@@ -12,6 +13,8 @@ const unneeded = 10_000;
 type Kept = Pick<ClientProcess, 'leave' | 'kill' | 'exited'>;
 
 export class KeptClients<Client extends Kept = ClientProcess> {
+  /** Of these processes, and of all that they start. */
+  readonly mark = randomBytes(12).toString('hex');
   /** Each with the timer that ends it. */
   readonly #all = new Map<Client, NodeJS.Timeout>();
   readonly #resting = new Set<Client>();

@@ -29,8 +29,8 @@ export interface RunOptions {
   readonly faultless?: boolean | undefined;
   /** No other run goes beside it: a client that gets its turns too late then is late by itself. */
   readonly alone?: boolean | undefined;
-  /** Where processes of ours are taken from, and left afterwards; without it each is forked for this run. */
-  readonly kept?: KeptClients | undefined;
+  /** Where processes are taken from, and left afterwards: ours, and those of the code that is searched. Others are forked for this run. */
+  readonly kept?: { readonly ours: KeptClients; readonly searched?: KeptClients | undefined } | undefined;
   readonly runtime: string;
   readonly services: ReadonlyMap<string, RunningService>;
   /** Aborted: the run ends at once, its verdict says 'cancelled'. */

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { isModule } from '../languages.ts';
 import { ClientProcess } from './client-process.ts';
+import type { KeptClients } from './kept-clients.ts';
 import { isStrange } from './loads.ts';
 import type { Participant } from './participants.ts';
 import type { RunOptions } from './run-options.ts';
@@ -9,48 +10,44 @@ import { endStrays } from './strays.ts';
 
 type Options = Pick<RunOptions, 'client' | 'debug' | 'kept' | 'processes' | 'signal' | 'log'>;
 
-/** The mark of a process that starts no other, and may outlast its run. */
-const ours = 'ours';
-
 export class RunProcesses {
   readonly #options: Options;
   readonly #mark = randomBytes(12).toString('hex');
-  /** Those in which nothing runs but the code of our labs. */
-  readonly #ours = new Set<ClientProcess>();
-  readonly #strange = new Set<ClientProcess>();
+  /** Each with where it is kept afterwards, if it is. */
+  readonly #all = new Map<ClientProcess, KeptClients | undefined>();
+  /** Whether code that is not ours runs under this run's mark. */
+  #mayHaveStrays = false;
   #isOver = false;
 
   constructor(options: Options) {
     this.#options = options;
   }
 
-  /** A process for these clients: one that was kept, where they run code of ours, or a new one. */
+  /** A process for these clients: one that was kept, or a new one. */
   take(participants: readonly Participant[]): ClientProcess {
     const { client, debug, kept } = this.#options;
-    const watchdog = debug !== undefined || participants.some((participant) => isStrange(participant, client));
+    const strange = participants.filter((participant) => isStrange(participant, client));
+    const watchdog = debug !== undefined || strange.length > 0;
     const isProgram = !isModule(client.file);
-    if (!watchdog && !isProgram) {
-      const own = kept?.take() ?? this.#fork(ours, false);
-      this.#ours.add(own);
-      return own;
-    }
-    const mark = this.#mark + randomBytes(4).toString('hex');
-    const forked = this.#fork(mark, watchdog);
-    this.#strange.add(forked);
+    const isChosen = participants.every(({ file }) => file === undefined);
+    const keeper = watchdog ? (isChosen ? kept?.searched : undefined) : isProgram ? undefined : kept?.ours;
+    const mark = keeper?.mark ?? this.#mark + randomBytes(4).toString('hex');
+    const taken = keeper?.take() ?? this.#fork(mark, watchdog);
+    this.#all.set(taken, keeper);
+    this.#mayHaveStrays ||= !keeper && (watchdog || isProgram);
     // A program dies with its client; what is left after that goes with the run.
-    if (isProgram) forked.exited.then(() => (this.#isOver ? undefined : endStrays(mark))).catch(() => {});
-    return forked;
+    if (isProgram) taken.exited.then(() => (this.#isOver ? undefined : endStrays(mark))).catch(() => {});
+    return taken;
   }
 
-  /** Ends all, and what they have started; resolves when the last is gone. Ours are kept where that is asked for, and all went well. */
+  /** Ends all, and what they have started; resolves when the last is gone. Some are kept instead, unless the run was aborted. */
   async end(): Promise<void> {
-    const { kept, signal, log } = this.#options;
+    const { signal, log } = this.#options;
     this.#isOver = true;
-    const ending = [...this.#strange];
-    if (kept && !signal.aborted) for (const own of this.#ours) void kept.keep(own);
-    else ending.push(...this.#ours);
-    await Promise.all(ending.map((one) => one.kill()));
-    if (this.#strange.size === 0) return;
+    await Promise.all(
+      [...this.#all].map(([one, keeper]) => (keeper && !signal.aborted ? void keeper.keep(one) : one.kill())),
+    );
+    if (!this.#mayHaveStrays) return;
     await endStrays(this.#mark).catch((error) => log(`what clients started could not be ended: ${error}`));
   }
 

@@ -1,12 +1,17 @@
-/** Processes that go from one unwatched run to the next: ours do, a learner's never. */
+/** Processes that go from one unwatched run to the next: ours do, and a learner's within one search. */
 import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Lab } from '../../src/engine/lab.ts';
 import type { Choice, Laboratory } from '../../src/engine/laboratory.ts';
 import { labs } from '../../src/labs/index.ts';
+import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { clientEntry, labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
+import type { TrialName } from '../../src/protocol/places.ts';
 import { testLaboratory } from '../support/laboratory.ts';
+import { narrowed } from '../support/narrowed.ts';
 import { treeOf } from '../support/processes.ts';
 
 const never = new AbortController().signal;
@@ -67,5 +72,55 @@ describe('a client process between two runs', function () {
     const { lab, play } = await opened('redis-lock');
     assert.equal((await play({ client: mine, mine: join(labsFolder, lab.exercise.solution) })).length, 3);
     assert.deepEqual(clients(), []);
+  });
+
+  /** Searches the solution of `redis-lock` with a check before each lock is made. Resolves with the processes started for each run. */
+  async function startsEach(check: string, ...trials: readonly TrialName[]): Promise<number> {
+    const lab = narrowed(redisLock, ...trials);
+    const { search } = lab;
+    assert.ok(search);
+    const seen = new Set<number>();
+    const play: typeof search.play = (...given) => {
+      for (const pid of clients()) seen.add(pid);
+      return search.play(...given);
+    };
+    const folder = await mkdtemp(join(tmpdir(), 'dlab-kept-'));
+    try {
+      const file = join(folder, 'lock.ts');
+      const solution = await readFile(join(labsFolder, lab.exercise.solution), 'utf8');
+      const checked = `export default (tools) => { ${check}; return lock(tools); }; let locks = 0;`;
+      await writeFile(file, solution.replace('export default lock;', checked));
+      laboratory = await testLaboratory([{ ...lab, search: { ...search, play } }], {
+        runtime: 'processes',
+        historyFolder: folder,
+      });
+      await laboratory.open(lab.id, never, () => {});
+      const result = await laboratory.search(
+        { client: mine, mine: file },
+        { seconds: 100, seed: 1, extent: 'brief' },
+        never,
+        () => {},
+      );
+      assert.equal(result.found && result.verdict.sentence.en, false);
+      assert.deepEqual(clients(), []);
+      return seen.size / result.tries;
+    } finally {
+      await rm(folder, { recursive: true });
+    }
+  }
+
+  it('goes on within a search of a learner’s file, with the right time again', async () => {
+    const check = `if (Math.abs(Date.now() - performance.timeOrigin - performance.now()) > 60_000) throw new Error('The clock is wrong.');`;
+    assert.ok((await startsEach(check, 'clock-ahead', 'clock-behind', 'silence')) < 3);
+  });
+
+  it('has that file anew for each run, so that a death takes all that it has remembered', async () => {
+    const check = `if (locks++ > 0) throw new Error('It remembers another run.')`;
+    assert.ok((await startsEach(check, 'dies')) < 3);
+  });
+
+  it('is new for each run of a search where that file leaves something in it', async () => {
+    const check = `if (globalThis.loaded) throw new Error('It remembers another run.'); globalThis.loaded = true;`;
+    assert.ok((await startsEach(check, 'clock-ahead')) >= 3);
   });
 });

@@ -15,7 +15,17 @@ import type { Workload } from '../engine/search/workload.ts';
 import type { Stage } from '../engine/stage.ts';
 import type { HistoryEvent, Unrecorded } from '../protocol/history.ts';
 import { aftermathOf } from './lock-aftermath.ts';
-import { lateGrants, lateTurns, lateWrite, minorityDown, partition, slowWork } from './lock-situations.ts';
+import {
+  lateGrants,
+  lateTurns,
+  lateWrite,
+  minorityDown,
+  partition,
+  slowWork,
+  type Take,
+  unused,
+  writeBeside,
+} from './lock-situations.ts';
 import { type Stillness, untilStandstill } from './lock-standstill.ts';
 import { rounds, type Task, Turns } from './lock-turns.ts';
 import { away, sessionInDoubt } from './session-situations.ts';
@@ -67,7 +77,8 @@ export function lockSearch(search: LockSearch): Workload {
   /** For so long a holder that is not heard keeps the lock, ms. */
   const kept = sessionTimeout ?? lease;
   const asked = sessionTimeout === undefined ? lease : 0;
-  const task = { ms: work.least, lease: asked };
+  const take: Take = (stage, name) =>
+    new Turns(stage, key, { client: stage.client(name), tasks: [{ ms: work.least, lease: asked }], writes }).takeOnce();
   const stillness = { key, service: services[0] ?? '', quiet: kept + slack };
   const racing = wakes ? { ...stillness, quiet: toWake + 100 } : stillness;
   return {
@@ -87,7 +98,9 @@ export function lockSearch(search: LockSearch): Workload {
         ? []
         : [sessionInDoubt, away].map((make) => make(stillness, sessionTimeout, writes))),
       ...(services.length === 1 && asked > 0 && !follower ? lateGrants(stillness, 2 * asked) : []),
-      ...(protects ? [lateWrite(stillness, protects.service, task), ...lateTurns(stillness, task)] : []),
+      ...(protects && asked > 0 ? [unused(stillness, take)] : []),
+      ...(protects ? [lateWrite(stillness, protects.service, take), writeBeside(stillness, asked, take)] : []),
+      ...(protects || asked === 0 ? lateTurns(stillness, take) : []),
       ...(protects && asked > 0 && !follower ? slowWork(stillness, asked, protects) : []),
     ],
     async play(stage, random, faults) {

@@ -6,45 +6,87 @@ import type { Situation } from '../engine/search/situation.ts';
 import type { Stage } from '../engine/stage.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { type Stillness, untilStandstill } from './lock-standstill.ts';
-import { type Task, Turns } from './lock-turns.ts';
+import { Turns } from './lock-turns.ts';
+import { muchLater } from './situations.ts';
 
 /** So many commands a lock may take before it is won. */
 const toWin = 3;
+/** A client that wakes up has so long to connect anew; not every one needs to. ms */
+const toReconnect = 300;
+
+/** A client has one turn. */
+export type Take = (stage: Stage, name: string) => Promise<void>;
 
 /** A stands still at a place until B has had its turn, or waits in vain: for a row that A has, perhaps. Nobody else comes. */
-function overtaken(words: Text, where: Where, { key, quiet }: Stillness, task: Task): Situation {
+function overtaken(words: Text, stillness: Stillness, take: Take, where: Where): Situation {
   return {
     words,
     async play(stage) {
-      const take = (name: string): Promise<void> =>
-        new Turns(stage, key, { client: stage.client(name), tasks: [task], writes: true }).takeOnce();
       const point = await stage.crashPoint('A', where);
-      const first = take('A');
-      if (!(await Promise.race([first, point.there]))) return;
+      const first = take(stage, 'A');
+      if (!(await Promise.race([untilStandstill(stage, stillness, () => first), point.there]))) return;
       await stage.fault('freeze', 'A');
-      const second = take('B');
-      await Promise.race([second, delay(quiet, undefined, { ref: false })]);
+      const second = take(stage, 'B');
+      await Promise.race([second, delay(stillness.quiet, undefined, { ref: false })]);
       await stage.heal('freeze', 'A');
       point.letGo();
-      await Promise.all([first, second]);
+      await untilStandstill(stage, stillness, () => Promise.all([first, second]));
     },
   };
 }
 
-export function lateWrite(stillness: Stillness, service: string, task: Task): Situation {
+export function lateWrite(stillness: Stillness, service: string, take: Take): Situation {
   const words = text('A stands still before its write until B has written.', 'A 正要写入时卡住了，直到 B 写完才继续。');
-  return overtaken(words, { side: 'before', during: 'write', service }, stillness, task);
+  return overtaken(words, stillness, take, { side: 'before', during: 'write', service });
 }
 
 /** The same on its way to the lock: the next holder would hide what comes of it. */
-export function lateTurns(stillness: Stillness, task: Task): Situation[] {
+export function lateTurns(stillness: Stillness, take: Take): Situation[] {
   return Array.from({ length: toWin }, (_, i) => {
     const words = text(
-      `A stands still after command ${i + 1} of its acquire until B has written.`,
-      `A 在 acquire 的第 ${i + 1} 条命令之后卡住了，直到 B 写完才继续。`,
+      `A stands still after command ${i + 1} of its acquire until B has had its turn.`,
+      `A 在 acquire 的第 ${i + 1} 条命令之后卡住了，直到 B 用完锁才继续。`,
     );
-    return overtaken(words, { side: 'after', during: 'acquire', nth: i + 1 }, stillness, task);
+    return overtaken(words, stillness, take, { side: 'after', during: 'acquire', nth: i + 1 });
   });
+}
+
+/** Whatever A looks up for its write is B's by then. It writes twice: the first may go with a connection that has ended meanwhile. */
+export function writeBeside(stillness: Stillness, lease: number, take: Take): Situation {
+  const { key, quiet } = stillness;
+  return {
+    words: text(
+      'A stands still at its work. When it goes on and writes, B has written and still has the lock.',
+      'A 干活时卡住了。等它醒来写入时，B 已经写完，锁还在 B 手里。',
+    ),
+    play: (stage) =>
+      untilStandstill(stage, { ...stillness, quiet: 2 * quiet }, async () => {
+        const a = stage.client('A');
+        if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
+        await stage.fault('freeze', 'A');
+        const written = await stage.crashPoint('B', { side: 'before', during: 'release' });
+        const second = take(stage, 'B');
+        await Promise.race([written.there, second, delay(quiet, undefined, { ref: false })]);
+        await stage.heal('freeze', 'A');
+        await a.invoke('write', key, 'A’s 1').done;
+        await delay(toReconnect);
+        await a.invoke('write', key, 'A’s 2').done;
+        written.letGo();
+        await Promise.all([a.invoke('release', key).done, second]);
+      }),
+  };
+}
+
+/** What a lock keeps from holder to holder may have a lease of its own. */
+export function unused(stillness: Stillness, take: Take): Situation {
+  return {
+    words: text('Nobody wants the lock for some seconds. Then A comes.', '好几秒都没人要这把锁，然后 A 来了。'),
+    async play(stage) {
+      for (const name of ['B', 'C']) await untilStandstill(stage, stillness, () => take(stage, name));
+      await muchLater(stage);
+      await untilStandstill(stage, stillness, () => take(stage, 'A'));
+    },
+  };
 }
 
 /**

@@ -9,7 +9,7 @@ import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import type { OrdersJudge } from './orders-judge.ts';
 import { Attendance, openKeys, over, trialsOn } from './service-search.ts';
-import { unhindered } from './situations.ts';
+import { muchLater, unheard, unhindered } from './situations.ts';
 
 /** As many boundaries between commands as one order has, asked one after the other; two orders have twice as many. */
 const boundaries = 36;
@@ -99,6 +99,20 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
             for (const link of links) await stage.heal('hold', link);
             if (await next.reached(ordering)) await stage.fault('kill', 'coordinator');
           }
+          await standby.settle();
+        },
+      },
+      {
+        words: text(
+          'One database does not hear of the commit, and the recovery comes only seconds later.',
+          '有个数据库没收到提交命令，过了好几秒才有人来恢复。',
+        ),
+        async play(stage) {
+          const standby = new Standby(stage);
+          const service = databases.at(-1) ?? '';
+          const telling = await stage.crashPoint('coordinator', { side: 'before', words: 'COMMIT', service });
+          await unheard(stage, telling, `coordinator>${service}`, order(stage, 'order-1'));
+          await muchLater(stage);
           await standby.settle();
         },
       },

@@ -10,12 +10,16 @@ import { electionOf, type Lookup, lookupsOf, type Registry, roleAt, struckAt } f
 
 /** So long an answer may be waited for, ns. */
 const patience = 500e6;
+/** So long a client has to find its server again after a fault, ns. */
+const toRecover = 10e9;
 
 export function judgeLookups(events: readonly HistoryEvent[], registry: Registry): Judgement {
   const operations = operationsOf(events);
   const lookups = lookupsOf(events, registry);
   const outdated = lookups.find((lookup) => lookup.outdated !== undefined);
   if (outdated) return judgeOutdated(events, operations, outdated);
+  const lasting = lookups.find((lookup) => isForGood(events, lookups, lookup));
+  if (lasting) return judgeForGood(operations, lasting);
   const refusal = lookups.find(
     (lookup) => lookup.address === undefined && couldKnow(events, operations, registry, lookup),
   );
@@ -153,7 +157,7 @@ function couldKnow(
       event.time <= to &&
       (event.target === server || event.target === client || event.target === `${client}>${server}`),
   );
-  const served = (time: number): boolean => ['leader', 'follower'].includes(roleAt(events, server, time) ?? '');
+  const served = (time: number): boolean => serves(events, server, time);
   const together = servers.filter((one) => !struckAt(events, one, from) && !struckAt(events, one, to));
   const hasLeader = together.some(
     (one) => roleAt(events, one, from) === 'leader' && roleAt(events, one, to) === 'leader',
@@ -180,6 +184,36 @@ function judgeRefusal(
     operations: [op],
     ...blame(operations, lastCommandOf(operations, op)),
     interval: { from, to },
+  };
+}
+
+/** Whether a client's last word is a refusal, long after the last fault, and from a server that has served since. */
+function isForGood(events: readonly HistoryEvent[], lookups: readonly Lookup[], lookup: Lookup): boolean {
+  const { address, client, server, from } = lookup;
+  if (address !== undefined || lookups.findLast((one) => one.client === client) !== lookup) return false;
+  const since = from - toRecover;
+  const isCalm = !events.some(({ type, time }) => type === 'fault' && time > since) && !struckAt(events, server, from);
+  return isCalm && [since, from].every((time) => serves(events, server, time));
+}
+
+function serves(events: readonly HistoryEvent[], server: string, time: number): boolean {
+  return ['leader', 'follower'].includes(roleAt(events, server, time) ?? '');
+}
+
+function judgeForGood(operations: Operations, { op, client, server, from, to }: Lookup): Judgement {
+  const last = lastCommandOf(operations, op);
+  const cause = text(`${client} does not even ask ${server} any more.`, `${client} 连问都不再问 ${server} 了。`);
+  return {
+    outcome: 'violated',
+    name: 'never-succeeded',
+    sentence: text(
+      `The fault is long over, and ${client} still does not say where payments is.`,
+      `故障早就过去了，${client} 却还是说不出 payments 在哪里。`,
+    ),
+    ...(last === op ? { cause } : {}),
+    operations: [op],
+    ...blame(operations, last),
+    interval: { from: from - toRecover, to },
   };
 }
 

@@ -60,6 +60,8 @@ interface Course {
   readonly servers?: readonly string[];
   readonly apart?: Trial['until'];
   readonly most?: number;
+  /** A process stands still for so long, ms, where less will do than in most labs. */
+  readonly still?: number;
 }
 
 /** What is tried at each place between two commands of a service: whoever dies is there again after a while. */
@@ -72,6 +74,7 @@ export function trialsOn({
   servers = [],
   apart = { most: 0 },
   most = 0,
+  still = long,
 }: Course): Trials {
   // What breaks most comes first: a search may end before it has tried all.
   const each: Trial[] = [
@@ -80,7 +83,7 @@ export function trialsOn({
     { name: 'dies', processes, until: { most: down } },
     { name: 'answers-lost', links: again.links, until: { replies: again.replies, most: 2 * long } },
     { name: 'requests-lost', links: silent, until: { most } },
-    { name: 'stands-still', processes, until: { most: long } },
+    { name: 'stands-still', processes, until: { most: still } },
     { name: 'clock-ahead', processes },
     { name: 'clock-behind', processes },
     { name: 'silence', links: silent, until: { most } },

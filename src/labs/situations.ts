@@ -11,25 +11,28 @@ const steps = 6;
 /** A request that has no command after so long waits for the other; no event tells that. ms */
 const patience = 200;
 
+/** A process has two requests to keep apart. */
+export function askedAtOnce(process: string, during: string, play: Situation['play']): Situation {
+  const words = text(`${process} is asked for two things at once.`, `${process} 同时收到两个请求。`);
+  return { words, play: inStep(process, during, play) };
+}
+
 /**
- * A process has two requests to keep apart. Their commands go in step, so that both have read before either writes.
+ * Has the commands of two requests go in step, so that both have read before either writes.
  * @param play asks for the operation `during` twice at once
  */
-export function askedAtOnce(process: string, during: string, play: Situation['play']): Situation {
-  return {
-    words: text(`${process} is asked for two things at once.`, `${process} 同时收到两个请求。`),
-    async play(stage) {
-      const points = await Promise.all(
-        Array.from({ length: 2 * steps }, (_, i) => stage.crashPoint(process, { side: 'before', during, nth: i + 1 })),
-      );
-      const playing = play(stage);
-      for (let one = points.shift(); one; one = points.shift()) {
-        await Promise.race([playing, one.there]);
-        if (await Promise.race([playing, points[0]?.there, delay(patience)])) points.shift()?.letGo();
-        one.letGo();
-      }
-      await playing;
-    },
+export function inStep(process: string, during: string, play: Situation['play']): Situation['play'] {
+  return async (stage) => {
+    const points = await Promise.all(
+      Array.from({ length: 2 * steps }, (_, i) => stage.crashPoint(process, { side: 'before', during, nth: i + 1 })),
+    );
+    const playing = play(stage);
+    for (let one = points.shift(); one; one = points.shift()) {
+      await Promise.race([playing, one.there]);
+      if (await Promise.race([playing, points[0]?.there, delay(patience)])) points.shift()?.letGo();
+      one.letGo();
+    }
+    await playing;
   };
 }
 

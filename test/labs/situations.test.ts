@@ -223,10 +223,44 @@ const further: readonly Case[] = [
     names: ['answer-not-repeated'],
     found: /another amount/,
   },
+  {
+    id: 'cap',
+    answer: 'searched/keeps-a-failure',
+    trials: ['cut-off'],
+    names: ['never-succeeded'],
+    found: /is cut off/,
+  },
+  {
+    id: 'eureka',
+    answer: 'searched/a-new-id-for-each-try',
+    trials: ['answer-lost'],
+    names: ['duplicate-effect'],
+    found: /charge in pay is lost/,
+  },
+  {
+    id: 'lease-pause',
+    answer: 'searched/counter-runs-out',
+    names: ['held-and-wrote-nothing'],
+    found: /Nobody wants the lock/,
+  },
+  { id: 'tcc', answer: 'searched/locks-outside-the-transaction', names: ['duplicate-effect'], found: /same confirm/ },
+  { id: 'two-phase-commit', answer: 'searched/decisions-run-out', names: ['half-done'], found: /only seconds later/ },
+  {
+    id: 'zk-sequential-lock',
+    answer: 'searched/queue-is-tidied-away',
+    names: ['waited-in-vain'],
+    found: /after command 1/,
+  },
+  {
+    id: 'zk-session-pause',
+    answer: 'searched/writes-under-the-queues-token',
+    names: ['stale-write'],
+    found: /still has the lock/,
+  },
 ];
 
 /** The lab with no more of its search than a case is about. */
-function cutDown(lab: Lab, { trials, found }: Case): Lab {
+function cutDown(lab: Lab, { trials, found }: Pick<Case, 'trials' | 'found'>): Lab {
   assert.ok(lab.search);
   if (trials) return narrowed(lab, ...trials);
   const { race, situations = [] } = lab.search;
@@ -273,6 +307,18 @@ describe('a moment that no scene makes', function () {
       assert.match(result.shrunk.map(({ en }) => en).join(' '), found);
     });
   }
+
+  it('blames a query that throws though nothing has failed', async () => {
+    const result = await searched(narrowed(labOf('best-effort-notification')), 'searched/a-duplicate-is-an-error');
+    assert.equal(result.found && result.verdict.name, 'never-succeeded');
+  });
+
+  it('comes about for a consumer that deletes each message that it has handled', async () => {
+    const lab = cutDown(labOf('local-message-table'), { found: /one of them is slow/ });
+    const result = await searched(lab, 'right/deletes-what-it-has-handled');
+    assert.ok(!result.found);
+    assert.equal(result.untriedSituations, undefined);
+  });
 
   it('strikes a watchdog between two commands of a renewal, though work is short in other trials', async () => {
     const lab = narrowed(labOf('redis-lock'), 'stands-still');

@@ -22,6 +22,27 @@ export function judgeWithTries(events: readonly HistoryEvent[]): Judgement {
   return allOf(judgeTries(events), judge(events));
 }
 
+/** A query that throws where nothing has failed leaves out all orders after that one. */
+export function failedQuery(events: readonly HistoryEvent[]): Judgement | undefined {
+  if (events.some(({ type }) => type === 'fault')) return undefined;
+  const operations = operationsOf(events);
+  const query = [...operations.values()].findLast(({ invoke }) => invoke.operation === 'reconcile');
+  if (!query?.completion || query.completion.type === 'ok') return undefined;
+  const { op } = query.invoke;
+  // On a busy machine a call may have had no answer in time.
+  if (operations.get(lastCommandOf(operations, op))?.completion?.type === 'info') return undefined;
+  return {
+    outcome: 'violated',
+    name: 'never-succeeded',
+    sentence: text(
+      `The reconcile of ${receiver} throws again and again, though nothing has failed: it never gets past that order.`,
+      `没有任何故障，${receiver} 的 reconcile 却一再抛异常：排在这笔订单后面的，永远查不到。`,
+    ),
+    operations: [op],
+    ...blame(operations, lastCommandOf(operations, op)),
+  };
+}
+
 /** The last state of each payment is what the order service has of its order. */
 function judgeKnowledge(events: readonly HistoryEvent[]): Judgement {
   const last = lastStates(events);

@@ -8,10 +8,10 @@ import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { isStuck } from '../../engine/stuck.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
-import { text } from '../../protocol/text.ts';
+import { type Text, text } from '../../protocol/text.ts';
 import { over, trialsOn } from '../service-search.ts';
 import { Desk, link, receiver, sender, telling } from './desk.ts';
-import { judge } from './judge.ts';
+import { failedQuery, judge } from './judge.ts';
 import type { Payment } from './naive.ts';
 import { payment, rowOf } from './payments.ts';
 
@@ -78,23 +78,42 @@ const senderDies: Situation = {
 /** A sender that tries more often than this does not give up, which a scene asks of it. */
 const insisting = 12;
 
-const oneUnpaid: Situation = {
-  words: text(
+/** The receiver has to ask on past an order of which there is no news. @param told what it has heard of before */
+function missed(words: Text, told: readonly Payment[]): Situation {
+  return {
+    words,
+    async play(stage) {
+      const desk = new Desk(stage);
+      desk.run(sender);
+      for (const one of told) await desk.pay(one);
+      await desk.settled().catch(unlessStuck);
+      await desk.quiet();
+      await stage.fault('kill', receiver);
+      const insists = desk.tried(insisting);
+      await desk.pay(payment(2));
+      await Promise.race([insists, desk.settled().catch(unlessStuck)]);
+      await stage.heal('kill', receiver);
+      await over(stage.client(receiver).ask('reconcile', {}));
+      await desk.quiet();
+    },
+  };
+}
+
+const oneUnpaid = missed(
+  text(
     `One order is not paid. Another is, while ${receiver} is down, which asks for both afterwards.`,
     `一笔订单一直没付款；另一笔在 ${receiver} 宕机期间付了款。它恢复后主动查询这两笔。`,
   ),
-  async play(stage) {
-    const desk = new Desk(stage);
-    desk.run(sender);
-    await stage.fault('kill', receiver);
-    const insists = desk.tried(insisting);
-    await desk.pay(payment(2));
-    await Promise.race([insists, desk.settled().catch(unlessStuck)]);
-    await stage.heal('kill', receiver);
-    await over(stage.client(receiver).ask('reconcile', {}));
-    await desk.quiet();
-  },
-};
+  [],
+);
+
+const oneKnown = missed(
+  text(
+    `${receiver} has heard of one payment, and is down during another. It asks for both afterwards.`,
+    `${receiver} 收到了第一笔付款的通知，第二笔付款时却宕机了。它恢复后主动查询这两笔。`,
+  ),
+  [payment(1)],
+);
 
 /** A notice is taken in while the receiver asks for the same by itself. */
 const race: Race = {
@@ -121,7 +140,7 @@ export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workl
   return {
     ...base,
     faults,
-    situations: [lastNoticeFails, senderDies, oneUnpaid],
+    situations: [lastNoticeFails, senderDies, oneUnpaid, oneKnown],
     trials,
     race,
     judge: judgeUnderFaults,
@@ -132,6 +151,8 @@ export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workl
 /** The receiver's query is for what the sender has given up: it does not make up for a notice that was forgotten. */
 function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
   const judgement = judge(events);
+  const failed = judgement.outcome === 'violated' ? undefined : failedQuery(events);
+  if (failed) return failed;
   const query = events.findIndex((event) => event.type === 'invoke' && event.operation === 'reconcile');
   const before = events.slice(0, query);
   const isTold = before.some((event) => event.type === 'invoke' && event.operation === 'run');

@@ -1,7 +1,7 @@
 /** Whether each payment has reached one instance, of those that the registry has named. In every scene one lives and is registered. */
 import { blame } from '../../checkers/explanation.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
-import { type Operation, operationsOf, statesOf } from '../../checkers/operations.ts';
+import { type Operation, type Operations, operationsOf, statesOf } from '../../checkers/operations.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { struckAt } from '../registry.ts';
@@ -42,6 +42,14 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
     }
     const [charged, again] = commands.filter(isCall).filter(isOk);
     if (again) return [broken('duplicate-effect', text(`${id} was charged twice.`, `${id} 扣了两次款。`), again)];
+    const renamed = underAnotherId(operations, commands.filter(isCall));
+    if (renamed) {
+      const sentence = text(
+        `${id} was charged twice: checkout tried it again under another id.`,
+        `${id} 扣了两次款：checkout 重试时换了一个 id。`,
+      );
+      return [broken('duplicate-effect', sentence, renamed)];
+    }
     const failed = commands.find((command) => !isOk(command));
     const cause = failed && obstacle(events, failed);
     if (!charged) {
@@ -63,6 +71,17 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
     judged.findLast(({ name }) => name === 'found-another-way') ??
     judged[0] ?? { outcome: 'unknown', name: 'nobody-answered', sentence: none, operations: [] }
   );
+}
+
+/** A call without an answer may have arrived; only by its id can an instance tell that the next is the same. */
+function underAnotherId(operations: Operations, calls: readonly Operation[]): Operation | undefined {
+  const all = [...operations.values()];
+  const charges = calls.flatMap((call) => {
+    const charge = all.find((one) => one.invoke.parent === call.invoke.op && isOk(one));
+    const charged = charge?.completion?.value as { id?: unknown } | undefined;
+    return charged ? [{ call, id: charged.id }] : [];
+  });
+  return charges.find(({ id }) => id !== charges[0]?.id)?.call;
 }
 
 function wasNamed(commands: readonly Operation[], { invoke: call }: Operation): boolean {

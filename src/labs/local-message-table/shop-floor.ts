@@ -1,7 +1,7 @@
 /** What the scenes of this lab are played with: orders, and the servers' word on what has come of them. */
 
 import type { CrashPoint } from '../../engine/crash-point.ts';
-import type { Operation } from '../../engine/stage.ts';
+import type { Operation, Stage } from '../../engine/stage.ts';
 import { Floor } from '../floor.ts';
 import { type Order, rowOf, withdrawn } from '../withdrawals.ts';
 import { stream } from './orders.ts';
@@ -13,6 +13,22 @@ interface Group {
 }
 
 export class ShopFloor extends Floor {
+  /** What each entry of the stream says, by its id. A consumer may delete one before Redis has told of it. */
+  readonly #added = new Map<string, string>();
+
+  constructor(stage: Stage) {
+    super(stage);
+    const adding = new Map<number, string>();
+    stage.listen((event) => {
+      if (event.type === 'state' && event.key.startsWith(`${stream}/`) && event.value !== null)
+        this.#added.set(event.key.slice(stream.length + 1), event.value);
+      if (event.type === 'invoke' && event.operation === 'redis.xadd' && event.key === stream)
+        adding.set(event.op, JSON.stringify(event.value));
+      const says = event.type === 'ok' && adding.get(event.op);
+      if (says && /^\d+-\d+$/.test(`${event.value}`)) this.#added.set(`${event.value}`, says);
+    });
+  }
+
   /** Asks the order service for an order. */
   ask(order: Order): Operation {
     return this.stage.client('order-service').ask('order', order);
@@ -87,11 +103,7 @@ export class ShopFloor extends Floor {
 
   /** Ids of the entries that are about an order. */
   #entries(id: string): string[] {
-    return [...this.words.values()].flatMap(({ service, key, value }) =>
-      service === 'broker' && key.startsWith(`${stream}/`) && value?.includes(`${id}\\"`)
-        ? [key.slice(stream.length + 1)]
-        : [],
-    );
+    return [...this.#added].flatMap(([entry, says]) => (says.includes(`${id}\\"`) ? [entry] : []));
   }
 }
 

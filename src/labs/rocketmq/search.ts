@@ -11,6 +11,8 @@ import { BrokerFloor, consumer, producer } from './floor.ts';
 
 /** As many as either has with them. */
 const boundaries = 24;
+/** Twice as long as the broker waits before it checks, ms. */
+const checked = 1500;
 const links = { [producer]: ['orders', 'rocketmq'], [consumer]: ['inventory', 'rocketmq'] };
 const all = Object.entries(links).flatMap(([from, to]) => to.map((service) => `${from}>${service}`));
 
@@ -52,8 +54,13 @@ export function brokerSearch(base: Pick<Workload, 'processes' | 'watch' | 'judge
   return {
     ...base,
     faults: Object.entries(links).flatMap(([process, own]) => faultsOn(process, { boundaries, links: own })),
-    // Silent for longer than the broker waits before it checks.
-    trials: trialsOn({ processes: [consumer, producer], answers: all, silent: [`${producer}>orders`], most: 1500 }),
+    trials: trialsOn({
+      processes: [consumer, producer],
+      answers: all,
+      silent: [`${producer}>orders`],
+      most: checked,
+      still: checked,
+    }),
     situations: [askedAtOnce(producer, 'order', (stage) => play(stage, [[2, 3]])), checkedFirst, checkedLast],
     play: (stage) => play(stage, [[2], [3]]),
   };

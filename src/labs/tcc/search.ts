@@ -3,6 +3,7 @@
 import { lastStates } from '../../checkers/changes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
+import type { Where } from '../../engine/crash-point.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
@@ -10,7 +11,7 @@ import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
-import { askedAtOnce, muchLater, unhindered } from '../situations.ts';
+import { askedAtOnce, inStep, muchLater, unhindered } from '../situations.ts';
 import { judgeOrders, judgeOrdersWith } from './reading.ts';
 import { branchOf, judgeReservations } from './reservations.ts';
 import { rowOf } from './rows.ts';
@@ -79,6 +80,20 @@ export function tccSearch(
       await play(stage, [[]]);
     },
   });
+  /** A recovery overtakes an order that stands there, and both tell the same. */
+  const toldTwice = (end: 'confirm' | 'cancel', where: Where): Situation => ({
+    words: text(`The same ${end} comes twice at once.`, `同一个 ${end} 同时到了两次。`),
+    play: inStep('account-service', end, async (stage) => {
+      const point = await stage.crashPoint('coordinator', where);
+      const ordering = order(stage, 'order-1');
+      await point.reached(ordering);
+      const recovering = stage.client('coordinator').ask('recover', {});
+      await Promise.race([recovering.sent('account-service'), recovering.done]).catch(() => {});
+      point.letGo();
+      await Promise.all([ordering, recovering].map(over));
+      await play(stage, [[]]);
+    }),
+  });
   return {
     ...base,
     faults,
@@ -125,6 +140,8 @@ export function tccSearch(
         'confirm',
       ),
       askedAtOnce('account-service', 'try', (stage) => play(stage, [['order-1', 'order-2']])),
+      toldTwice('confirm', { side: 'before', operation: 'call confirm' }),
+      toldTwice('cancel', { side: 'after', operation: 'call try', nth: 3 }),
       {
         words: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),
         async play(stage) {

@@ -1,18 +1,23 @@
 /** The search of a registry, and the moment in which a Consul has two leaders. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { blame } from '../../checkers/explanation.ts';
+import type { Judgement } from '../../checkers/judgement.ts';
+import { lastCommandOf, operationsOf } from '../../checkers/operations.ts';
 import { tolerable } from '../../engine/pace.ts';
 import { part } from '../../engine/participants.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { type Registry, standing } from '../registry.ts';
+import { lookupsOf, type Registry, standing, struckAt } from '../registry.ts';
 import { Ensemble } from '../registry-ensemble.ts';
 import { moved, type RegistryScene } from '../registry-scenes.ts';
 import { registrySearch } from '../registry-search.ts';
 
 /** Longer than a follower waits for a word of its leader, ms: `src/servers/consul/program.ts`. */
 const longPause = 4200;
+/** What a server had received before its cut, it has read after so long; no event tells that. ms */
+const toDrain = 150;
 
 /** Whether the old leader had stepped down, or was about to, when its client was asked after the move. */
 function askedTooLate(events: readonly HistoryEvent[]): boolean {
@@ -25,6 +30,32 @@ function askedTooLate(events: readonly HistoryEvent[]): boolean {
   const standings = said.filter(({ key, time }) => key === standing && time < reached);
   const latest = new Map(standings.map(({ service, value }) => [service, value]));
   return [...latest.values()].filter((value) => value === 'leader').length < 2;
+}
+
+/** An answer that was given by the leader's lease alone. Where a restart outlasts that lease, this is all that can be seen. */
+function unvouched(events: readonly HistoryEvent[], registry: Registry): Judgement | undefined {
+  const lookup = lookupsOf(events, registry).find(({ address, server, from, to }) => {
+    const cut = struckAt(events, server, from);
+    return address !== undefined && cut !== undefined && cut === struckAt(events, server, to);
+  });
+  if (!lookup) return undefined;
+  const { op, client, server, from, to } = lookup;
+  const operations = operationsOf(events);
+  return {
+    outcome: 'violated',
+    name: 'read-without-majority',
+    sentence: text(
+      `${client} said where payments is, though ${server} was cut off and could not know.`,
+      `${server} 已经被断开，没法确认地址，${client} 却还是说出了 payments 在哪里。`,
+    ),
+    cause: text(
+      'This time the address was still right. A leader answers by its lease, and the others can elect another before that is over.',
+      '这一次地址碰巧还没变。Leader 只凭租约作答，可租约没到期，其他节点就可能已经选出了新 Leader。',
+    ),
+    operations: [op],
+    ...blame(operations, lastCommandOf(operations, op)),
+    interval: { from, to },
+  };
 }
 
 /**
@@ -48,19 +79,22 @@ function twoLeaders(registry: Registry): Situation {
       await stage.fault('freeze', sleeper);
       await delay(longPause, undefined, { signal: stage.signal });
       await stage.fault('cut', old);
+      const early = delay(toDrain).then(() => ensemble.ask(old));
+      early.catch(() => {});
       await stage.heal('cut', sleeper);
       // It counts as back only when it has a leader.
       const back = stage.fault('restart', restarted);
       await Promise.race([stage.client('operator').ask('startedAnew', { server: restarted }).ok(), back]);
       await stage.heal('freeze', sleeper);
       await ensemble.register(moved, await ensemble.replaced(), [sleeper]);
-      await ensemble.ask(old);
+      await Promise.all([early, ensemble.ask(old)]);
       await stage.heal('cut', old);
       await back;
       await ensemble.has(old, moved);
       await ensemble.askUntilAnswered(old);
     },
     missed: askedTooLate,
+    judge: (events) => unvouched(events, registry),
   };
 }
 

@@ -91,7 +91,12 @@ const further: readonly Case[] = [
     found: /pile up/,
   },
   { id: 'cap', answer: 'searched/answers-before-the-majority', names: ['stale-read'], found: /nothing under way/ },
-  { id: 'cap-consul', answer: 'searched/reads-by-default', names: ['stale-read'], found: /follower restarts/ },
+  {
+    id: 'cap-consul',
+    answer: 'searched/reads-by-default',
+    names: ['stale-read', 'read-without-majority'],
+    found: /follower restarts/,
+  },
   {
     id: 'local-message-table',
     answer: 'searched/group-begins-at-the-end',
@@ -256,6 +261,54 @@ const further: readonly Case[] = [
     answer: 'searched/writes-under-the-queues-token',
     names: ['stale-write'],
     found: /still has the lock/,
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/compares-only-the-amount',
+    names: ['reused-key-accepted'],
+    found: /for another order/,
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/joins-whatever-is-under-way',
+    names: ['reused-key-accepted', 'never-succeeded'],
+    found: /While an instance/,
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/refusal-keeps-no-answer',
+    names: ['answer-not-repeated'],
+    found: /not enough money/,
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/reads-the-balance-first',
+    names: ['money-from-nowhere'],
+    found: /two orders at once/,
+  },
+  {
+    id: 'saga',
+    answer: 'searched/one-flag-for-all-orders',
+    names: ['false-success'],
+    found: /while another turns back/,
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/sweeps-its-inbox',
+    names: ['duplicate-effect'],
+    found: /back only seconds later/,
+  },
+  {
+    id: 'rocketmq',
+    answer: 'searched/sweeps-its-inbox',
+    names: ['duplicate-effect'],
+    found: /go on only seconds later/,
+  },
+  {
+    id: 'reliable-message',
+    answer: 'searched/sweeps-its-denials',
+    names: ['missing-effect'],
+    found: /begins only seconds later/,
   },
 ];
 

@@ -1,6 +1,7 @@
 /** What the searches of services say of a run that did not come to rest: a right client that only needed more time is not called wrong. */
 
 import assert from 'node:assert/strict';
+import { capConsul } from '../../src/labs/cap-consul/lab.ts';
 import { paymentSearch } from '../../src/labs/idempotency/search.ts';
 import { messageTableSearch } from '../../src/labs/local-message-table/search.ts';
 import { reliableMessageSearch } from '../../src/labs/reliable-message/search.ts';
@@ -141,8 +142,8 @@ describe('a search of the saga', () => {
 });
 
 describe('a search of payments', () => {
-  const search = paymentSearch(base, [], () => assert.fail());
   const payment = { key: 'key-1', order: 'order-1', customer: 'ann', amount: 2500 };
+  const search = paymentSearch(base, [payment, payment], () => assert.fail());
 
   /** A payment that is asked for again and again, with what each request was told. */
   function paid(...statuses: number[]): ServicesScript {
@@ -163,6 +164,55 @@ describe('a search of payments', () => {
 
   it('blames a service that ends with an error when nothing is in its way', () => {
     assert.equal(verdictOf(search, paid(201, 500)), 'violated: answer-not-repeated');
+  });
+
+  /** The verdict on a payment that is charged, and one more request that is answered with `status`. */
+  function beside(other: Partial<typeof payment>, status: number, span: [number, number] = [50, 60]): string {
+    const script = paid(201);
+    script.operation(span, 'balancer', 'pay', { ...payment, ...other }, { reply: { status, body: { charge: '1' } } });
+    return verdictOf(search, script);
+  }
+
+  it('wants a refusal for a key that comes for another order', () => {
+    assert.equal(beside({ order: 'order-2' }, 422), 'holds: idempotent');
+    assert.equal(beside({ order: 'order-2' }, 201), 'violated: reused-key-accepted');
+  });
+
+  it('lets either of two requests have a key, unless the first was answered before the second came', () => {
+    assert.equal(beside({ amount: 1 }, 422, [8, 30]), 'holds: idempotent');
+    assert.equal(beside({ amount: 1 }, 201, [8, 30]), 'violated: reused-key-accepted');
+    assert.equal(beside({ amount: 1 }, 422, [6, 8]), 'violated: wrong-amount');
+  });
+
+  it('wants 402 where there is not enough money, and only there', () => {
+    const dear = { key: 'key-2', order: 'order-2', amount: 20_000 };
+    assert.equal(beside(dear, 402), 'holds: idempotent');
+    assert.equal(beside(dear, 504), 'violated: answer-not-repeated');
+    assert.equal(beside(dear, 201), 'violated: false-success');
+    assert.equal(beside({ ...dear, amount: 1 }, 402), 'violated: never-succeeded');
+  });
+});
+
+describe('a search of Consul', () => {
+  const twoLeaders = capConsul.search?.situations?.[0] ?? assert.fail();
+
+  /** consul-1 is cut off from 20 to 50 ms, and its client is asked. */
+  function asked(span: [number, number], reply: object): string | undefined {
+    const script = new ServicesScript();
+    script.fault(20, 'cut', 'consul-1');
+    script.fault(50, 'cut', 'consul-1', 'end');
+    script.operation(span, 'client-1', 'lookup', {}, { reply });
+    return twoLeaders.judge?.(script.events)?.name;
+  }
+
+  it('blames an address that a server gives while it is cut off', () => {
+    assert.equal(asked([30, 40], { address: 'here' }), 'read-without-majority');
+  });
+
+  it('does not blame one that the others may have vouched for, nor that nobody knows', () => {
+    assert.equal(asked([10, 30], { address: 'here' }), undefined);
+    assert.equal(asked([30, 60], { address: 'here' }), undefined);
+    assert.equal(asked([30, 40], { unknown: 'No cluster leader' }), undefined);
   });
 });
 

@@ -8,7 +8,7 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 //         201   it is charged; also, with the same charge, when it was charged before
 //         402   there is not enough money
 //         409   the same payment is in progress: the balancer asks again 100 ms later, up to 15 times in all
-//         422   the key was another request's: with another amount, it is another request
+//         422   the key was another request's: with another amount or order, it is another request
 //
 // Your database has
 //
@@ -22,7 +22,7 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 //zh-cn         201   扣款成功；以前扣过的，也返回 201 和那一笔扣款
 //zh-cn         402   余额不足
 //zh-cn         409   同一笔付款正在处理：负载均衡 100 ms 后再来问，一共最多 15 次
-//zh-cn         422   这个 key 是另一个请求的：金额变了，就是另一个请求
+//zh-cn         422   这个 key 是另一个请求的：金额或订单变了，就是另一个请求
 //zh-cn
 //zh-cn 你的库里有：
 //zh-cn

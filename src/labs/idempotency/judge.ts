@@ -10,6 +10,7 @@ import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { formatMoney } from '../../protocol/money.ts';
 import { type Text, text } from '../../protocol/text.ts';
+import { shop } from '../shop.ts';
 import { causeOfSecond, leftBehind } from './causes.ts';
 import { type Asked, askedOf, type Charge, chargedBy, chargesOf, moneyIn, saying } from './reading.ts';
 
@@ -75,7 +76,7 @@ function judgeAnswer(
 ): Judgement | undefined {
   const { payment, answer } = one;
   const { order, key, amount } = payment;
-  const first = all.find((other) => other.payment.key === key) as Asked;
+  const first = ownerOf(key, all, charges, operations);
   const charge = charges.find((charged) => charged.order === order);
   const [sum, said] = [formatMoney(amount), saying(answer)];
   const by = one.served?.invoke.process ?? 'balancer';
@@ -94,6 +95,35 @@ function judgeAnswer(
       text(
         `A key is for one request. What was charged for ${order} is ${charge ? formatMoney(charge.amount) : 'nothing'}.`,
         `一个 key 只能对应一个请求。${order} 实际${charge ? `扣款 ${formatMoney(charge.amount)}` : '没有扣款'}。`,
+      ),
+    );
+  }
+  if (first.payment.order !== order) {
+    if (answer.status === 422) return undefined;
+    const before = first.payment.order;
+    return wrong(
+      'reused-key-accepted',
+      text(
+        `${key} came again for ${order} instead of ${before}, and ${by} answered ${said} as if nothing were wrong.`,
+        `${key} 再来的时候，订单从 ${before} 变成了 ${order}，${by} 却若无其事地回答 ${said}。`,
+      ),
+      text(
+        'A key is for one request. Compare all that it says, and not only its amount.',
+        '一个 key 只能对应一个请求。要比较请求的全部内容，不能只看金额。',
+      ),
+    );
+  }
+  if (!charge && amount > shop.balances.ann && answer.status !== 201) {
+    if (answer.status === 402) return undefined;
+    return wrong(
+      'answer-not-repeated',
+      text(
+        `There is not enough money for ${order}, but a request for it was answered with ${said}.`,
+        `余额不够付 ${order}，得到的回答却是 ${said}。`,
+      ),
+      text(
+        'A refusal is an answer, too: every request with this key has to get 402.',
+        '拒绝也是一种回答：带着这个 key 的请求，都该得到 402。',
       ),
     );
   }
@@ -131,6 +161,19 @@ function judgeAnswer(
       ),
     );
   return undefined;
+}
+
+/** The request whose key it is: the first; of those that came before that was answered, whichever was charged. */
+function ownerOf(key: string, all: readonly Asked[], charges: readonly Charge[], operations: Operations): Asked {
+  const rivals = all.filter(({ payment }) => payment.key === key);
+  const first = rivals[0] as Asked;
+  const answered = operations.get(first.op)?.completion?.time ?? 0;
+  const charged = rivals.find(
+    ({ op, payment }) =>
+      (operations.get(op)?.invoke.time ?? 0) < answered &&
+      charges.some(({ order, amount }) => order === payment.order && amount === payment.amount),
+  );
+  return charged ?? first;
 }
 
 function violated(

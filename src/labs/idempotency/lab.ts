@@ -1,14 +1,14 @@
-import type { Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
 import { idempotencyKeys } from '../../patterns/idempotency-key.ts';
 import { text } from '../../protocol/text.ts';
-import { asked, firstServed, waits } from '../moments.ts';
+import { firstServed } from '../moments.ts';
 import { shop, shopDatabases } from '../shop.ts';
 import type { Payment } from './charge.ts';
 import { balancerName, instances } from './instances.ts';
 import { judge } from './judge.ts';
+import { beforeCharge, overlap } from './overlap.ts';
 import { chargeIn } from './reading.ts';
 import { paymentSearch } from './search.ts';
 
@@ -51,28 +51,14 @@ function pay(stage: Stage, asked: Payment): Operation {
   return stage.client(balancerName).ask('pay', asked);
 }
 
-/** The moment before the money is taken: whatever is done first to keep others out is done. */
-const beforeCharge: Where = { side: 'before', service: 'accounts', words: 'update account' };
-/** Whoever looks so often looks until it sees something. */
-const manyLooks = 20;
-
 const doubleClick: Scene = {
   ...paymentScene,
   id: 'double-click',
   brokenAnyway: true,
   expect: { naive: 'violated', 'looks-first': 'violated', redis: 'holds', reference: 'holds' },
-  async play(stage) {
-    const point = await stage.crashPoint(one, beforeCharge);
-    const first = pay(stage, payment(1));
-    const stands = await point.reached(first);
-    const [over, waiting] = [firstServed(stage, two, 'pay'), waits(stage, two)];
-    const looking = asked(stage, two, ['postgres.query', 'redis.get'], manyLooks);
-    const second = pay(stage, payment(1));
-    if (stands) {
-      await Promise.race([over, waiting, looking, second.done]);
-      point.letGo();
-    }
-    await Promise.all([first.ok(), second.ok()]);
+  play(stage) {
+    const click = (): Operation => pay(stage, payment(1));
+    return overlap(stage, click, click);
   },
 };
 

@@ -6,11 +6,14 @@ import type { Workload } from '../../engine/search/workload.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
+import { asked } from '../moments.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
+import { shop } from '../shop.ts';
 import { muchLater } from '../situations.ts';
 import type { Answer, Payment } from './charge.ts';
 import { balancerName, instances } from './instances.ts';
 import { judge } from './judge.ts';
+import { overlap } from './overlap.ts';
 import { askedOf } from './reading.ts';
 
 const [struck, other] = instances;
@@ -23,9 +26,11 @@ const stores = [`${struck}>accounts`, `${struck}>redis`];
 /** @param pay asks the balancer for a payment */
 export function paymentSearch(
   base: Pick<Workload, 'processes' | 'watch'>,
-  payments: readonly Payment[],
+  payments: readonly [Payment, Payment],
   pay: (stage: Stage, payment: Payment) => Operation,
 ): Workload {
+  const [first, second] = payments;
+  const cheaper = { ...first, amount: 1 };
   const twice = payments.map((payment) => [payment, payment]);
   // The balancer goes round, so each instance is asked for all of these at once.
   const crowd = payments
@@ -55,21 +60,51 @@ export function paymentSearch(
       {
         words: text('A payment is asked for again, seconds later.', '过了几秒，同一笔付款又请求了一次。'),
         async play(stage) {
-          await play(stage, [payments.slice(0, 1)]);
+          await play(stage, [[first]]);
           await muchLater(stage);
-          await play(stage, [payments.slice(1), payments.slice(0, 1)]);
+          await play(stage, [[second], [first]]);
         },
       },
       {
         words: text(
-          'A key comes with another amount, and then as it was.',
-          '同一个键先换了金额来了一次，随后又原样来了一次。',
+          'A key comes with another amount, for another order, and then as it was.',
+          '同一个键先换了金额来了一次，又换了订单来了一次，最后原样再来一次。',
         ),
         async play(stage) {
-          const [first] = payments;
-          for (const payment of first ? [first, { ...first, amount: 1 }, first] : [])
+          for (const payment of [first, cheaper, { ...first, order: second.order }, first])
             await isAnswered(pay(stage, payment));
         },
+      },
+      {
+        words: text(
+          'While an instance is at a payment, it gets the same key with another amount.',
+          '一个实例正在处理付款，又收到了同一个键、另一个金额的请求。',
+        ),
+        async play(stage) {
+          const point = await stage.crashPoint(struck, { side: 'before', during: 'pay' });
+          const both = asked(stage, struck, ['pay'], 2);
+          // Once round, and the balancer is at the same instance again.
+          const playing = play(stage, [[...instances.map(() => first), cheaper]]);
+          await Promise.race([both, playing]);
+          point.letGo();
+          await playing;
+        },
+      },
+      {
+        words: text(
+          'There is not enough money for a payment, and it is asked for again.',
+          '余额不够付这笔款，它又被请求了一次。',
+        ),
+        play: (stage) => play(stage, [[{ ...first, amount: 2 * shop.balances.ann }]]),
+      },
+      {
+        words: text('Ann pays for two orders at once.', 'Ann 同时为两个订单付款。'),
+        play: (stage) =>
+          overlap(
+            stage,
+            () => pay(stage, first),
+            () => pay(stage, second),
+          ),
       },
     ],
     race: {
@@ -79,17 +114,16 @@ export function paymentSearch(
       play: (stage) => play(stage, twice.slice(0, 1)),
     },
     async play(stage, _, faults) {
-      const first = payments.slice(0, 1);
       // Whichever instance had it first: each is asked for a payment that is made.
-      const again = instances.map(() => first);
+      const again = instances.map(() => [first]);
       if (faults.length === 0) return play(stage, [...twice, crowd, ...again]);
       // The first has a twin only when it stands still: one that gets through hides what a request leaves behind that has failed.
       const twins: Promise<boolean>[] = [];
       stage.listen((event) => {
         if (event.type === 'fault' && event.fault === 'freeze' && event.phase === 'begin')
-          twins.push(...first.map((payment) => isAnswered(pay(stage, payment))));
+          twins.push(isAnswered(pay(stage, first)));
       });
-      await play(stage, [...twice.with(0, first), ...again]);
+      await play(stage, [...twice.with(0, [first]), ...again]);
       await Promise.all(twins);
     },
   };
@@ -103,10 +137,9 @@ async function isAnswered({ done }: Operation): Promise<boolean> {
 
 /** As always, but an error is no answer while the payment is asked for once more. */
 function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
-  const asked = askedOf(operationsOf(events));
-  const given = asked.filter(
-    ({ payment, answer }, i) =>
-      answer.status >= 500 && asked.findLastIndex((one) => one.payment.key === payment.key) > i,
+  const all = askedOf(operationsOf(events));
+  const given = all.filter(
+    ({ payment, answer }, i) => answer.status >= 500 && all.findLastIndex((one) => one.payment.key === payment.key) > i,
   );
   const unanswered = new Set(given.map(({ op }) => op));
   return judge(events.filter((event) => !(event.type === 'ok' && unanswered.has(event.op))));

@@ -24,13 +24,6 @@ const processes = [
 
 const shopScene = { watch, processes } as const;
 
-/** Ann orders once more, and all that was ordered comes to its end. */
-async function orderAndSettle(floor: ShopFloor): Promise<void> {
-  const last = order(2);
-  await floor.ask(last).ok();
-  await floor.until(() => floor.isSettled(last), `${last.id} and all before it are handled`);
-}
-
 /** The order service takes Ann's first order and dies at whichever of these places it comes to first. */
 async function dieAt(stage: Stage, places: readonly Where[]): Promise<void> {
   const floor = new ShopFloor(stage);
@@ -43,7 +36,7 @@ async function dieAt(stage: Stage, places: readonly Where[]): Promise<void> {
   const one = await Promise.race(there);
   if (one || (await Promise.all(there)).includes(true)) await floor.restart('order-service');
   await first.done;
-  await orderAndSettle(floor);
+  await floor.settle(order(2));
 }
 
 const diesBeforeSending: Scene = {
@@ -76,18 +69,8 @@ const sentTwice: Scene = {
   expect: { naive: 'holds', 'send-first': 'holds', outbox: 'violated', reference: 'holds' },
   async play(stage) {
     const floor = new ShopFloor(stage);
-    const first = order(1);
-    const beforeMark = await stage.crashPoint('relay', { side: 'before', service: 'orders', words: 'update outbox' });
-    const relaying = floor.run('relay');
-    floor.run('stock-service');
-    await floor.ask(first).ok();
-    // Code that has no outbox leaves the relay nothing to do.
-    const sent = (): boolean => floor.isOrdered(first) && floor.isWithdrawn(first) && floor.isAllSent;
-    if (await floor.stands(beforeMark, relaying, sent, `${first.id} is sent and handled`)) {
-      await floor.restart('relay');
-      floor.run('relay');
-    }
-    await orderAndSettle(floor);
+    await floor.sendTwice(order(1));
+    await floor.settle(order(2));
   },
   judge,
 };
@@ -108,11 +91,11 @@ const diesBeforeAcknowledging: Scene = {
       const handled = (): boolean => floor.isAcknowledged(first) && (side === 'after' || floor.isWithdrawn(first));
       const running = floor.run('stock-service');
       await ordering.ok();
-      if (!(await floor.stands(point, running, handled, `${first.id} is handled`))) return orderAndSettle(floor);
+      if (!(await floor.stands(point, running, handled, `${first.id} is handled`))) return floor.settle(order(2));
       await floor.restart('stock-service');
     }
     floor.run('stock-service');
-    await orderAndSettle(floor);
+    await floor.settle(order(2));
   },
   judge,
 };

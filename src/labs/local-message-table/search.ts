@@ -10,7 +10,7 @@ import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
-import { askedAtOnce } from '../situations.ts';
+import { askedAtOnce, muchLater } from '../situations.ts';
 import { type Order, order, ordered, withdrawn } from '../withdrawals.ts';
 import { judge } from './judge.ts';
 import { ShopFloor } from './shop-floor.ts';
@@ -116,6 +116,18 @@ const handedOutInVain: Situation = {
   },
 };
 
+const sentAgainLate: Situation = {
+  words: text(
+    'The relay dies before it has marked a message as sent, and is back only seconds later.',
+    'relay 还没把消息标成已发送就宕机了，过了好几秒才回来。',
+  ),
+  async play(stage) {
+    const floor = new ShopFloor(stage);
+    await floor.sendTwice(order(1), () => muchLater(stage));
+    await floor.settle(order(2));
+  },
+};
+
 export function messageTableSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
   return {
     ...base,
@@ -136,6 +148,7 @@ export function messageTableSearch(base: Pick<Workload, 'processes' | 'watch'>):
       backlog,
       diesInBatch,
       handedOutInVain,
+      sentAgainLate,
     ],
     play: (stage) => play(stage, [[1], [2], [3]]),
   };

@@ -44,6 +44,30 @@ export class ShopFloor extends Floor {
     return stood;
   }
 
+  /** All run, and the relay dies before it marks the message of this order as sent. @param meanwhile before it is back */
+  async sendTwice(first: Order, meanwhile?: () => Promise<void>): Promise<void> {
+    const beforeMark = await this.stage.crashPoint('relay', {
+      side: 'before',
+      service: 'orders',
+      words: 'update outbox',
+    });
+    const relaying = this.run('relay');
+    this.run('stock-service');
+    await this.ask(first).ok();
+    // Code that has no outbox leaves the relay nothing to do.
+    const sent = (): boolean => this.isOrdered(first) && this.isWithdrawn(first) && this.isAllSent;
+    if (!(await this.stands(beforeMark, relaying, sent, `${first.id} is sent and handled`))) return;
+    await meanwhile?.();
+    await this.restart('relay');
+    this.run('relay');
+  }
+
+  /** Ann orders once more, and all that was ordered comes to its end. */
+  async settle(last: Order): Promise<void> {
+    await this.ask(last).ok();
+    await this.until(() => this.isSettled(last), `${last.id} and all before it are handled`);
+  }
+
   /** Whether Postgres has taken the order. */
   isOrdered({ id }: Order): boolean {
     return this.words.get(`orders orders/${id}`)?.value != null;

@@ -35,8 +35,9 @@ export class MessageFloor extends Floor {
   /**
    * The order service takes an order, and is asked about it while it stands at this place, if its code comes there. Where it
    * says no and commits all the same, it dies before it tells the broker: on RocketMQ that word would deliver the message yet.
+   * @param meanwhile between the answer and its going on
    */
-  async checkAt(one: Order, where: Where): Promise<void> {
+  async checkAt(one: Order, where: Where, meanwhile?: () => Promise<void>): Promise<void> {
     const point = await this.stage.crashPoint('order-service', where);
     const ordering = this.ask(one);
     if (await point.reached(ordering)) {
@@ -44,6 +45,7 @@ export class MessageFloor extends Floor {
       const checking = this.checkBack();
       // Where there is no half message, nobody asks.
       const isDenied = (await Promise.race([answered, checking.done])) === 'rolled-back';
+      await meanwhile?.();
       const late =
         isDenied && (await this.stage.crashPoint('order-service', { side: 'before', operation: 'call commit' }));
       point.letGo();

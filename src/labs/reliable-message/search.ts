@@ -11,7 +11,7 @@ import type { Operation, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
-import { askedAtOnce, commitUnheard, unheard } from '../situations.ts';
+import { askedAtOnce, commitUnheard, muchLater, unheard } from '../situations.ts';
 import { type Order, order, ordered, withdrawn } from '../withdrawals.ts';
 import { MessageFloor } from './floor.ts';
 import { halfIn, halvesOf, isSent } from './halves.ts';
@@ -64,6 +64,16 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
           '事务做到一半停住，其间被回查了十次；还没提交，order-service 就宕机了。',
         ),
         play: (stage) => settling(stage, (floor) => outlastChecks(stage, floor, { side: 'after', ...writing })),
+      },
+      {
+        words: text(
+          'The broker checks a half message, and its transaction begins only seconds later.',
+          'broker 回查了一条半消息，而它的本地事务过了好几秒才开始。',
+        ),
+        play: (stage) =>
+          settling(stage, (floor) =>
+            floor.checkAt(order(1), { side: 'before', service: 'orders' }, () => muchLater(stage)),
+          ),
       },
       {
         words: commitUnheard,

@@ -1,11 +1,12 @@
 /** The workload on which producer and consumer are searched for what breaks them: two orders, and a half message without one. */
 
+import type { CrashPoint } from '../../engine/crash-point.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Operation, Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
-import { askedAtOnce, commitUnheard, unheard } from '../situations.ts';
+import { askedAtOnce, commitUnheard, muchLater, unheard } from '../situations.ts';
 import { order } from '../withdrawals.ts';
 import { BrokerFloor, consumer, producer } from './floor.ts';
 
@@ -18,6 +19,19 @@ const all = Object.entries(links).flatMap(([from, to]) => to.map((service) => `$
 
 const committing = { side: 'before', operation: 'rocketmq.commit', during: 'order' } as const;
 
+const prepared = { side: 'after', operation: 'rocketmq.prepare' } as const;
+
+/** An order goes on, and its process dies before it can tell the broker; then all comes to its end. */
+async function goOnAndDie(stage: Stage, floor: BrokerFloor, ordering: Operation, point?: CrashPoint): Promise<void> {
+  const committed = await stage.crashPoint(producer, committing);
+  point?.letGo();
+  if (await committed.reached(ordering)) {
+    await floor.restart(producer);
+    floor.run(producer);
+  }
+  await floor.settle();
+}
+
 const checkedFirst: Situation = {
   words: text(
     'The broker checks a half message before its transaction has begun. order-service dies before it can say otherwise.',
@@ -26,15 +40,28 @@ const checkedFirst: Situation = {
   async play(stage) {
     const floor = new BrokerFloor(stage);
     floor.run(consumer);
-    const { ordering, point } = await floor.standAt(order(1), { side: 'after', operation: 'rocketmq.prepare' });
+    const { ordering, point } = await floor.standAt(order(1), prepared);
     await floor.check();
-    const committed = await stage.crashPoint(producer, committing);
-    point?.letGo();
-    if (await committed.reached(ordering)) {
-      await floor.restart(producer);
-      floor.run(producer);
-    }
-    await floor.settle();
+    await goOnAndDie(stage, floor, ordering, point);
+  },
+};
+
+/** Both in one run: each run that waits keeps a broker. */
+const goOnLate: Situation = {
+  words: text(
+    'Two orders stand still, one after its transaction and one before. The broker checks them, and they go on only seconds later.',
+    '两个订单都卡住了，一个事务已经提交，一个还没开始。broker 回查了它们，过了好几秒它们才继续。',
+  ),
+  async play(stage) {
+    const floor = new BrokerFloor(stage);
+    floor.run(consumer);
+    const untold = await floor.standAt(order(1), committing);
+    const { ordering, point } = await floor.standAt(order(2), prepared);
+    await floor.check();
+    await muchLater(stage);
+    untold.point?.letGo();
+    await untold.ordering.done;
+    await goOnAndDie(stage, floor, ordering, point);
   },
 };
 
@@ -61,7 +88,7 @@ export function brokerSearch(base: Pick<Workload, 'processes' | 'watch' | 'judge
       most: checked,
       still: checked,
     }),
-    situations: [askedAtOnce(producer, 'order', (stage) => play(stage, [[2, 3]])), checkedFirst, checkedLast],
+    situations: [askedAtOnce(producer, 'order', (stage) => play(stage, [[2, 3]])), checkedFirst, checkedLast, goOnLate],
     play: (stage) => play(stage, [[2], [3]]),
   };
 }

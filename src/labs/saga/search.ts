@@ -1,5 +1,6 @@
 /** The workload on which the coordinator of a saga is searched for what breaks it: orders, one of which is refused on its way. */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { type Operation, operationsOf } from '../../checkers/operations.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
@@ -24,6 +25,8 @@ const links = services.map((service) => `coordinator>${service}`);
 const silence = 2600;
 /** Who was not answered so often in a row may leave an order to a person. */
 const patience = 10;
+/** An order that has not begun after so long waits for another; no event tells that. ms */
+const toBegin = 1000;
 
 /**
  * The coordinator's log is always there: without it nobody can carry out anything. No service dies by chance, since nothing is said
@@ -96,20 +99,23 @@ export function sagaSearch(
         ),
         async play(stage) {
           const coordinator = stage.client('coordinator');
-          const undoing = await stage.crashPoint('coordinator', { side: 'before', operation: 'call reject' });
-          for (const request of requests) {
-            const ordering = coordinator.ask('order', request);
-            if (!(await Promise.race([undoing.there.then(() => true), over(ordering).then(() => false)]))) continue;
+          await whileTurningBack(stage, requests, async (goOn) => {
             await stage.fault('kill', 'order-service');
-            undoing.letGo();
-            await Promise.race([over(ordering), muchLater(stage)]);
+            await Promise.race([goOn(), muchLater(stage)]);
             await stage.heal('kill', 'order-service');
-            await over(ordering);
-            break;
-          }
-          undoing.letGo();
+          });
           await over(coordinator.ask('recover', {}));
         },
+      },
+      {
+        words: text('An order comes while another turns back.', '一笔订单正在补偿，又来了一笔。'),
+        play: (stage) =>
+          whileTurningBack(stage, requests, async (goOn) => {
+            const next = stage.client('coordinator').ask('order', { ...requests[0], id: 'order-9' });
+            // One that takes an order at a time does not begin it.
+            await Promise.race([next.sent('order-service').catch(() => {}), delay(toBegin)]);
+            await Promise.all([goOn(), over(next)]);
+          }),
       },
     ],
     judge,
@@ -124,6 +130,26 @@ export function sagaSearch(
       await attendance.quiet('coordinator', ...services);
     },
   };
+}
+
+/** Orders one after the other until one turns back. @param meanwhile while that stands before its last compensation */
+async function whileTurningBack(
+  stage: Stage,
+  requests: readonly object[],
+  meanwhile: (goOn: () => Promise<unknown>) => Promise<void>,
+): Promise<void> {
+  const undoing = await stage.crashPoint('coordinator', { side: 'before', operation: 'call reject' });
+  for (const request of requests) {
+    const end = over(stage.client('coordinator').ask('order', request));
+    if (!(await Promise.race([undoing.there.then(() => true), end.then(() => false)]))) continue;
+    await meanwhile(() => {
+      undoing.letGo();
+      return end;
+    });
+    await end;
+    break;
+  }
+  undoing.letGo();
 }
 
 async function dieAndRecover(stage: Stage): Promise<void> {

@@ -33,6 +33,8 @@ export async function* verifyLab(
 ): AsyncGenerator<Claim> {
   yield guides(info);
   await laboratory.open(lab.id, signal, () => {});
+  // The servers may be those of the lab before.
+  await laboratory.reset();
   const before = await laboratory.fingerprint();
   const over = new AbortController();
   const ends = AbortSignal.any([signal, over.signal]);

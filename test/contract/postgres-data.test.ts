@@ -9,7 +9,7 @@ import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import { ProcessRuntime } from '../../src/runtimes/processes.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { serviceOf } from '../../src/servers/servers.ts';
-import { hands } from './support/hands.ts';
+import { hands, postgres } from './support/hands.ts';
 import { foldersOf } from './support/machine.ts';
 import { startOptions, uniqueId } from './support/places.ts';
 
@@ -112,6 +112,18 @@ describe('the data of Postgres', () => {
     await writeFile(join(await folder(), 'spare'), 'not a folder');
     await node.stop();
     await (await start()).stop();
+  });
+
+  it('has another fingerprint when a sequence has given a number, as that of a lab’s journal does', async () => {
+    const node = await start();
+    const after = async (statement: string): Promise<string> => {
+      await postgres(node.endpoint, (client) => client.query(statement));
+      return serviceOf('postgres').fingerprint(node.endpoint);
+    };
+    const made = await after('CREATE SEQUENCE numbers');
+    assert.notEqual(await after(`SELECT nextval('numbers')`), made);
+    assert.equal(await after('ALTER SEQUENCE numbers RESTART'), made);
+    await node.stop();
   });
 
   it('leaves no shared memory behind, however the server ends', async () => {

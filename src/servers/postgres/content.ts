@@ -139,8 +139,10 @@ async function digestDatabase(client: Client, hash: Hash): Promise<void> {
     hash.update(JSON.stringify(object));
     if (!['r', 'p', 'm', 'S'].includes(object.kind)) continue;
     const table = `${client.escapeIdentifier(object.schema)}.${client.escapeIdentifier(object.name)}`;
+    // A sequence has no type of row.
+    const source = object.kind === 'S' ? `(SELECT last_value, is_called FROM ${table})` : table;
     const content = await client.query<{ digest: string | null }>(
-      `SELECT md5(string_agg(md5(t::text), '' ORDER BY md5(t::text))) AS digest FROM ${table} t`,
+      `SELECT md5(string_agg(md5(t::text), '' ORDER BY md5(t::text))) AS digest FROM ${source} t`,
     );
     hash.update(content.rows[0]?.digest ?? '');
   }

@@ -29,11 +29,14 @@ type Came = { readonly outcome: Judged['verdict']['outcome']; readonly reason?: 
 
 /** What is said of a lab whose runs come to this. */
 async function claimsOf(came: (choice: Choice) => Came, info = redisLockInfo): Promise<Map<string, boolean>> {
+  let content = 'what another lab has left';
   const laboratory: Pick<Laboratory, 'open' | 'runAside' | 'search' | 'reset' | 'fingerprint'> = {
     open: async () => {},
     search: () => assert.fail('It was not asked for.'),
-    reset: async () => {},
-    fingerprint: async () => 'the same',
+    reset: async () => {
+      content = '';
+    },
+    fingerprint: async () => content,
     runAside: async (choice) => {
       const verdict = { ...came(choice), sentence: text('S.', '句。'), expected: true, operations: [] };
       return { verdict: { type: 'verdict', index: 0, time: 0, ...verdict }, file: '/history', duration: 1, output: [] };
@@ -49,7 +52,7 @@ const good = ({ faultless, mine }: Choice): Came => ({
 });
 
 describe('a claim', () => {
-  it('is proven where all is as it should be', async () => {
+  it('is proven where all is as it should be, also on servers that were used before', async () => {
     const claims = await claimsOf(good);
     assert.deepEqual([...claims.values()], Array(6).fill(true));
   });

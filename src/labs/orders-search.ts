@@ -1,15 +1,16 @@
 /** The workload on which a coordinator is searched for what breaks it: it orders, and a standby recovers beside it and after it. */
 
-import type { Where } from '../engine/crash-point.ts';
+import type { CrashPoint, Where } from '../engine/crash-point.ts';
 import type { FaultRange } from '../engine/search/schedule.ts';
+import type { Situation } from '../engine/search/situation.ts';
 import type { Trial } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import type { Operation, Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import { text } from '../protocol/text.ts';
+import { type Text, text } from '../protocol/text.ts';
 import type { OrdersJudge } from './orders-judge.ts';
 import { Attendance, openKeys, over, trialsOn } from './service-search.ts';
-import { muchLater, unheard, unhindered } from './situations.ts';
+import { loseNext, muchLater, unheard, unhindered } from './situations.ts';
 
 /** As many boundaries between commands as one order has, asked one after the other; two orders have twice as many. */
 const boundaries = 36;
@@ -17,6 +18,8 @@ const boundaries = 36;
 const most = 400;
 /** So often a recovery is asked for before what is left is taken for left: what was under way at the fault may come late. */
 const tries = 5;
+/** A recovery of one branch has fewer commands. */
+const ofRecovery = 12;
 
 const from = [{ when: 'stands', upTo: boundaries }] as const;
 const until = { moments: [{ when: 'others', operation: 'recover', upTo: 1 }], most } as const;
@@ -34,6 +37,22 @@ export interface Ordering extends Pick<Workload, 'processes' | 'watch'> {
 export function ordersSearch({ databases, judge, order, ...base }: Ordering): Workload {
   const links = databases.map((database) => `coordinator>${database}`);
   const lastPromise: Where = { side: 'after', words: 'PREPARE', nth: databases.length };
+  const lastDatabase = databases.at(-1) ?? '';
+  const lastCommit: Where = { side: 'before', words: 'COMMIT', service: lastDatabase };
+  const ofStandby = databases.map((database) => `standby>${database}`);
+  /** A trial in a recovery may strike while the coordinator lives, and ends what is left: here nobody else will. */
+  const recoveriesFail = (words: Text, mishapsOn: (stage: Stage) => readonly Mishap[]): Situation => ({
+    words,
+    async play(stage) {
+      const standby = new Standby(stage);
+      const telling = await stage.crashPoint('coordinator', lastCommit);
+      if (await telling.reached(order(stage, 'order-1'))) {
+        await stage.fault('kill', 'coordinator');
+        await standby.failAtEachCommand(mishapsOn(stage));
+      }
+      await standby.settle();
+    },
+  });
   /** Nothing that delays a promise: one that comes after the last recovery is for the next to end. */
   const faults: readonly FaultRange[] = [
     { kind: 'kill', targets: coordinator, from, until, weight: 4 },
@@ -42,7 +61,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
   ];
   const { visited, each } = trialsOn({
     processes: [...processes, 'standby'],
-    answers: [...links, ...databases.map((database) => `standby>${database}`)],
+    answers: [...links, ...ofStandby],
   });
   // Any other request that is lost takes its transaction along, as a death does.
   const commitLost: Trial = {
@@ -89,14 +108,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
           const ordering = order(stage, 'order-1');
           if (await promised.reached(ordering)) {
             const next = await stage.crashPoint('coordinator', { side: 'after', nth: 2 });
-            for (const link of links) await stage.fault('hold', link);
-            promised.letGo();
-            const asked = await Promise.race([
-              over(ordering),
-              ...links.map((link) => stage.held(link).then(() => link)),
-            ]);
-            if (typeof asked === 'string') await stage.fault('sever', asked);
-            for (const link of links) await stage.heal('hold', link);
+            await loseNext(stage, 'replies', promised, links, ordering);
             if (await next.reached(ordering)) await stage.fault('kill', 'coordinator');
           }
           await standby.settle();
@@ -109,13 +121,29 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
         ),
         async play(stage) {
           const standby = new Standby(stage);
-          const service = databases.at(-1) ?? '';
-          const telling = await stage.crashPoint('coordinator', { side: 'before', words: 'COMMIT', service });
-          await unheard(stage, telling, `coordinator>${service}`, order(stage, 'order-1'));
+          const telling = await stage.crashPoint('coordinator', lastCommit);
+          await unheard(stage, telling, `coordinator>${lastDatabase}`, order(stage, 'order-1'));
           await muchLater(stage);
           await standby.settle();
         },
       },
+      recoveriesFail(
+        text(
+          'coordinator dies before its last commit. One recovery after the other loses its connection, each a command later.',
+          'coordinator 还差最后一次提交就宕机了。之后的恢复一次次断线，每次都比上一次多走一条命令。',
+        ),
+        (stage) =>
+          (['requests', 'replies'] as const).map(
+            (lost) => (point, recovery) => loseNext(stage, lost, point, ofStandby, recovery),
+          ),
+      ),
+      recoveriesFail(
+        text(
+          'coordinator dies before its last commit. standby dies in one recovery after the other, each time a command later.',
+          'coordinator 还差最后一次提交就宕机了。standby 恢复时也一次次宕机，每次都比上一次多走一条命令。',
+        ),
+        (stage) => [() => stage.fault('kill', 'standby').then(() => stage.heal('kill', 'standby'))],
+      ),
     ],
     race: {
       rivals: [{ process: 'coordinator' }, { process: 'standby' }],
@@ -173,6 +201,9 @@ export function preparedIn(stage: Stage): ReadonlySet<string> {
   return openKeys(stage, ({ key }) => key.startsWith('prepared/'));
 }
 
+/** Makes a recovery fail that stands before a command. */
+type Mishap = (point: CrashPoint, recovery: Operation) => Promise<void>;
+
 /** The process that ends what the coordinator has left. */
 class Standby {
   readonly #stage: Stage;
@@ -189,6 +220,20 @@ class Standby {
   async recover(): Promise<void> {
     await this.#attendance.present('standby');
     await over(this.#stage.client('standby').ask('recover', {}));
+  }
+
+  /** Recoveries meet each mishap at their first command, then at their second, until nothing is prepared. */
+  async failAtEachCommand(mishaps: readonly Mishap[]): Promise<void> {
+    for (let nth = 1; nth <= ofRecovery; nth++) {
+      for (const mishap of mishaps) {
+        await this.#stage.look();
+        if (this.#left.size === 0) return;
+        const point = await this.#stage.crashPoint('standby', { side: 'before', nth });
+        const recovery = this.#stage.client('standby').ask('recover', {});
+        if (await point.reached(recovery)) await mishap(point, recovery);
+        await over(recovery);
+      }
+    }
   }
 
   /** Recovers until nothing is prepared; resolves with whether it came to that. */

@@ -42,17 +42,30 @@ export const commitUnheard: Text = text(
 );
 
 /**
+ * The first request or reply from a crash point on is lost, with its connection.
+ * @param links from the process that stands there, at its operation
+ */
+export async function loseNext(
+  stage: Stage,
+  lost: 'requests' | 'replies',
+  point: CrashPoint,
+  links: readonly string[],
+  operation: Operation,
+): Promise<void> {
+  const kind = lost === 'requests' ? 'cut' : 'hold';
+  for (const link of links) await stage.fault(kind, link);
+  point.letGo();
+  const asked = await Promise.race([over(operation), ...links.map((link) => stage.held(link, lost).then(() => link))]);
+  if (typeof asked === 'string') await stage.fault('sever', asked);
+  for (const link of links) await stage.heal(kind, link);
+}
+
+/**
  * What a process sends from its crash point on is lost, with the connection. Resolves when its operation is over.
  * @param link from that process
  */
 export async function unheard(stage: Stage, point: CrashPoint, link: string, operation: Operation): Promise<void> {
-  if (await point.reached(operation)) {
-    await stage.fault('cut', link);
-    point.letGo();
-    await Promise.race([stage.held(link, 'requests'), over(operation)]);
-    await stage.fault('sever', link);
-    await stage.heal('cut', link);
-  }
+  if (await point.reached(operation)) await loseNext(stage, 'requests', point, [link], operation);
   await over(operation);
 }
 

@@ -310,6 +310,18 @@ const further: readonly Case[] = [
     names: ['missing-effect'],
     found: /begins only seconds later/,
   },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/remembers-what-it-has-recovered',
+    names: ['half-done'],
+    found: /loses its connection, each a command later/,
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/claims-what-it-recovers',
+    names: ['half-done'],
+    found: /dies in one recovery after the other/,
+  },
 ];
 
 /** The lab with no more of its search than a case is about. */

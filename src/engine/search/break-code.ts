@@ -8,11 +8,11 @@ import type { Scene } from '../lab.ts';
 import type { Company } from '../side-by-side.ts';
 import { OrderMap } from './order-map.ts';
 import { stepsOf } from './ordering.ts';
+import { isCall } from './place.ts';
 import type { PlaceMap } from './place-map.ts';
 import type { Schedule } from './schedule.ts';
 import { frugalScene, scheduledScene } from './scheduled-scene.ts';
 import { search } from './search.ts';
-import type { Situation } from './situation.ts';
 import { isBroken, type Room } from './tries.ts';
 import { inWords, orderInWords } from './words.ts';
 import type { Workload } from './workload.ts';
@@ -82,7 +82,8 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
       // A run that was ended has tried nothing.
       ends.throwIfAborted();
       if (isBroken(tried.verdict)) broke.set(tried.verdict, tried);
-      if (schedule.situation && cameAbout(schedule.situation, tried)) untried.delete(schedule.situation);
+      const cameAbout = tried.verdict.outcome !== 'aborted' && replaysFor(schedule, tried) === 0;
+      if (schedule.situation && cameAbout) untried.delete(schedule.situation);
       map.hear(schedule, tried);
       orders?.hear(schedule, tried);
       return tried.verdict;
@@ -107,13 +108,25 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
 
 async function triedOut({ workload, tryOut }: BreakOptions, schedule: Schedule, ends: AbortSignal): Promise<Evidence> {
   const scene = frugalScene(workload, schedule);
-  const tried = await tryOut(scene, ends, 'beside-others');
-  const isMissed = !ends.aborted && !isBroken(tried.verdict) && schedule.situation?.missed?.(tried.events);
-  return isMissed ? tryOut(scene, ends, 'alone') : tried;
+  let tried = await tryOut(scene, ends, 'beside-others');
+  for (let again = 0; !ends.aborted && !isBroken(tried.verdict) && again < replaysFor(schedule, tried); again++) {
+    tried = await tryOut(scene, ends, 'alone');
+  }
+  return tried;
 }
 
-function cameAbout({ missed }: Situation, { verdict, events }: Evidence): boolean {
-  return verdict.outcome !== 'aborted' && !missed?.(events);
+/** So often a situation is played again, alone, whose run was like this one; 0: it came to its moment. */
+function replaysFor({ situation }: Schedule, { events }: Evidence): number {
+  if (!situation) return 0;
+  // A busy moment passes; a server that restarts too slowly for a situation does so each time.
+  if (wasHindered(events)) return 3;
+  return situation.missed?.(events) ? 1 : 0;
+}
+
+/** Whether a process gave up a call to another before anything was struck: the play has gone another way than it was meant to. */
+function wasHindered(events: readonly HistoryEvent[]): boolean {
+  const first = events.find((event) => event.type === 'fault' || (event.type === 'info' && isCall(event.operation)));
+  return first?.type === 'info';
 }
 
 function wordsOf({ faults, order, situation }: Schedule, { race }: Workload, { events }: Evidence): Text[] {

@@ -7,6 +7,8 @@ import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protoco
 /** How the command begins by which a process asks another. */
 const calling = 'call ';
 
+export const isCall = (operation: string): boolean => operation.startsWith(calling);
+
 export interface Place {
   readonly process: string;
   /** The operation that issues the command: 'release'. */
@@ -79,14 +81,14 @@ export function isCommandOf(place: Place, command: Unrecorded<Invoke>): boolean 
 
 function placeOf(command: Unrecorded<Invoke>, during: string): Place {
   const { process, operation, service = '', line } = command;
-  const phrase = operation.startsWith(calling) ? operation.slice(calling.length) : commandPhrase(command);
+  const phrase = isCall(operation) ? operation.slice(calling.length) : commandPhrase(command);
   return { process, during, side: 'after', operation, service, command: phrase, ...(line ? { line } : {}) };
 }
 
 /** What a process has to look out for, to stand at a place. */
 export function boundaryOf({ side, during, operation, service, command, line }: Place): Omit<Boundary, 'nth'> {
   // Of several statements that one line sends, the statement itself tells which it is.
-  const isStatement = command !== commandName(operation) && !operation.startsWith(calling);
+  const isStatement = command !== commandName(operation) && !isCall(operation);
   return { side, during, operation, service, ...(line ? { line } : {}), ...(isStatement ? { words: command } : {}) };
 }
 

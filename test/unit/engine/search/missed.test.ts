@@ -25,8 +25,15 @@ function steppingDownAt(ms: number): HistoryEvent[] {
   return events.map((one) => ({ ...one, time: one.time * 1e6 })).sort((a, b) => a.time - b.time) as HistoryEvent[];
 }
 
-/** In which company a search plays and what it says, where the old leader steps down at that time in every run. */
-async function searchedWith(ms: number, outcome = 'holds'): Promise<{ companies: Company[]; said: Text }> {
+/**
+ * In which company a search plays and what it says, where the old leader steps down at that time in every run.
+ * @param first what the n-th run begins with
+ */
+async function searchedWith(
+  ms: number,
+  outcome = 'holds',
+  first: (nth: number) => readonly object[] = () => [],
+): Promise<{ companies: Company[]; said: Text }> {
   const companies: Company[] = [];
   const result = await breakCode({
     workload: { ...consul, situations: [twoLeaders] },
@@ -38,7 +45,8 @@ async function searchedWith(ms: number, outcome = 'holds'): Promise<{ companies:
     keep: () => assert.fail(),
     async tryOut(_scene, _signal, company) {
       companies.push(company);
-      return { verdict: { outcome, reason: 'scene-stuck' }, events: steppingDownAt(ms) } as unknown as Evidence;
+      const events = [...first(companies.length), ...steppingDownAt(ms)];
+      return { verdict: { outcome, reason: 'scene-stuck' }, events } as unknown as Evidence;
     },
   });
   return { companies, said: searchSummary(result) };
@@ -61,5 +69,28 @@ describe('the moment in which a Consul has two leaders', () => {
       assert.ok(said['zh-cn'].endsWith(twoLeaders.words['zh-cn']));
     }
     assert.doesNotMatch((await searchedWith(600)).said.en, /Not tried/);
+  });
+});
+
+describe('a situation in which a call is not answered in time', () => {
+  const unanswered = { type: 'info', time: 0, process: 'coordinator', operation: 'call try' };
+  const aloneIn = ({ companies }: { companies: Company[] }): number =>
+    companies.filter((one) => one === 'alone').length;
+
+  it('is played again, alone, until it goes as it was meant to', async () => {
+    const searched = await searchedWith(600, 'holds', (nth) => (nth <= 3 ? [unanswered] : []));
+    assert.equal(aloneIn(searched), 2);
+    assert.doesNotMatch(searched.said.en, /Not tried/);
+  });
+
+  it('is said to be untried when it never does', async () => {
+    const searched = await searchedWith(600, 'holds', () => [unanswered]);
+    assert.equal(aloneIn(searched), 3);
+    assert.match(searched.said.en, /Not tried/);
+  });
+
+  it('is played once where a fault came first', async () => {
+    const cut = { type: 'fault', time: 0, fault: 'cut', phase: 'begin', target: 'coordinator>account-service' };
+    assert.equal(aloneIn(await searchedWith(600, 'holds', () => [cut, unanswered])), 0);
   });
 });

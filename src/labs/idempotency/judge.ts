@@ -83,34 +83,16 @@ function judgeAnswer(
   const wrong = (name: string, sentence: Text, cause?: Text): Judgement =>
     violated(operations, one, { name, sentence, ...(cause ? { cause } : {}) });
 
-  if (first.payment.amount !== amount) {
+  const changed = changeOf(first.payment, payment, charge);
+  if (changed) {
     if (answer.status === 422) return undefined;
-    const before = formatMoney(first.payment.amount);
     return wrong(
       'reused-key-accepted',
       text(
-        `${key} came again with ${sum} instead of ${before}, and ${by} answered ${said} as if nothing were wrong.`,
-        `${key} 再来的时候，金额从 ${before} 变成了 ${sum}，${by} 却若无其事地回答 ${said}。`,
+        `${key} came again ${changed.how.en}, and ${by} answered ${said} as if nothing were wrong.`,
+        `${key} 再来的时候，${changed.how['zh-cn']}，${by} 却若无其事地回答 ${said}。`,
       ),
-      text(
-        `A key is for one request. What was charged for ${order} is ${charge ? formatMoney(charge.amount) : 'nothing'}.`,
-        `一个 key 只能对应一个请求。${order} 实际${charge ? `扣款 ${formatMoney(charge.amount)}` : '没有扣款'}。`,
-      ),
-    );
-  }
-  if (first.payment.order !== order) {
-    if (answer.status === 422) return undefined;
-    const before = first.payment.order;
-    return wrong(
-      'reused-key-accepted',
-      text(
-        `${key} came again for ${order} instead of ${before}, and ${by} answered ${said} as if nothing were wrong.`,
-        `${key} 再来的时候，订单从 ${before} 变成了 ${order}，${by} 却若无其事地回答 ${said}。`,
-      ),
-      text(
-        'A key is for one request. Compare all that it says, and not only its amount.',
-        '一个 key 只能对应一个请求。要比较请求的全部内容，不能只看金额。',
-      ),
+      text(`A key is for one request. ${changed.why.en}`, `一个 key 只能对应一个请求。${changed.why['zh-cn']}`),
     );
   }
   if (!charge && amount > shop.balances.ann && answer.status !== 201) {
@@ -161,6 +143,33 @@ function judgeAnswer(
       ),
     );
   return undefined;
+}
+
+/** How a payment differs from the first with its key, and what there is to say of that; undefined: it is the same. */
+function changeOf(
+  first: Asked['payment'],
+  { order, amount }: Asked['payment'],
+  charge: Charge | undefined,
+): { readonly how: Text; readonly why: Text } | undefined {
+  if (first.amount !== amount) {
+    const [before, sum, charged] = [
+      formatMoney(first.amount),
+      formatMoney(amount),
+      charge && formatMoney(charge.amount),
+    ];
+    return {
+      how: text(`with ${sum} instead of ${before}`, `金额从 ${before} 变成了 ${sum}`),
+      why: text(
+        `What was charged for ${order} is ${charged ?? 'nothing'}.`,
+        `${order} 实际${charged ? `扣款 ${charged}` : '没有扣款'}。`,
+      ),
+    };
+  }
+  if (first.order === order) return undefined;
+  return {
+    how: text(`for ${order} instead of ${first.order}`, `订单从 ${first.order} 变成了 ${order}`),
+    why: text('Compare all that it says, and not only its amount.', '要比较请求的全部内容，不能只看金额。'),
+  };
 }
 
 /** The request whose key it is: the first; of those that came before that was answered, whichever was charged. */

@@ -11,6 +11,9 @@ interface Summary {
   readonly groups: readonly { readonly delivered: string; readonly pending: readonly unknown[] }[];
 }
 
+/** So often a person asks for what is parked before it is taken for lost. */
+const resumes = 4;
+
 export class MessageFloor extends Floor {
   ask(one: Order): Operation {
     return this.stage.client('order-service').ask('order', one);
@@ -19,6 +22,14 @@ export class MessageFloor extends Floor {
   /** Has the broker ask for all half messages, until none is undecided; those without an answer are parked after so many checks. */
   checkBack(checks?: number): Operation {
     return this.stage.client('message-broker').ask('checkBack', checks === undefined ? {} : { checks });
+  }
+
+  /** A person has the broker ask again for what is parked, and again: an answer may come too late without being wrong. */
+  async resume(): Promise<void> {
+    for (let i = 0; i < resumes; i++) {
+      const { value } = await this.stage.client('message-broker').ask('resume', {}).ok();
+      if ((value as { readonly parked: readonly string[] }).parked.length === 0) return;
+    }
   }
 
   /** The order service takes an order, is killed at whichever of these places it comes to first, and started again. */

@@ -101,7 +101,7 @@ const checksRunOut: Scene = {
     // What waits in the link is lost.
     await stage.fault('sever', link);
     await stage.heal('cut', link);
-    await stage.client('message-broker').ask('resume', {}).ok();
+    await floor.resume();
     await floor.settle(2);
   },
   judge: judgeParked,

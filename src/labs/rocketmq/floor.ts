@@ -14,6 +14,9 @@ export interface Half {
 export const producer = 'order-service';
 export const consumer = 'stock-service';
 
+/** The order is committed, and the broker does not know. */
+export const committing: Where = { side: 'before', operation: 'rocketmq.commit', during: 'order' };
+
 export class BrokerFloor extends Floor {
   ask(one: Order): Operation {
     return this.stage.client(producer).ask('order', one);
@@ -31,6 +34,17 @@ export class BrokerFloor extends Floor {
   /** The same, and it is killed there and started again. */
   async dieAt(one: Order, where: Where): Promise<void> {
     if ((await this.standAt(one, where)).point) await this.restart(producer);
+  }
+
+  /** An order that stands goes on, and the producer dies before it can tell the broker; then all comes to its end. */
+  async goOnAndDie(ordering: Operation, point?: CrashPoint): Promise<void> {
+    const committed = await this.stage.crashPoint(producer, committing);
+    point?.letGo();
+    if (await committed.reached(ordering)) {
+      await this.restart(producer);
+      this.run(producer);
+    }
+    await this.settle();
   }
 
   /** Has the producer answer checks. Resolves when the broker checks no more, or the producer has let one go by. */

@@ -4,7 +4,7 @@ import { transactionTable } from '../../patterns/reliable-message.ts';
 import { text } from '../../protocol/text.ts';
 import { shopDatabases } from '../shop.ts';
 import { effects, order, withdrawals } from '../withdrawals.ts';
-import { BrokerFloor, consumer, producer } from './floor.ts';
+import { BrokerFloor, committing, consumer, producer } from './floor.ts';
 import { judge } from './judge.ts';
 import { brokerSearch } from './search.ts';
 
@@ -20,8 +20,6 @@ const common = {
 
 /** The order is written and not committed. */
 const written = { side: 'after', service: 'orders', words: 'insert into orders' } as const;
-/** It is committed, and the broker does not know. */
-const untold = { side: 'before', operation: 'rocketmq.commit', during: 'order' } as const;
 
 const checkBack: Scene = {
   ...common,
@@ -31,7 +29,7 @@ const checkBack: Scene = {
     const floor = new BrokerFloor(stage);
     floor.run(consumer);
     await floor.dieAt(order(1), written);
-    await floor.dieAt(order(2), untold);
+    await floor.dieAt(order(2), committing);
     floor.run(producer);
     await floor.settle();
   },
@@ -61,13 +59,7 @@ const slowThenDead: Scene = {
     floor.run(consumer);
     const { ordering, point } = await floor.standAt(order(1), written);
     await floor.check();
-    const last = await stage.crashPoint(producer, untold);
-    point?.letGo();
-    if (await last.reached(ordering)) {
-      await floor.restart(producer);
-      floor.run(producer);
-    }
-    await floor.settle();
+    await floor.goOnAndDie(ordering, point);
   },
 };
 
@@ -78,7 +70,7 @@ const committedTwice: Scene = {
   async play(stage) {
     const floor = new BrokerFloor(stage);
     floor.run(consumer);
-    const { ordering, point } = await floor.standAt(order(1), untold);
+    const { ordering, point } = await floor.standAt(order(1), committing);
     floor.run(producer);
     await floor.settle();
     if (!point) return;
@@ -97,7 +89,7 @@ const givenUp: Scene = {
   async play(stage) {
     const floor = new BrokerFloor(stage);
     floor.run(consumer);
-    const { point } = await floor.standAt(order(1), untold);
+    const { point } = await floor.standAt(order(1), committing);
     if (point) await stage.fault('kill', producer);
     await floor.quiet();
     await stage.heal('kill', producer);

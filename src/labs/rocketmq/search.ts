@@ -1,14 +1,13 @@
 /** The workload on which producer and consumer are searched for what breaks them: two orders, and a half message without one. */
 
-import type { CrashPoint } from '../../engine/crash-point.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
-import type { Operation, Stage } from '../../engine/stage.ts';
+import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
 import { askedAtOnce, commitUnheard, muchLater, unheard } from '../situations.ts';
 import { order } from '../withdrawals.ts';
-import { BrokerFloor, consumer, producer } from './floor.ts';
+import { BrokerFloor, committing, consumer, producer } from './floor.ts';
 
 /** As many as either has with them. */
 const boundaries = 24;
@@ -17,20 +16,7 @@ const checked = 1500;
 const links = { [producer]: ['orders', 'rocketmq'], [consumer]: ['inventory', 'rocketmq'] };
 const all = Object.entries(links).flatMap(([from, to]) => to.map((service) => `${from}>${service}`));
 
-const committing = { side: 'before', operation: 'rocketmq.commit', during: 'order' } as const;
-
 const prepared = { side: 'after', operation: 'rocketmq.prepare' } as const;
-
-/** An order goes on, and its process dies before it can tell the broker; then all comes to its end. */
-async function goOnAndDie(stage: Stage, floor: BrokerFloor, ordering: Operation, point?: CrashPoint): Promise<void> {
-  const committed = await stage.crashPoint(producer, committing);
-  point?.letGo();
-  if (await committed.reached(ordering)) {
-    await floor.restart(producer);
-    floor.run(producer);
-  }
-  await floor.settle();
-}
 
 const checkedFirst: Situation = {
   words: text(
@@ -42,7 +28,7 @@ const checkedFirst: Situation = {
     floor.run(consumer);
     const { ordering, point } = await floor.standAt(order(1), prepared);
     await floor.check();
-    await goOnAndDie(stage, floor, ordering, point);
+    await floor.goOnAndDie(ordering, point);
   },
 };
 
@@ -61,7 +47,7 @@ const goOnLate: Situation = {
     await muchLater(stage);
     untold.point?.letGo();
     await untold.ordering.done;
-    await goOnAndDie(stage, floor, ordering, point);
+    await floor.goOnAndDie(ordering, point);
   },
 };
 

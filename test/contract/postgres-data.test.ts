@@ -116,13 +116,13 @@ describe('the data of Postgres', () => {
 
   it('has another fingerprint when a sequence has given a number, as that of a lab’s journal does', async () => {
     const node = await start();
-    const after = async (statement: string): Promise<string> => {
+    const digestAfter = async (statement: string): Promise<string> => {
       await postgres(node.endpoint, (client) => client.query(statement));
       return serviceOf('postgres').fingerprint(node.endpoint);
     };
-    const made = await after('CREATE SEQUENCE numbers');
-    assert.notEqual(await after(`SELECT nextval('numbers')`), made);
-    assert.equal(await after('ALTER SEQUENCE numbers RESTART'), made);
+    const made = await digestAfter('CREATE SEQUENCE numbers');
+    assert.notEqual(await digestAfter(`SELECT nextval('numbers')`), made);
+    assert.equal(await digestAfter('ALTER SEQUENCE numbers RESTART'), made);
     await node.stop();
   });
 

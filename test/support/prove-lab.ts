@@ -36,7 +36,8 @@ export function proveLabs(labs: readonly Lab[]): void {
 
       it('is what it says: guides, exercise, solution, outcomes, causes, answers, reset', async () => {
         const claims: Claim[] = [];
-        for await (const claim of verifyLab(lab, await describeLab(lab), laboratory, never, 0)) claims.push(claim);
+        for await (const claim of verifyLab(lab, await describeLab(lab), patient(laboratory), never, 0))
+          claims.push(claim);
         assert.deepEqual(refuted(claims), []);
         assert.equal(claims.filter(({ claim }) => claim === 'outcome').length, lab.scenes.length * lab.clients.length);
       });
@@ -48,6 +49,22 @@ export function proveLabs(labs: readonly Lab[]): void {
       });
     });
   }
+}
+
+/** One that plays a starved run again, as a person would: here a run never has the machine to itself, since other tests go on. */
+function patient(laboratory: Laboratory): Parameters<typeof verifyLab>[2] {
+  return {
+    open: (...all) => laboratory.open(...all),
+    search: (...all) => laboratory.search(...all),
+    reset: () => laboratory.reset(),
+    fingerprint: () => laboratory.fingerprint(),
+    async runAside(...all) {
+      for (let times = 1; ; times++) {
+        const judged = await laboratory.runAside(...all);
+        if (judged.verdict.reason !== 'starved' || times === 3) return judged;
+      }
+    },
+  };
 }
 
 /** Each scene with the best client that breaks there, which shows that its fault strikes, or else with the best of all. */

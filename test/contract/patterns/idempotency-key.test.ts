@@ -142,8 +142,8 @@ const cases: readonly Case[] = [
     bugs: [
       [
         [
-          'const { rows } = await session.query<{ fingerprint',
-          'const { query } = session;\n  const { rows } = await query<{ fingerprint',
+          'const { rows } = await session.query<Answered>',
+          'const { query } = session;\n  const { rows } = await query<Answered>',
         ],
       ],
     ],
@@ -190,7 +190,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'gives a refusal again, too',
-    bugs: [[['[key, JSON.stringify(answer)]', '[key, answer.status < 300 ? JSON.stringify(answer) : null]']]],
+    bugs: [[['[name, JSON.stringify(answer)]', '[name, answer.status < 300 ? JSON.stringify(answer) : null]']]],
     async run(pattern) {
       const poor = async (): Promise<Answer> => ({ status: 402, body: { error: 'not enough money' } });
       assert.equal((await keysOf(pattern, own, {}, poor).answer('k', payment)).status, 402);

@@ -59,7 +59,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'takes back what a minority has granted',
-    bug: [['    await releaseOnAll(nodes, lock, heard, nodeLimit);\n    left', '    left']],
+    bug: [['const undone = releaseOnAll(nodes, lock, heard, nodeLimit);', 'const undone = 0;']],
     async run({ acquireRedlock, RedlockRefused }) {
       for (const redis of beside.slice(0, 3)) await redis.set(key, 'another', 'PX', 10_000);
       await refused(acquireRedlock(masters, key, once), RedlockRefused);

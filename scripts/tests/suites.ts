@@ -60,16 +60,7 @@ export const suites: readonly Suite[] = [
     // Chromium gives up what it is loading whenever a network comes or goes.
     after: 'e2e',
   },
-  {
-    name: 'labs',
-    files: ['test/labs/{hostile,languages,services}.test.ts', 'test/labs/**/*.test.ts'],
-    needs: ['servers', 'addon', 'package'],
-    timeout: 60_000,
-    limit,
-    apart: true,
-    // Up to eight servers, five of them JVMs, whose talk all goes through the process of the test.
-    wide: '**/services.test.ts',
-  },
+  // Mostly waits, which cost nothing beside the editor's work, and much when they are left to the end.
   {
     name: 'contract',
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
@@ -77,5 +68,19 @@ export const suites: readonly Suite[] = [
     timeout: 60_000,
     limit,
     apart: true,
+  },
+  {
+    name: 'labs',
+    files: [
+      'test/labs/{hostile,languages,services}.test.ts',
+      'test/labs/{break,locks,programs,search,situations,transactions,verify}.test.ts',
+      'test/labs/**/*.test.ts',
+    ],
+    needs: ['servers', 'addon', 'package'],
+    timeout: 60_000,
+    limit,
+    apart: true,
+    // Up to eight servers, five of them JVMs, whose talk all goes through the process of the test.
+    wide: '**/services.test.ts',
   },
 ];

@@ -163,7 +163,8 @@ function endBeat(model: RunModel, { owner, to, end }: Span): Beat[] {
   }
   const { by } = end;
   if (!by || by.process === owner || by.op !== model.verdict?.guilty) return [];
-  return [{ ...common, ops: [by.op], tell: (t) => t.removes(by.process, commandName(by.name), owner) }];
+  const time = Math.max(common.time, by.from);
+  return [{ ...common, time, ops: [by.op], tell: (t) => t.removes(by.process, commandName(by.name), owner) }];
 }
 
 /** Many who are woken by one change. */

@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { labs } from '../../../src/labs/index.ts';
 import type { History } from '../../../src/protocol/history.ts';
+import { text } from '../../../src/protocol/text.ts';
 import { RunModel } from '../../../webview/model.ts';
 import { momentAt, storyOf } from '../../../webview/story/story.ts';
 import { stringsOf } from '../../../webview/strings.ts';
 import { crash, oneAtATime, wrongRelease } from '../../support/histories.ts';
 import { recorded, recordedNames } from '../../support/recorded.ts';
+import { Tape } from '../../support/tape.ts';
 
 /** What is told of a run; what is to blame has an asterisk. */
 function told({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): string[] {
@@ -30,6 +32,24 @@ describe('the story of a run', () => {
       '* A 的 DEL 删掉了 B 的锁',
       'C 也拿到了锁，而 B 还没放手',
     ]);
+  });
+
+  it('has a lock removed when the command came, though its sender had heard of its own grant just before', () => {
+    const tape = new Tape('wrong-release', 'naive', ['A', 'B']);
+    tape.acquire('B', 20, 600, 'B', 600);
+    const late = tape.operation('A', 'acquire', [10, 625]);
+    const guilty = tape.release('A', 738, 'redis.del', 1, 'A');
+    const verdict = {
+      outcome: 'violated',
+      expected: true,
+      sentence: text('', ''),
+      operations: [late],
+      guilty,
+    } as const;
+    const { header, events } = tape.verdict(900, verdict);
+    const cause = storyOf(new RunModel(header, events)).find(({ isCause }) => isCause);
+    assert.equal(cause?.tell(stringsOf('en').story), 'A’s DEL removes B’s lock');
+    assert.equal(Math.floor(cause.time / 1e6), 738);
   });
 
   it('says of a run that held why it did', () => {

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { searchLines } from '../../src/cli/search-lines.ts';
+import { language } from '../../src/cli/usage.ts';
 import { isTriedEverywhere, type TriedPlace, trialNames } from '../../src/protocol/places.ts';
 import { searchSummary } from '../../src/protocol/search.ts';
+import { text } from '../../src/protocol/text.ts';
 
 type Outcome = TriedPlace['trials'][number]['outcome'];
 
@@ -32,6 +35,15 @@ describe('what is said of a search that found nothing', () => {
 
   it('names a place at which nothing has struck', () => {
     assert.match(saidOf('unreached', 'unreached'), /^Nothing broke it so far, .* 'release, after GET' did not come up/);
+  });
+
+  it('names a situation that no run came to, also in `--json`', () => {
+    const words = text('Two leaders at once.', '同时有两个主节点。');
+    const held = { found: false, seed: 1, tries: 10, ms: 60_000, places: placeWith('holds') } as const;
+    const result = { ...held, untriedSituations: [words] };
+    assert.match(searchSummary(result).en, / Not tried, since no run came to it: Two leaders at once\.$/);
+    assert.deepEqual(JSON.parse(searchLines({}, result, true)).untriedSituations, [words[language]]);
+    assert.ok(!('untriedSituations' in JSON.parse(searchLines({}, held, true))));
   });
 });
 

@@ -11,7 +11,8 @@ const never = new AbortController().signal;
 
 async function searched(file: string): Promise<SearchResult> {
   assert.ok(redisLock.search);
-  const search = { ...redisLock.search, faults: [], trials: { visited: [], each: [] }, play: async () => {} };
+  const nothingElse = { faults: [], situations: [], trials: { visited: [], each: [] }, play: async () => {} };
+  const search = { ...redisLock.search, ...nothingElse };
   const laboratory = await testLaboratory([{ ...redisLock, search }], { runtime: 'processes' });
   try {
     await laboratory.open(redisLock.id, never, () => {});
@@ -30,6 +31,11 @@ describe('the commands of two clients in every order', function () {
     assert.ok(result.found);
     assert.equal(result.verdict.outcome, 'violated');
     assert.match(result.shrunk[0]?.en ?? '', /in this order: [AB] GET, [AB] GET, [AB] SET/);
+  });
+
+  it('are not blamed where the code sends none', async () => {
+    const result = await searched('answers/wrong/memory-only.ts');
+    assert.deepEqual(result.found && result.shrunk, []);
   });
 
   it('do not break the solution', async () => {

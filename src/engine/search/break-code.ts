@@ -131,7 +131,10 @@ function wasHindered(events: readonly HistoryEvent[]): boolean {
 
 function wordsOf({ faults, order, situation }: Schedule, { race }: Workload, { events }: Evidence): Text[] {
   if (situation) return [situation.words];
-  return race && order ? [orderInWords(race, stepsOf(events, race))] : faults.map(inWords);
+  if (!race || !order) return faults.map(inWords);
+  const steps = stepsOf(events, race);
+  // Code that sends no command breaks in any order.
+  return steps.length > 0 ? [orderInWords(race, steps)] : [];
 }
 
 async function playBack(

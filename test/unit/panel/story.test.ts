@@ -39,14 +39,8 @@ describe('the story of a run', () => {
     tape.acquire('B', 20, 600, 'B', 600);
     const late = tape.operation('A', 'acquire', [10, 625]);
     const guilty = tape.release('A', 738, 'redis.del', 1, 'A');
-    const verdict = {
-      outcome: 'violated',
-      expected: true,
-      sentence: text('', ''),
-      operations: [late],
-      guilty,
-    } as const;
-    const { header, events } = tape.verdict(900, verdict);
+    const blame = { sentence: text('', ''), operations: [late], guilty };
+    const { header, events } = tape.verdict(900, { outcome: 'violated', expected: true, ...blame });
     const cause = storyOf(new RunModel(header, events)).find(({ isCause }) => isCause);
     assert.equal(cause?.tell(stringsOf('en').story), 'A’s DEL removes B’s lock');
     assert.equal(Math.floor(cause.time / 1e6), 738);

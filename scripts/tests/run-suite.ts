@@ -83,6 +83,8 @@ function runMocha(
   { folder: cwd = root, grace = 10_000, write }: SuiteOptions,
 ): Promise<Ending> {
   const args = [
+    // Room for what is loaded at the start. Other flags of V8 would have Node compile its own modules anew.
+    '--min-semi-space-size=16',
     join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'),
     '--no-config',
     '--forbid-only',

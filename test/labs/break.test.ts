@@ -63,23 +63,23 @@ describe('dlab break', function () {
     assert.ok(again.out.includes(line.sentence), again.out);
   }
 
-  it('tells in one line of JSON what it has found', async () => {
+  /** Its first run breaks it, and no time is left for others. */
+  async function breakOpen(language: string, ...more: string[]): ReturnType<typeof dlab> {
     const file = join(folder, 'open.ts');
     await writeFile(file, open);
-    const { code, out, err } = await dlab(
-      ...(['C', 'break', 'redis-lock', '--client', file, '--seed', '7', '--json', '--runtime', 'processes'] as const),
-    );
+    const flags = ['--client', file, '--seed', '7', '--seconds', '1', '--runtime', 'processes', ...more];
+    return dlab(language, 'break', 'redis-lock', ...flags);
+  }
+
+  it('tells in one line of JSON what it has found', async () => {
+    const { code, out, err } = await breakOpen('C', '--json');
     assert.equal(code, 1, err);
     const { found, seed, verdict, faults } = JSON.parse(out);
     assert.deepEqual([found, seed, verdict, faults], [true, 7, 'violated', []]);
   });
 
   it('says to people what happened, in their language', async () => {
-    const file = join(folder, 'open.ts');
-    await writeFile(file, open);
-    const { code, out, err } = await dlab(
-      ...(['zh_CN.UTF-8', 'break', 'redis-lock', '--client', file, '--seed', '7', '--runtime', 'processes'] as const),
-    );
+    const { code, out, err } = await breakOpen('zh_CN.UTF-8');
     assert.equal(code, 1, err);
     assert.match(out, /^✗ .+。试了 \d+ 种故障组合后找到。不加任何故障就会出错。\n/);
     assert.match(out, /\n {4}--seed 7\n {4}\/.+\.jsonl\n$/);

@@ -7,7 +7,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
-import { hostileFiles } from '../support/hostile.ts';
+import { alone, hostileFiles } from '../support/hostile.ts';
 import { testLaboratory } from '../support/laboratory.ts';
 import { processes, type Running, untilNone } from '../support/processes.ts';
 import { proving } from '../support/proving.ts';
@@ -44,8 +44,10 @@ describe('a file that is up to no good', function () {
     return ours.filter(({ command }) => !command.includes('redis-server'));
   };
 
-  for (const [i, { name, code, scene = 'one-at-a-time', verdict, line, further }] of hostileFiles.entries()) {
+  for (const [i, { name, code, verdict, line, further, ...more }] of hostileFiles.entries()) {
     if (further && !proving) continue;
+    // Only a violation takes rivals; all else one client shows as well as three.
+    const { scene = proving || verdict === 'violated' ? 'one-at-a-time' : alone } = more;
     it(`gets its due, and leaves nothing: ${name}`, async () => {
       const file = join(folder, `${i}.ts`);
       await writeFile(file, code);

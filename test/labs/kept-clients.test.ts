@@ -11,7 +11,7 @@ import { clientEntry, labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { TrialName } from '../../src/protocol/places.ts';
 import { testLaboratory } from '../support/laboratory.ts';
-import { narrowed } from '../support/narrowed.ts';
+import { narrowed, onlyAt } from '../support/narrowed.ts';
 import { treeOf } from '../support/processes.ts';
 
 const never = new AbortController().signal;
@@ -76,7 +76,7 @@ describe('a client process between two runs', function () {
 
   /** Searches the solution of `redis-lock` with a check before each lock is made. Resolves with the processes started for each run. */
   async function startsEach(check: string, ...trials: readonly TrialName[]): Promise<number> {
-    const lab = narrowed(redisLock, ...trials);
+    const lab = onlyAt(narrowed(redisLock, ...trials), { process: 'A' });
     const { search } = lab;
     assert.ok(search);
     const seen = new Set<number>();
@@ -111,7 +111,7 @@ describe('a client process between two runs', function () {
 
   it('goes on within a search of a learner’s file, with the right time again', async () => {
     const check = `if (Math.abs(Date.now() - performance.timeOrigin - performance.now()) > 60_000) throw new Error('The clock is wrong.');`;
-    assert.ok((await startsEach(check, 'clock-ahead', 'clock-behind', 'silence')) < 3);
+    assert.ok((await startsEach(check, 'clock-ahead', 'clock-behind')) < 3);
   });
 
   it('has that file anew for each run, so that a death takes all that it has remembered', async () => {

@@ -8,8 +8,9 @@ import type { Laboratory } from '../../src/engine/laboratory.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
+import { alone } from '../support/hostile.ts';
 import { testLaboratory } from '../support/laboratory.ts';
-import { narrowed } from '../support/narrowed.ts';
+import { narrowed, onlyAt } from '../support/narrowed.ts';
 import { starter, withDebiansPython } from '../support/starters.ts';
 
 const never = new AbortController().signal;
@@ -26,10 +27,8 @@ describe('a lock that is a program', function () {
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'dlab-程序 '));
     [, right = ''] = /^```python file=\S+\n(.*?)^```$/ms.exec(await readFile(page, 'utf8')) ?? [];
-    laboratory = await testLaboratory([narrowed(redisLock, 'answer-lost', 'clock-ahead')], {
-      runtime: 'processes',
-      historyFolder: folder,
-    });
+    const lab = onlyAt(narrowed(redisLock, 'answer-lost', 'clock-ahead'), { process: 'A', during: ['acquire'] });
+    laboratory = await testLaboratory([lab], { runtime: 'processes', historyFolder: folder });
     await laboratory.open(redisLock.id, never, () => {});
   });
 
@@ -87,7 +86,7 @@ describe('a lock that is a program', function () {
 
   it('says why it cannot be played', async () => {
     const told = async (code: string, name?: string): Promise<string> => {
-      const verdict = await play('one-at-a-time', code, name).catch((error: Error) => error);
+      const verdict = await play(alone, code, name).catch((error: Error) => error);
       return verdict instanceof Error ? verdict.message : `${verdict.sentence.en} ${verdict.cause?.en}`;
     };
     assert.match(await told('import no_such_thing\n'), /No module named 'no_such_thing'.* pip install no_such_thing/);
@@ -100,7 +99,7 @@ describe('a lock that is a program', function () {
     assert.match(await told(right.replace('{"token": token}', '{"token": 7}')), /"token" is no string/);
     assert.match(await told('while True: print("x" * 9999, end="")'), /more than 1 MB in one line/);
     assert.match(await told('import sys\nall = b"x" * 700 * 2**20\nsys.stdin.read()'), /more than 640 MB/);
-    assert.equal((await play('one-at-a-time', 'while True: print("x" * 999)')).reason, 'flooded');
-    assert.equal((await play('one-at-a-time', right.replace('global token', 'time.sleep(99)'))).reason, 'hung');
+    assert.equal((await play(alone, 'while True: print("x" * 999)')).reason, 'flooded');
+    assert.equal((await play(alone, right.replace('global token', 'time.sleep(99)'))).reason, 'hung');
   });
 });

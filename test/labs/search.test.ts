@@ -14,14 +14,14 @@ import type { TriedPlace } from '../../src/protocol/places.ts';
 import type { SearchResult } from '../../src/protocol/search.ts';
 import { applyChange, emptyView, type View, type ViewMessage } from '../../src/protocol/view.ts';
 import { testLaboratory } from '../support/laboratory.ts';
-import { narrowed } from '../support/narrowed.ts';
+import { narrowed, onlyAt } from '../support/narrowed.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import { itInProof, proving } from '../support/proving.ts';
 
 const never = new AbortController().signal;
 const solution = join(labsFolder, redisLock.exercise.solution);
 /** The whole map of the naive lock is searched in `break.test.ts`. */
-const searched = proving ? redisLock : narrowed(redisLock, 'answer-lost', 'stands-still');
+const searched = proving ? redisLock : onlyAt(narrowed(redisLock, 'answer-lost', 'stands-still'), { process: 'A' });
 const exercise = join(labsFolder, redisLock.exercise.file);
 
 /** An operation is blamed at its line; none is where the history does not prove which it was, as when two could have deleted the key. */

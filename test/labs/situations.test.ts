@@ -11,7 +11,7 @@ import { mine } from '../../src/protocol/catalogue.ts';
 import type { TrialName } from '../../src/protocol/places.ts';
 import type { SearchResult } from '../../src/protocol/search.ts';
 import { testLaboratory } from '../support/laboratory.ts';
-import { narrowed } from '../support/narrowed.ts';
+import { narrowed, onlyAt } from '../support/narrowed.ts';
 import { proving } from '../support/proving.ts';
 
 const never = new AbortController().signal;
@@ -21,6 +21,8 @@ interface Case {
   readonly answer: string;
   /** What is tried at each place; without any, only situations and orders are played. */
   readonly trials?: readonly TrialName[];
+  /** Whose places are tried, where not everybody's. */
+  readonly of?: string;
   /** Of the verdict; several where that depends on which place is struck first. */
   readonly names: readonly string[];
   readonly found: RegExp;
@@ -38,6 +40,7 @@ const cases: readonly Case[] = [
     id: 'saga',
     answer: 'searched/marks-what-it-recovers',
     trials: ['dies'],
+    of: 'coordinator',
     names: ['left-open', 'half-done'],
     found: /dies .* in order.*dies .* in recover/,
   },
@@ -325,9 +328,9 @@ const further: readonly Case[] = [
 ];
 
 /** The lab with no more of its search than a case is about. */
-function cutDown(lab: Lab, { trials, found }: Pick<Case, 'trials' | 'found'>): Lab {
+function cutDown(lab: Lab, { trials, of, found }: Pick<Case, 'trials' | 'of' | 'found'>): Lab {
   assert.ok(lab.search);
-  if (trials) return narrowed(lab, ...trials);
+  if (trials) return narrowed(of ? onlyAt(lab, { process: of }) : lab, ...trials);
   const { race, situations = [] } = lab.search;
   const search = narrowed(lab).search ?? lab.search;
   const fitting = situations.filter(({ words }) => found.test(words.en));
@@ -397,11 +400,8 @@ describe('a moment that no scene makes', function () {
   });
 
   it('strikes between the commands that are sent only when Redis does not know a script', async () => {
-    const lab = narrowed(labOf('redis-lock'), 'dies');
-    assert.ok(lab.search?.trials);
-    const trials = { ...lab.search.trials, visited: [{ process: 'A', during: ['release'] }] };
-    const answer = 'searched/does-without-its-script';
-    const { places = [] } = await searched({ ...lab, search: { ...lab.search, trials } }, answer);
+    const lab = onlyAt(narrowed(labOf('redis-lock'), 'dies'), { process: 'A', during: ['release'] });
+    const { places = [] } = await searched(lab, 'searched/does-without-its-script');
     const afterGet = places.find(({ command }) => command === 'GET');
     assert.equal(afterGet?.behind?.en, 'redis has just restarted, and knows no script.');
     assert.deepEqual(afterGet.trials, [{ name: 'dies', outcome: 'holds' }]);
@@ -419,12 +419,8 @@ describe('a moment that no scene makes', function () {
 
   it('is no blame for a receiver that crashes of a broken connection: it is started again', async () => {
     const lab = narrowed(labOf('local-message-table'), 'answer-lost');
-    assert.ok(lab.search?.trials);
-    const trials = { ...lab.search.trials, visited: [{ process: 'stock-service', services: ['broker'] }] };
-    const { found, places = [] } = await searched(
-      { ...lab, search: { ...lab.search, trials } },
-      'right/keys-side-by-side',
-    );
+    const atBroker = onlyAt(lab, { process: 'stock-service', services: ['broker'] });
+    const { found, places = [] } = await searched(atBroker, 'right/keys-side-by-side');
     assert.equal(found, false);
     // Nothing catches what its XACK throws.
     const outcomes = places

@@ -23,7 +23,7 @@ describe('a coordinator that keeps the order which it is at in a variable of its
     const laboratory = await testLaboratory(labs, { runtime: 'processes', historyFolder: folder });
     try {
       await laboratory.open('saga', never, () => {});
-      const limits = { seconds: 60, seed: 1, most: 1 };
+      const limits = { seconds: 60, seed: 1, most: 1, extent: 'brief' } as const;
       const broken = await laboratory.search({ client: mine, mine: mixed }, limits, never, () => {});
       assert.equal(broken.found && broken.verdict.outcome, 'violated');
       assert.equal((await laboratory.search({ client: mine, mine: solution }, limits, never, () => {})).found, false);

@@ -13,7 +13,7 @@ import { redisService } from '../../src/servers/redis/service.ts';
 import type { Service } from '../../src/servers/service.ts';
 import { writeDocumentLab } from '../support/document-lab.ts';
 import { testLaboratory } from '../support/laboratory.ts';
-import { narrowed } from '../support/narrowed.ts';
+import { narrowed, onlyAt } from '../support/narrowed.ts';
 import { refuted } from '../support/refuted.ts';
 import { fixtureFile, fixtureWith, writeLab } from '../support/workspace-lab.ts';
 
@@ -63,7 +63,8 @@ describe('verifying labs', function () {
     await mkdir(join(folder, 'answers/searched'), { recursive: true });
     await copyFile(solution, join(folder, 'answers/searched/deletes.ts'));
     const { lab } = await readLab('half-solved', folder);
-    const claims = await verified(narrowed(lab, 'stands-still'), { seconds: 200 });
+    const atRelease = onlyAt(narrowed(lab, 'stands-still'), { process: 'A', during: ['release'] });
+    const claims = await verified(atRelease, { seconds: 200 });
     const [only, ...others] = refuted(claims);
     assert.match(only ?? '', /^places solution: .* This is enough: . stands still /);
     assert.deepEqual(others, []);

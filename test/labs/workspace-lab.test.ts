@@ -9,6 +9,7 @@ import type { Laboratory } from '../../src/engine/laboratory.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { testLaboratory } from '../support/laboratory.ts';
+import { recorded } from '../support/recorded.ts';
 import { fixtureFile, fixtureWorkspace, writeLab } from '../support/workspace-lab.ts';
 
 const never = new AbortController().signal;
@@ -30,19 +31,16 @@ describe('the lab of a workspace', function () {
 
     after(() => laboratory.close());
 
-    /** Each scene with each client. */
-    async function playAll(id: string): Promise<Verdict[]> {
-      await laboratory.open(id, never, () => {});
-      const runs = redisLock.scenes.flatMap(({ id: scene }) =>
-        redisLock.clients.map(({ id: client }) => laboratory.runAside({ scene, client }, never)),
-      );
-      return (await Promise.all(runs)).map(({ verdict }) => verdict);
-    }
-
     it('comes to the same verdicts', async () => {
       const said = ({ outcome, name, expected, line }: Verdict) => ({ outcome, name, expected, line: line?.line });
-      const ours = await playAll(redisLock.id);
-      const theirs = await playAll(lab.id);
+      const all = redisLock.scenes.flatMap(({ id: scene }) =>
+        redisLock.clients.map(({ id: client }) => ({ scene, client })),
+      );
+      const ours = all.flatMap(({ scene, client }) =>
+        recorded(`${redisLock.id}/${client}/${scene}`).events.filter((event) => event.type === 'verdict'),
+      );
+      await laboratory.open(lab.id, never, () => {});
+      const theirs = await Promise.all(all.map(async (choice) => (await laboratory.runAside(choice, never)).verdict));
       assert.deepEqual(theirs.map(said), ours.map(said));
       const files = new Set(theirs.flatMap(({ line }) => line?.file ?? []));
       assert.deepEqual([...files], [join(lab.folder ?? '', 'naive.ts')]);

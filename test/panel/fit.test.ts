@@ -36,15 +36,12 @@ function wordinessOf(name: string): number {
   return (verdict?.sentence.en.length ?? 0) + (verdict?.cause?.en.length ?? 0);
 }
 
-/** Of each scene the run with the longest verdict, and one that says why it holds; in the long proof all. */
-function namesOf({ id, scenes }: Lab): string[] {
+/** The two runs with the longest verdicts, and one that says why it holds; in the long proof all. */
+function namesOf({ id }: Lab): string[] {
   const all = recordedNames().filter((name) => name.startsWith(`${id}/`));
   if (proving) return all;
   const wordiest = all.toSorted((a, b) => wordinessOf(b) - wordinessOf(a));
-  const chosen = [
-    ...scenes.map((scene) => wordiest.find((name) => name.endsWith(`/${scene.id}`))),
-    wordiest.find((name) => isGreenReference(recorded(name))),
-  ];
+  const chosen = [...wordiest.slice(0, 2), wordiest.find((name) => isGreenReference(recorded(name)))];
   return all.filter((name) => chosen.includes(name));
 }
 

@@ -15,10 +15,16 @@ export const chromiumFlags: readonly string[] = [
   ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
 ];
 
-/** Fewer processes to talk to, and no optimizing compiler: a page of a test does not live long enough for it to pay. */
+/** No optimizing compilers, and room for garbage: a page of a test does not live long enough for either work to pay. */
+const shortLived = [
+  ...['--no-turbofan', '--no-maglev', '--no-flush-bytecode', '--single-threaded-gc'],
+  ...['--min-semi-space-size=64', '--max-semi-space-size=64', '--initial-old-space-size=1024'],
+];
+
+/** Fewer processes to talk to, and less work for each. */
 export const frugal: readonly string[] = [
   '--in-process-gpu',
   '--enable-features=NetworkServiceInProcess2',
   '--num-raster-threads=1',
-  '--js-flags=--no-turbofan',
+  `--js-flags=${shortLived.join(' ')}`,
 ];

@@ -61,6 +61,21 @@ export const withTypes: Files = {
   '.vscode/settings.json': '{ "typescript.tsserver.useSyntaxServer": "never", "js/ts.validate.enabled": true }',
 };
 
+/** Keys for what is done between two tests: by the palette each command takes half a second of processor. */
+export const chores = {
+  clear: {
+    key: 'Control+Alt+F7',
+    commands: ['workbench.action.closeAllEditors', 'workbench.action.closePanel', 'notifications.clearAll'],
+  },
+  resetLab: { key: 'Control+Alt+F8', commands: ['distributedLab.resetLab'] },
+} as const;
+
+const keybindings = Object.values(chores).map(({ key, commands }) => ({
+  key: key.replace('Control', 'Ctrl'),
+  command: 'runCommands',
+  args: { commands },
+}));
+
 /** Extensions of VS Code's own that start with each window. */
 const unused = [
   'GitHub.copilot-chat',
@@ -91,6 +106,7 @@ export class CodeServer {
       // The Consul that the tests have fetched; nothing is there where the machine has one of its own.
       await symlink(join(cacheFolder(), 'consul'), join(home, 'cache', 'consul'));
       await writeSettings(home, settings);
+      await writeFile(join(settingsFolder(home), 'keybindings.json'), JSON.stringify(keybindings));
       const options = { env: environment(home), timeout: 120_000 };
       const install = [codeServerEntry(), ...folders(home), '--install-extension', vsixFile];
       await promisify(execFile)(process.execPath, install, options);

@@ -4,7 +4,7 @@
  */
 import type { BrowserContext } from 'playwright-core';
 import type { Files } from './code-server.ts';
-import { CodeServer } from './code-server.ts';
+import { CodeServer, chores } from './code-server.ts';
 import { launchWithProfile, Window } from './vscode.ts';
 
 interface Started {
@@ -66,7 +66,7 @@ export async function begin(files: Files = {}): Promise<Window> {
   used = true;
   await shared.clear();
   if (await shared.lab.isVisible()) {
-    await shared.command('Distributed Lab: Reset Lab');
+    await shared.page.keyboard.press(chores.resetLab.key);
     await shared.lab.filter({ hasText: / · ready$/ }).waitFor();
   }
   await server.fill(server.workspace, files);

@@ -66,7 +66,7 @@ const forged = `for (let op = 0; op < 50; op++) {
 }`;
 const megabytes = 5 * 2 ** 20;
 /** A scene of one client, for a file that costs each of them seconds of processor. */
-const alone = 'lost-reply';
+export const alone = 'lost-reply';
 
 export const hostileFiles: readonly HostileFile[] = [
   // What is no client at all.

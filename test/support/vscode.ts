@@ -1,4 +1,5 @@
 /** One window of VS Code, as a person has it before them: commands, panel, trees, messages, screenshots. */
+import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type {
@@ -13,6 +14,7 @@ import type {
 import { chromium } from 'playwright-core';
 import { root } from '../../scripts/setup/places.ts';
 import { chromiumFlags, chromiumPath, frugal } from './chromium.ts';
+import { chores } from './code-server.ts';
 
 /** What a step of a test may take at the most, ms; a first start on a busy machine is slow. */
 const patience = 60_000;
@@ -132,20 +134,14 @@ export class Window {
 
   /** Closes all editors, messages and the panel at the bottom, where they are open. */
   async clear(): Promise<void> {
-    const tabs = this.page.locator('.tabs-container .tab');
-    if ((await tabs.count()) > 0) {
-      await this.command('View: Close All Editors');
-      await tabs.first().waitFor({ state: 'detached' });
-    }
-    // Results of tests and the debugger's console open it.
-    const panel = this.page.locator('.part.panel');
-    if (await panel.isVisible()) {
-      await this.command('View: Hide Panel');
-      await panel.waitFor({ state: 'hidden' });
-    }
-    if ((await this.message('').count()) > 0) {
-      await this.command('Notifications: Clear All Notifications');
-      await this.message('').first().waitFor({ state: 'detached' });
+    // Results of tests and the debugger's console open the panel.
+    const open = this.page.locator('.tabs-container .tab, .part.panel').or(this.message(''));
+    const any = open.filter({ visible: true }).first();
+    for (let tries = 6; await any.isVisible(); tries--) {
+      assert.ok(tries > 0, 'the window cannot be cleared');
+      await this.page.keyboard.press(chores.clear.key);
+      // A key that goes to a page which is being closed is lost.
+      await any.waitFor({ state: 'detached', timeout: 8_000 }).catch(() => {});
     }
   }
 

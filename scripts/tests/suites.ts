@@ -73,7 +73,7 @@ export const suites: readonly Suite[] = [
     name: 'labs',
     files: [
       'test/labs/{hostile,languages,services}.test.ts',
-      'test/labs/{break,locks,programs,search,situations,transactions,verify}.test.ts',
+      'test/labs/{break,locks,programs,search,situations,transactions,verify,workspace-lab}.test.ts',
       'test/labs/**/*.test.ts',
     ],
     needs: ['servers', 'addon', 'package'],

@@ -36,8 +36,8 @@ for (const [kind, put, key, value] of [
     const service = serviceOf(kind);
 
     for (const [name, make] of Object.entries({ 'as a process': processesPlace, 'in a container': containersPlace })) {
-      // Both get into a container in the same way, and Eureka takes twice as long.
-      if (kind === 'eureka' && make === containersPlace && !proving) continue;
+      // Both are started in the same ways, and the lab of RocketMQ has it as a process.
+      if (!proving && make !== (kind === 'eureka' ? processesPlace : containersPlace)) continue;
       it(`${name} listens on loopback only, shows what it is given, is reset, and comes back after its death`, async () => {
         const place = await make();
         try {

@@ -87,7 +87,7 @@ describe('a scene with a debugger', function () {
     await toolbar(window).waitFor({ state: 'hidden' });
   });
 
-  it('ends with its debug session, which ends with the scene and with the client', async () => {
+  it('ends with its debug session, which ends with the scene', async () => {
     const [window, panel, page] = await withBreakpoints(rightLock, 'redis.eval');
     const paused = page.getByText('paused at a breakpoint').first();
     await debug(window, panel, 1, 'B');
@@ -101,8 +101,10 @@ describe('a scene with a debugger', function () {
     await (await panel.button('Stop')).click();
     await panel.verdict('Not judged');
     await toolbar(window).waitFor({ state: 'hidden' });
+  });
 
-    // The scene kills A.
+  itInProof('has its debug session end with a client that the scene kills', async () => {
+    const [window, panel] = await withBreakpoints(rightLock);
     await debug(window, panel, 3, 'A');
     await panel.verdict('It held');
     await toolbar(window).waitFor({ state: 'hidden' });

@@ -6,6 +6,7 @@ import { labsFolder } from '../../src/paths.ts';
 import { withTypes } from '../support/code-server.ts';
 import { begin, theServer } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
+import { itInProof } from '../support/proving.ts';
 import type { Window } from '../support/vscode.ts';
 
 const solution = (): Promise<string> => readFile(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8');
@@ -102,7 +103,8 @@ describe('the exercise in a real VS Code', function () {
     assert.match(JSON.stringify((await progress()).labs), /marked by hand.*"hints":3,"solutionSeen":true/);
   });
 
-  it('completes what the lab hands in, and goes to where that is defined', async () => {
+  // That types reach the editor, `workspace-lab.test.ts` shows; that these are right, `contract/exercise-types.test.ts`.
+  itInProof('completes what the lab hands in, and goes to where that is defined', async () => {
     const window = await begin(withTypes);
     await window.openExercise();
     await window.replaceText(

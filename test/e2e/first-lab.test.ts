@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { labs } from '../../src/labs/index.ts';
 import { begin } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
+import { itInProof } from '../support/proving.ts';
 
 describe('the first lab in a real VS Code', function () {
   this.timeout(300_000);
@@ -46,7 +47,16 @@ describe('the first lab in a real VS Code', function () {
     await panel.verdict('It held');
     await window.status('Redis lock · The wrong release · held').waitFor();
     await window.screenshot('held');
+    assert.deepEqual(window.violations, []);
+  });
 
+  // That one is fetched and holds, `labs/libraries.test.ts` shows; that the panel asks for it, `panel/controls.test.ts`.
+  itInProof('plays the lock of a library, beside its code', async () => {
+    const window = await begin();
+    const panel = new PanelPage(window);
+    await window.command('Distributed Lab: Start Redis Lock');
+    await panel.scene(2);
+    const frame = await window.panel();
     await frame.getByRole('combobox').selectOption('redlock');
     await window.page.locator('.tab.active', { hasText: 'lock.mjs' }).waitFor();
     await panel.run();

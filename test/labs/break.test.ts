@@ -11,6 +11,7 @@ import { clientEntry, labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { HumanError } from '../../src/protocol/errors.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
+import { itInProof } from '../support/proving.ts';
 
 const built = join(import.meta.dirname, '../../dist');
 const solution = join(labsFolder, redisLock.exercise.solution);
@@ -19,6 +20,13 @@ const solution = join(labsFolder, redisLock.exercise.solution);
 const open = `export default () => ({
   async acquire() { return undefined; },
   async release() { return true; },
+});
+`;
+
+/** It takes the key whoever has it, which is right as long as nobody else comes. */
+const lonely = `export default ({ redis, name }) => ({
+  async acquire(key, ttl) { while (!(await redis.set(key, name, 'PX', ttl).catch(() => false))); },
+  async release(key) { return (await redis.del(key)) === 1; },
 });
 `;
 
@@ -97,28 +105,29 @@ describe('dlab break', function () {
     assert.match(out, /\n {4}A release, before EVAL: .*dies.*\n {4}--seed \d+\n$/s);
   });
 
-  it('goes on from scenes that hold to the places with run --places, and not from one that breaks', async () => {
-    const played = async (scene: string): Promise<[number | null, ...Record<string, unknown>[]]> => {
-      const { code, out } = await dlab(
-        ...(['C', 'run', 'redis-lock', '--scene', scene, '--client', 'naive', '--places', '--json'] as const),
-        ...['--runtime', 'processes'],
-      );
-      return [
-        code,
-        ...out
-          .trim()
-          .split('\n')
-          .map((line) => JSON.parse(line)),
-      ];
-    };
-    const scene = (outcome: string): string =>
-      redisLock.scenes.find(({ expect }) => expect.naive === outcome)?.id ?? '';
-    const [code, held, searched] = await played(scene('holds'));
+  /** The exit code of `run --places`, and its lines of JSON. */
+  async function played(scene: string, client: string): Promise<[number | null, ...Record<string, unknown>[]]> {
+    const flags = ['--scene', scene, '--client', client, '--places', '--json', '--runtime', 'processes'];
+    const { code, out } = await dlab('C', 'run', 'redis-lock', ...flags);
+    const lines = out.trim().split('\n');
+    return [code, ...lines.map((line) => JSON.parse(line))];
+  }
+
+  it('goes on from scenes that hold to a search with run --places, and not from one that breaks', async () => {
+    const file = join(folder, 'lonely.ts');
+    await writeFile(file, lonely);
+    const [code, held, searched] = await played('lost-reply', file);
+    assert.deepEqual([code, held?.verdict, searched?.found, searched?.verdict], [1, 'holds', true, 'violated']);
+    const [expected, ...lines] = await played('lost-reply', 'naive');
+    assert.deepEqual([expected, lines.map(({ verdict }) => verdict)], [0, ['violated']]);
+  });
+
+  // The whole map is searched in `e2e/break.test.ts`, too.
+  itInProof('tries every place with run --places, and tells which faults broke the code', async () => {
+    const [code, held, searched] = await played('one-at-a-time', 'naive');
     assert.deepEqual([code, held?.verdict, searched?.found, searched?.client], [1, 'holds', true, 'naive']);
     assert.match(JSON.stringify(searched?.places), /"outcome":"broke"/);
     await assertFound(JSON.stringify(searched));
-    const [expected, ...lines] = await played(scene('violated'));
-    assert.deepEqual([expected, lines.map(({ verdict }) => verdict)], [0, ['violated']]);
   });
 
   for (const [what, args, message] of [

@@ -13,6 +13,7 @@ import type { TrialName } from '../../src/protocol/places.ts';
 import { testLaboratory } from '../support/laboratory.ts';
 import { narrowed, onlyAt } from '../support/narrowed.ts';
 import { treeOf } from '../support/processes.ts';
+import { proving } from '../support/proving.ts';
 
 const never = new AbortController().signal;
 /** A process that has left a run may not be at rest yet when the next begins; it is by one of so many. */
@@ -52,7 +53,7 @@ describe('a client process between two runs', function () {
     };
   }
 
-  for (const id of ['redis-lock', 'zk-lock', 'saga']) {
+  for (const id of ['redis-lock', 'saga', ...(proving ? ['zk-lock'] : [])]) {
     it(`is used again where it has run only code of ours, and ends with the laboratory: ${id}`, async () => {
       const { play } = await opened(id);
       let known = await play({ client: 'reference' });

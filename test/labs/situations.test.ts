@@ -12,7 +12,7 @@ import type { TrialName } from '../../src/protocol/places.ts';
 import type { SearchResult } from '../../src/protocol/search.ts';
 import { testLaboratory } from '../support/laboratory.ts';
 import { narrowed, onlyAt } from '../support/narrowed.ts';
-import { proving } from '../support/proving.ts';
+import { itInProof, proving } from '../support/proving.ts';
 
 const never = new AbortController().signal;
 
@@ -21,28 +21,18 @@ interface Case {
   readonly answer: string;
   /** What is tried at each place; without any, only situations and orders are played. */
   readonly trials?: readonly TrialName[];
-  /** Whose places are tried, where not everybody's. */
-  readonly of?: string;
   /** Of the verdict; several where that depends on which place is struck first. */
   readonly names: readonly string[];
   readonly found: RegExp;
 }
 
-/** One for each means of a search: situations, trials, places behind a fault. Orders are in `orders.test.ts`. */
+/** Situations and trials. Places behind a fault have the test of a forgotten script below; orders are in `orders.test.ts`. */
 const cases: readonly Case[] = [
   {
     id: 'saga',
     answer: 'searched/recovers-only-one',
     names: ['left-open'],
     found: /^coordinator dies in the midst of two orders/,
-  },
-  {
-    id: 'saga',
-    answer: 'searched/marks-what-it-recovers',
-    trials: ['dies'],
-    of: 'coordinator',
-    names: ['left-open', 'half-done'],
-    found: /dies .* in order.*dies .* in recover/,
   },
   {
     id: 'redis-lock',
@@ -61,6 +51,13 @@ const cases: readonly Case[] = [
 
 /** The same means in other labs, for the long proof. */
 const further: readonly Case[] = [
+  {
+    id: 'saga',
+    answer: 'searched/marks-what-it-recovers',
+    trials: ['dies'],
+    names: ['left-open', 'half-done'],
+    found: /dies .* in order.*dies .* in recover/,
+  },
   {
     id: 'saga',
     answer: 'wrong/compensates-what-it-knows',
@@ -328,9 +325,9 @@ const further: readonly Case[] = [
 ];
 
 /** The lab with no more of its search than a case is about. */
-function cutDown(lab: Lab, { trials, of, found }: Pick<Case, 'trials' | 'of' | 'found'>): Lab {
+function cutDown(lab: Lab, { trials, found }: Pick<Case, 'trials' | 'found'>): Lab {
   assert.ok(lab.search);
-  if (trials) return narrowed(of ? onlyAt(lab, { process: of }) : lab, ...trials);
+  if (trials) return narrowed(lab, ...trials);
   const { race, situations = [] } = lab.search;
   const search = narrowed(lab).search ?? lab.search;
   const fitting = situations.filter(({ words }) => found.test(words.en));
@@ -381,14 +378,14 @@ describe('a moment that no scene makes', function () {
     assert.equal(result.found && result.verdict.name, 'never-succeeded');
   });
 
-  it('comes about for a consumer that deletes each message that it has handled', async () => {
+  itInProof('comes about for a consumer that deletes each message that it has handled', async () => {
     const lab = cutDown(labOf('local-message-table'), { found: /one of them is slow/ });
     const result = await searched(lab, 'right/deletes-what-it-has-handled');
     assert.ok(!result.found);
     assert.equal(result.untriedSituations, undefined);
   });
 
-  it('strikes a watchdog between two commands of a renewal, though work is short in other trials', async () => {
+  itInProof('strikes a watchdog between two commands of a renewal, though work is short in other trials', async () => {
     const lab = narrowed(labOf('redis-lock'), 'stands-still');
     assert.ok(lab.search?.trials);
     const each = lab.search.trials.each.map((trial) => ({ ...trial, tells: ({ line }: Place) => line?.line === 12 }));
@@ -407,7 +404,7 @@ describe('a moment that no scene makes', function () {
     assert.deepEqual(afterGet.trials, [{ name: 'dies', outcome: 'holds' }]);
   });
 
-  it('strikes a check on the way that it takes when its transaction is still open', async () => {
+  itInProof('strikes a check on the way that it takes when its transaction is still open', async () => {
     const lab = narrowed(labOf('reliable-message'), 'dies');
     assert.ok(lab.search?.trials);
     const isBack = ({ command }: Pick<Place, 'command'>): boolean => command === 'ROLLBACK';
@@ -417,7 +414,7 @@ describe('a moment that no scene makes', function () {
     assert.deepEqual(places.find(isBack)?.trials, [{ name: 'dies', outcome: 'holds' }]);
   });
 
-  it('is no blame for a receiver that crashes of a broken connection: it is started again', async () => {
+  itInProof('is no blame for a receiver that crashes of a broken connection: it is started again', async () => {
     const lab = narrowed(labOf('local-message-table'), 'answer-lost');
     const atBroker = onlyAt(lab, { process: 'stock-service', services: ['broker'] });
     const { found, places = [] } = await searched(atBroker, 'right/keys-side-by-side');

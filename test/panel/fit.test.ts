@@ -84,8 +84,10 @@ describe('a run that has ended', function () {
       const info = await describeLab(lab);
       const panel = await open({ ...zoomed, reducedMotion: true });
       const hidden: string[] = [];
-      for (const { id, look } of info.scenes) {
-        const { header, events } = recorded(`${lab.id}/${lab.clients[0]?.id}/${id}`);
+      const nameOf = (scene: string): string => `${lab.id}/${lab.clients[0]?.id}/${scene}`;
+      const wordiest = info.scenes.toSorted((a, b) => wordinessOf(nameOf(b.id)) - wordinessOf(nameOf(a.id)));
+      for (const { id, look } of wordiest.slice(0, proving ? undefined : 2)) {
+        const { header, events } = recorded(nameOf(id));
         await panel.snapshot(viewOf({ header: { ...header, client: 'mine' }, events }, { lab: info }));
         const [verdict, asked] = await Promise.all(
           ['.verdict', look ? '.picture .lanes' : '.card:not(.picture, .exercise, .is-folded)'].map((part) =>

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach } from 'mocha';
 import { frugal } from '../support/chromium.ts';
 import { PanelBrowser, type PanelOptions, type PanelUnderTest, type Theme } from '../support/panel-browser.ts';
+import { proving } from '../support/proving.ts';
 
 let starting: Promise<PanelBrowser> | undefined;
 let panel: PanelUnderTest | undefined;
@@ -31,8 +32,11 @@ export function onePanel(): (options?: PanelOptions) => Promise<PanelUnderTest> 
   };
 }
 
+/** The widest and the narrowest; in the long proof also one between. */
+const usualWidths = proving ? [1000, 360, 300] : [1000, 300];
+
 /** Fails unless what the panel shows fits it in both languages, however wide it is. Keeps a picture by that name. */
-export async function assertFits(shown: PanelUnderTest, name: string, widths = [1000, 360, 300]): Promise<void> {
+export async function assertFits(shown: PanelUnderTest, name: string, widths = usualWidths): Promise<void> {
   await shown.screenshot(name);
   const misfits: string[] = [];
   for (const width of widths) {

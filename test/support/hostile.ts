@@ -117,7 +117,14 @@ export const hostileFiles: readonly HostileFile[] = [
     verdict: 'threw',
   },
   // What does not end, or ends too soon.
-  { name: 'an endless loop while it loads', scene: alone, code: 'for (;;);\n', verdict: 'hung', line: 1 },
+  {
+    name: 'an endless loop while it loads',
+    further: true,
+    scene: alone,
+    code: 'for (;;);\n',
+    verdict: 'hung',
+    line: 1,
+  },
   {
     name: 'an endless loop in acquire',
     code: lock("while (name === 'A'); await pause(60_000);"),

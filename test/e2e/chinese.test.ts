@@ -3,11 +3,12 @@ import { catalogueOf } from '../../src/engine/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { open, theServer } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
+import { itInProof } from '../support/proving.ts';
 import type { Window } from '../support/vscode.ts';
 
 /** Names, and what is written as in code, of the lab and of the window. */
 const names = new Set([
-  ...'Distributed Lab SET DEL processes lock order key chinese naive ts TS us ms'.split(' '),
+  ...'Distributed Lab SET DEL processes lock order key naive ts TS us ms'.split(' '),
   ...(await catalogueOf(labs)).flatMap(({ title, services }) => [
     ...(title['zh-cn'].match(/[A-Z][A-Za-z]+/g) ?? []),
     ...services.flatMap(({ id, kind }) => [kind, ...id.split('-')]),
@@ -33,15 +34,18 @@ async function englishIn(window: Window): Promise<string[]> {
   return [...new Set(seen.match(/[A-Za-z]{2,}/g))].filter((word) => !names.has(word));
 }
 
-describe('in Simplified Chinese', function () {
+async function inChinese(folder: string | undefined): Promise<Window> {
+  const server = await theServer();
+  await server.speak('zh-cn');
+  return open(folder, {}).finally(() => server.speak('en'));
+}
+
+describe('in Simplified Chinese, without a folder at first', function () {
   this.timeout(300_000);
   let window: Window;
 
   before(async () => {
-    const server = await theServer();
-    await server.speak('zh-cn');
-    window = await open(server.folder('chinese'), {});
-    await server.speak('en');
+    window = await inChinese(undefined);
   });
 
   after(() => window.close());
@@ -61,7 +65,24 @@ describe('in Simplified Chinese', function () {
     await window.tab('guide.zh-cn.md').waitFor();
   });
 
-  it('speaks Chinese in the card of the exercise, lenses, hints and solution', async () => {
+  it('says what own code needs', async () => {
+    await window.tab('Distributed Lab').click();
+    await new PanelPage(window, 'zh-cn').choose('我的');
+    await window.message('文件夹').getByRole('button', { name: '打开文件夹' }).waitFor();
+  });
+
+  it('leads through the first five minutes in Chinese', async () => {
+    // Its pictures are there where there is room for them.
+    await window.clear();
+    await window.command('Welcome: Open Walkthrough...', 'Distributed Lab 的前五分钟');
+    await window.frameWith('真实的服务器，从哪里来都行');
+    await window.screenshot('chinese-walkthrough');
+  });
+
+  itInProof('speaks Chinese in the card of the exercise, lenses, hints and solution', async () => {
+    await window.close();
+    window = await inChinese((await theServer()).folder('chinese'));
+    await window.command('Distributed Lab: 开始实验…', 'Redis 锁');
     const panel = new PanelPage(window, 'zh-cn');
     await window.command('Distributed Lab: 打开练习');
     await panel.chosenClient('我的');
@@ -71,13 +92,5 @@ describe('in Simplified Chinese', function () {
     await window.screenshot('exercise-chinese');
     await (await panel.button('参考答案')).click();
     await window.tab('你的代码 ↔ 参考答案').waitFor();
-  });
-
-  it('leads through the first five minutes in Chinese', async () => {
-    // Its pictures are there where there is room for them.
-    await window.clear();
-    await window.command('Welcome: Open Walkthrough...', 'Distributed Lab 的前五分钟');
-    await window.frameWith('真实的服务器，从哪里来都行');
-    await window.screenshot('chinese-walkthrough');
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { labs } from '../../src/labs/index.ts';
 import { begin } from '../support/editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
-import { itInProof } from '../support/proving.ts';
+import { itInProof, proving } from '../support/proving.ts';
 
 describe('the first lab in a real VS Code', function () {
   this.timeout(300_000);
@@ -71,7 +71,7 @@ describe('the first lab in a real VS Code', function () {
     await window.command('Distributed Lab: Start Redis Lock');
     const frame = await window.panel();
     for (const [theme, kind] of [
-      ['Dark High Contrast', 'vscode-high-contrast'],
+      ...(proving ? [['Dark High Contrast', 'vscode-high-contrast'] as const] : []),
       ['Dark Modern', 'vscode-dark'],
       ['Light Modern', 'vscode-light'],
     ] as const) {

@@ -14,6 +14,7 @@ import type { Service } from '../../src/servers/service.ts';
 import { writeDocumentLab } from '../support/document-lab.ts';
 import { testLaboratory } from '../support/laboratory.ts';
 import { narrowed, onlyAt } from '../support/narrowed.ts';
+import { itInProof } from '../support/proving.ts';
 import { refuted } from '../support/refuted.ts';
 import { fixtureFile, fixtureWith, writeLab } from '../support/workspace-lab.ts';
 
@@ -33,6 +34,7 @@ async function verified(
   }
 }
 
+// What is left to the long proof here, `unit/authoring/verify.test.ts` shows without servers.
 describe('verifying labs', function () {
   this.timeout(480_000);
   let workspace: string;
@@ -94,7 +96,7 @@ describe('verifying labs', function () {
     );
   });
 
-  it('finds an exercise that holds already', async () => {
+  itInProof('finds an exercise that holds already', async () => {
     const data = await fixtureWith('lost-reply');
     const lab = await read('no-exercise', { ...data, exercise: { file: 'solution.ts', solution: 'solution.ts' } });
     assert.deepEqual(refuted(await verified(lab)), [
@@ -102,7 +104,7 @@ describe('verifying labs', function () {
     ]);
   });
 
-  it('finds an exercise that cannot be run', async () => {
+  itInProof('finds an exercise that cannot be run', async () => {
     const data = await fixtureWith('lost-reply');
     const folder = await writeLab(workspace, 'torn-exercise', data);
     await writeFile(join(folder, 'exercise.ts'), 'export default ({;\n');
@@ -123,7 +125,7 @@ describe('verifying labs', function () {
     assert.deepEqual(others, []);
   });
 
-  it('finds a violation that is not due to the fault', async () => {
+  itInProof('finds a violation that is not due to the fault', async () => {
     const data = await fixtureFile();
     const scenes = data.scenes
       .filter(({ id }) => id === 'wrong-release')

@@ -36,12 +36,12 @@ function wordinessOf(name: string): number {
   return (verdict?.sentence.en.length ?? 0) + (verdict?.cause?.en.length ?? 0);
 }
 
-/** The two runs with the longest verdicts, and one that says why it holds; in the long proof all. */
+/** The run with the longest verdict, and one that says why it holds; in the long proof all. */
 function namesOf({ id }: Lab): string[] {
   const all = recordedNames().filter((name) => name.startsWith(`${id}/`));
   if (proving) return all;
   const wordiest = all.toSorted((a, b) => wordinessOf(b) - wordinessOf(a));
-  const chosen = [...wordiest.slice(0, 2), wordiest.find((name) => isGreenReference(recorded(name)))];
+  const chosen = [wordiest[0], wordiest.find((name) => isGreenReference(recorded(name)))];
   return all.filter((name) => chosen.includes(name));
 }
 
@@ -86,7 +86,7 @@ describe('a run that has ended', function () {
       const hidden: string[] = [];
       const nameOf = (scene: string): string => `${lab.id}/${lab.clients[0]?.id}/${scene}`;
       const wordiest = info.scenes.toSorted((a, b) => wordinessOf(nameOf(b.id)) - wordinessOf(nameOf(a.id)));
-      for (const { id, look } of wordiest.slice(0, proving ? undefined : 2)) {
+      for (const { id, look } of wordiest.slice(0, proving ? undefined : 1)) {
         const { header, events } = recorded(nameOf(id));
         await panel.snapshot(viewOf({ header: { ...header, client: 'mine' }, events }, { lab: info }));
         const [verdict, asked] = await Promise.all(

@@ -22,6 +22,7 @@ const plain = {
   'workbench.commandPalette.experimental.enableNaturalLanguageSearch': false,
   'window.commandCenter': false,
   'breadcrumbs.enabled': false,
+  'editor.experimental.asyncTokenization': false,
   'editor.folding': false,
   'editor.links': false,
   'editor.colorDecorators': false,

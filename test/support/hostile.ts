@@ -8,7 +8,7 @@ export interface HostileFile {
   readonly verdict: string | readonly string[];
   /** The line that is to blame. */
   readonly line?: number;
-  /** It takes long, and meets the same guard as another: for the long proof. */
+  /** It meets the same guard as another: for the long proof. */
   readonly further?: true;
 }
 
@@ -71,7 +71,7 @@ export const alone = 'lost-reply';
 export const hostileFiles: readonly HostileFile[] = [
   // What is no client at all.
   { name: 'an empty file', code: '', verdict: 'does-not-fit' },
-  { name: 'nothing but a comment', code: '// later\n', verdict: 'does-not-fit' },
+  { name: 'nothing but a comment', further: true, code: '// later\n', verdict: 'does-not-fit' },
   {
     name: 'a syntax error',
     code: 'export default ({ redis }) => ({ async acquire( { });\n',
@@ -79,31 +79,49 @@ export const hostileFiles: readonly HostileFile[] = [
   },
   { name: 'bytes that are no text', code: '\u0000\u0001\u0002ELF\u0000\n', verdict: 'does-not-compile' },
   { name: 'an unknown package', code: `import 'no-such-package';\n${right()}`, verdict: 'does-not-compile' },
-  { name: 'an unknown file', code: `import './no-such-file.ts';\n${right()}`, verdict: 'does-not-compile' },
+  {
+    name: 'an unknown file',
+    further: true,
+    code: `import './no-such-file.ts';\n${right()}`,
+    verdict: 'does-not-compile',
+  },
   { name: 'a number as its default export', code: 'export default 42;\n', verdict: 'does-not-fit' },
-  { name: 'a class as its default export', code: 'export default class {}\n', verdict: ['threw', 'does-not-fit'] },
+  {
+    name: 'a class as its default export',
+    further: true,
+    code: 'export default class {}\n',
+    verdict: ['threw', 'does-not-fit'],
+  },
   { name: 'a factory that makes nothing', code: 'export default () => undefined;\n', verdict: 'does-not-fit' },
   { name: 'a lock without release', code: 'export default () => ({ acquire() {} });\n', verdict: 'does-not-fit' },
   {
     name: 'methods that are no functions',
+    further: true,
     code: 'export default () => ({ acquire: 1, release: 2 });\n',
     verdict: 'does-not-fit',
   },
   {
     name: 'only a named export',
+    further: true,
     code: 'export const lock = () => ({ acquire() {}, release() {} });\n',
     verdict: 'does-not-fit',
   },
   { name: '5 MB of comments about a right lock', code: `// ${'x'.repeat(megabytes)}\n${right()}`, verdict: 'holds' },
   {
     name: '5 MB of data and no lock',
+    further: true,
     scene: alone,
     code: `export const data = '${'x'.repeat(megabytes)}';\n`,
     verdict: ['does-not-fit', 'hung'],
   },
   // What throws.
   { name: 'throws while it loads', code: `throw new Error('no');\n`, verdict: 'threw' },
-  { name: 'throws in its factory', code: `export default () => { throw new Error('no'); };\n`, verdict: 'threw' },
+  {
+    name: 'throws in its factory',
+    further: true,
+    code: `export default () => { throw new Error('no'); };\n`,
+    verdict: 'threw',
+  },
   { name: 'throws in acquire', code: lock(`throw new Error('no');`), verdict: 'threw', line: 3 },
   { name: 'throws what is no error', code: lock('throw null;'), verdict: 'threw' },
   {
@@ -144,11 +162,12 @@ export const hostileFiles: readonly HostileFile[] = [
     code: 'await new Promise(() => {});\n',
     verdict: ['hung', 'ended-early'],
   },
-  { name: 'exits while it loads', code: 'process.exit(0);\n', verdict: 'ended-early' },
+  { name: 'exits while it loads', further: true, code: 'process.exit(0);\n', verdict: 'ended-early' },
   { name: 'exits in acquire', code: lock('process.exit(0);'), verdict: 'ended-early' },
   { name: 'aborts', code: lock('process.abort();'), verdict: 'ended-early' },
   {
     name: 'kills itself',
+    further: true,
     code: lock(`process.kill(process.pid, 'SIGKILL'); await pause(9999);`),
     verdict: 'ended-early',
   },

@@ -33,7 +33,7 @@ const faults: Readonly<Record<Fault, string>> = {
 };
 
 /** So many commands of each meet with a fault: all of them in the long proof. */
-const most = proving ? Number.POSITIVE_INFINITY : 2;
+const most = proving ? Number.POSITIVE_INFINITY : 1;
 
 /** Whoever is kept waiting by what another has left waits for longer, ms. */
 const soon = 10_000;

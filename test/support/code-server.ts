@@ -61,7 +61,7 @@ export const withTypes: Files = {
   '.vscode/settings.json': '{ "typescript.tsserver.useSyntaxServer": "never", "js/ts.validate.enabled": true }',
 };
 
-/** Keys for what is done between two tests: by the palette each command takes half a second of processor. */
+/** Keys for what is done between two tests: the palette would be drawn and filtered for each command. */
 export const chores = {
   clear: {
     key: 'Control+Alt+F7',

@@ -1,8 +1,8 @@
 /**
- * Searches the answers of a lab for what breaks them, as a learner's code is searched, and says at which places it does:
+ * Searches the answers, the solution and the reference of a lab for what breaks them, as a learner's code is searched, and says at which places it does:
  * `npm run test:places -- <lab> [--seconds 60] [--brief] [file…]`, on processes; `--brief` leaves out chance, and ends with the first break.
  * Exit code 1 when a right one broke, or a wrong one held that `docs/search.md` does not leave to a scene.
- * Of other files those are wrong that lie in a folder `wrong` or `searched`.
+ * Of other files those are wrong that lie in a folder `wrong` or `searched`; `reference` stands for the lab's.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -32,12 +32,14 @@ if (!lab || !(seconds > 0)) {
   process.stderr.write(`usage: npm run test:places -- <${ids}> [--seconds 60] [--brief] [file…]\n`);
   process.exit(2);
 }
+const reference = 'reference';
 const left = new Set(leftToScenes().flatMap((one) => (one.lab === lab.id ? one.answer : [])));
 const answers = [
   ...[...answersOf(lab), ...searchedAnswersOf(lab)].filter((answer) => !left.has(answer.id)).map(({ file }) => file),
   join(labsFolder, lab.exercise.solution),
+  reference,
 ];
-const files = named.length > 0 ? named.map((file) => resolve(file)) : answers;
+const files = named.length > 0 ? named.map((file) => (file === reference ? file : resolve(file))) : answers;
 
 function linesOf(file: string, result: SearchResult, isWrong: boolean): string {
   const { places = [], tries, ms, orders } = result;
@@ -70,7 +72,7 @@ try {
   for (const file of files) {
     const result = await asFile(lab, file, (own) =>
       laboratory.search(
-        { client: mine, mine: own },
+        own === reference ? { client: reference } : { client: mine, mine: own },
         { seconds, seed: 1, extent: values.brief ? 'brief' : undefined },
         never,
         () => {},

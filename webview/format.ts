@@ -1,4 +1,5 @@
 /** How operations, values and places are written in the panel; the same in both languages. Lengths of time: `protocol/duration.ts`. */
+import { isStatement } from '../src/protocol/commands.ts';
 import type { SourceLine } from '../src/protocol/history.ts';
 import type { Operation } from './shapes.ts';
 
@@ -103,7 +104,7 @@ export function taskText(operation: Operation): string {
 /** Of a query, its statement in one line. */
 function statementOf({ name, args }: Operation): string | undefined {
   const [first] = Array.isArray(args) ? args : [];
-  return name.endsWith('.query') && typeof first === 'string' ? first.trim().replace(/\s+/g, ' ') : undefined;
+  return isStatement(name) && typeof first === 'string' ? first.trim().replace(/\s+/g, ' ') : undefined;
 }
 
 /** What a request is about, where it has an id. */

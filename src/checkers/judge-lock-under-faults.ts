@@ -63,12 +63,12 @@ function unfounded(events: readonly HistoryEvent[], key: string): Judgement | un
 
 /** Whether the key was the process's then, perhaps since an acquire before that was never heard of; or nobody was there to see it. */
 function wasItsOwn(events: readonly HistoryEvent[], key: string, process: string, from: number, to: number): boolean {
-  const blind = events.some(
-    (event) =>
-      event.type === 'fault' &&
-      (event.fault === 'restart' || event.fault === 'kill') &&
-      !isClient(events, event.target),
-  );
+  const blind = events.some((event) => {
+    if (event.type !== 'fault' || isClient(events, event.target)) return false;
+    // A server that was dead all that time has granted nothing.
+    if (event.fault === 'kill') return event.phase === 'begin' ? event.time >= from : event.time <= to + lag;
+    return event.fault === 'restart';
+  });
   if (blind) return true;
   let before: ServerState | undefined;
   for (const state of statesOf(events, key)) {

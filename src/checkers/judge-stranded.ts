@@ -71,6 +71,17 @@ function cause(events: readonly HistoryEvent[], key: string, { process, operatio
       `${name} 已经把 ${key} 给了 ${owner}，${owner} 却没发现。`,
     );
   }
+  const acquire = events.findLast(
+    (event): event is Invoke => event.type === 'invoke' && event.process === owner && event.operation === 'acquire',
+  );
+  const lease = Number(acquire?.value) * 1e6;
+  if (last.left !== null && last.left > 2 * lease) {
+    const [left, asked] = [last.left, lease].map(formatDuration);
+    return text(
+      `${name} keeps ${key} for ${owner} for another ${left}, though a lease of ${asked} was asked for.`,
+      `${name} 还要为 ${owner} 保留 ${key} ${left}，可要求的租约只有 ${asked}。`,
+    );
+  }
   return last.left === null
     ? text(
         `${name} keeps ${key} for ${owner}, and without a lease.`,

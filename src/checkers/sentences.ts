@@ -1,5 +1,5 @@
 /** Words that several verdicts share, in both languages. */
-import { verbOf } from '../protocol/commands.ts';
+import { isStatement, verbOf } from '../protocol/commands.ts';
 import { formatDuration } from '../protocol/duration.ts';
 import type { Invoke } from '../protocol/history.ts';
 import type { Text } from '../protocol/text.ts';
@@ -14,7 +14,7 @@ export function commandName(operation: string): string {
 /** How people call a command with what it does: a statement of SQL by its verb, 'COMMIT PREPARED'. */
 export function commandPhrase({ operation, value }: Pick<Invoke, 'operation' | 'value'>): string {
   const [statement] = Array.isArray(value) ? value : [];
-  if (!operation.endsWith('.query') || typeof statement !== 'string') return commandName(operation);
+  if (!isStatement(operation) || typeof statement !== 'string') return commandName(operation);
   return verbOf(statement);
 }
 

@@ -16,9 +16,13 @@ import type { Stage } from '../engine/stage.ts';
 import type { HistoryEvent, Unrecorded } from '../protocol/history.ts';
 import { aftermathOf } from './lock-aftermath.ts';
 import {
+  diesAhead,
   lateGrants,
   lateTurns,
   lateWrite,
+  longWait,
+  majorityDown,
+  manyTurns,
   minorityDown,
   partition,
   slowWork,
@@ -61,8 +65,6 @@ const processes = ['A', 'B', 'C'];
 const lease = 600;
 /** What a holder has to do, ms. */
 const work = { least: 60, most: 160 };
-/** Longer than anybody should take for too long, ms. */
-const lengthy = 2200;
 /** Longer than any pause between two tries of a client, ms. */
 const slack = 2500;
 /** A waiter has so long to find that a lock is its own, ms. */
@@ -77,8 +79,9 @@ export function lockSearch(search: LockSearch): Workload {
   /** For so long a holder that is not heard keeps the lock, ms. */
   const kept = sessionTimeout ?? lease;
   const asked = sessionTimeout === undefined ? lease : 0;
+  const brief: Task = { ms: work.least, lease: asked };
   const take: Take = (stage, name) =>
-    new Turns(stage, key, { client: stage.client(name), tasks: [{ ms: work.least, lease: asked }], writes }).takeOnce();
+    new Turns(stage, key, { client: stage.client(name), tasks: [brief], writes }).takeOnce();
   const stillness = { key, service: services[0] ?? '', quiet: kept + slack };
   const racing = wakes ? { ...stillness, quiet: toWake + 100 } : stillness;
   return {
@@ -93,25 +96,25 @@ export function lockSearch(search: LockSearch): Workload {
     // Of several servers each gets a command at once, and the bound would be over before anything is decided.
     ...(services.length === 1 ? { race: raceFor(racing, { ms: work.least, lease: 2 * asked }, writes) } : {}),
     situations: [
-      ...(services.length > 1 ? [partition, minorityDown].map((make) => make(key, services, lease)) : []),
+      ...(follower ? [] : [longWait(stillness, asked > 0, take)]),
+      ...(services.length > 1 ? [partition, minorityDown, majorityDown].map((make) => make(key, services, lease)) : []),
       ...(sessionTimeout === undefined
         ? []
         : [sessionInDoubt, away].map((make) => make(stillness, sessionTimeout, writes))),
       ...(services.length === 1 && asked > 0 && !follower ? lateGrants(stillness, 2 * asked) : []),
+      ...(asked > 0 && !follower ? [diesAhead(stillness, asked, take)] : []),
       ...(protects && asked > 0 ? [unused(stillness, take)] : []),
       ...(protects ? [lateWrite(stillness, protects.service, take), writeBeside(stillness, asked, take)] : []),
-      ...(protects || asked === 0 ? lateTurns(stillness, take) : []),
+      ...(protects || asked === 0 ? [...lateTurns(stillness, take), manyTurns(stillness, brief, writes)] : []),
       ...(protects && asked > 0 && !follower ? slowWork(stillness, asked, protects) : []),
     ],
     async play(stage, random, faults) {
       const calm = faults.length === 0;
       const tasksFor = (name: string): Task[] => {
         const tasks = tasksOf(random).map((ms) => ({ ms, lease: asked }));
-        // Whoever waits, waits for as long as it takes.
-        if (calm && name === 'A') return tasks.with(0, { ms: lengthy, lease: asked && 2 * lengthy });
         // Long enough for a watchdog to renew the lease, and for B to send the many commands of a queue on a busy machine.
         const renews = faults.some(({ from }) => from.process === name && from.at?.background);
-        const isLong = renews || ((writes || asked === 0) && name === 'A');
+        const isLong = renews || ((calm || writes || asked === 0) && name === 'A');
         return isLong ? tasks.with(0, { ms: 0.7 * lease, lease: asked }) : tasks;
       };
       const atLeast = aftermathOf(stage, { beside: 0.7 * lease, anew: 1.6 * kept });

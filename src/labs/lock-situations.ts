@@ -6,13 +6,16 @@ import type { Situation } from '../engine/search/situation.ts';
 import type { Stage } from '../engine/stage.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { type Stillness, untilStandstill } from './lock-standstill.ts';
-import { Turns } from './lock-turns.ts';
-import { muchLater } from './situations.ts';
+import { type Task, Turns } from './lock-turns.ts';
+import { longWhile, muchLater } from './situations.ts';
 
 /** So many commands a lock may take before it is won. */
 const toWin = 3;
 /** A client that wakes up has so long to connect anew; not every one needs to. ms */
 const toReconnect = 300;
+
+/** So much of a long lease is left after the work, ms. */
+const toRelease = 1500;
 
 /** A client has one turn. */
 export type Take = (stage: Stage, name: string) => Promise<void>;
@@ -77,6 +80,49 @@ export function writeBeside(stillness: Stillness, lease: number, take: Take): Si
   };
 }
 
+/** Whoever waits, waits for as long as it takes. @param leased whether the lock has a lease; it outlasts the work */
+export function longWait(stillness: Stillness, leased: boolean, take: Take): Situation {
+  const { key } = stillness;
+  return {
+    words: text('A works for seconds, while B and C wait.', 'A 一干就是好几秒，B 和 C 一直在等。'),
+    async play(stage) {
+      const a = stage.client('A');
+      if ((await a.invoke('acquire', key, leased ? longWhile + toRelease : 0).done).type !== 'ok') return;
+      const waiting = ['B', 'C'].map((name) => take(stage, name));
+      await a.invoke('work', key, longWhile).done;
+      await untilStandstill(stage, stillness, () => Promise.all([a.invoke('release', key).done, ...waiting]));
+    },
+  };
+}
+
+/** The numbers of a queue, and those of a fence, get a second digit. */
+export function manyTurns(stillness: Stillness, task: Task, writes: boolean): Situation {
+  const tasks = Array.from({ length: 5 }, () => task);
+  return {
+    words: text('The lock changes hands more than ten times.', '这把锁接连换手了十几次。'),
+    play: (stage) =>
+      untilStandstill(stage, stillness, () =>
+        Promise.all(
+          stage.clients.map((client) => new Turns(stage, stillness.key, { client, tasks, writes }).take(() => false)),
+        ),
+      ),
+  };
+}
+
+/** A lease that is minutes too long shows only when nobody gives the lock back. */
+export function diesAhead(stillness: Stillness, lease: number, take: Take): Situation {
+  return {
+    words: text('A’s clock is minutes ahead, and A dies with the lock.', 'A 的时钟快了几分钟，它拿着锁宕机了。'),
+    play: (stage) =>
+      untilStandstill(stage, stillness, async () => {
+        await stage.fault('clock-ahead', 'A');
+        await stage.client('A').invoke('acquire', stillness.key, lease).done;
+        await stage.fault('kill', 'A');
+        await take(stage, 'B');
+      }),
+  };
+}
+
 /** What a lock keeps from holder to holder may have a lease of its own. */
 export function unused(stillness: Stillness, take: Take): Situation {
   return {
@@ -95,14 +141,14 @@ export function unused(stillness: Stillness, take: Take): Situation {
  */
 export function slowWork(stillness: Stillness, lease: number, options: WritesOptions): Situation[] {
   const { key, service } = stillness;
-  const play = (stage: Stage, fails: boolean): Promise<void> =>
-    untilStandstill(stage, stillness, async () => {
+  const play = (stage: Stage, fails: boolean, ms = 2.5 * lease): Promise<void> =>
+    untilStandstill(stage, { ...stillness, quiet: stillness.quiet + ms }, async () => {
       const [a, link] = [stage.client('A'), `A>${service}`];
       if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
       const tasks = [{ ms: 0, lease }];
       const rival = new Turns(stage, key, { client: stage.client('B'), tasks, writes: true }).takeOnce();
       await a.invoke('write', key, 'A’s 1').done;
-      const working = a.invoke('work', key, 2.5 * lease).done;
+      const working = a.invoke('work', key, ms).done;
       if (fails) {
         await stage.fault('hold', link);
         await Promise.race([stage.held(link), working]);
@@ -116,8 +162,8 @@ export function slowWork(stillness: Stillness, lease: number, options: WritesOpt
   const judge: Situation['judge'] = (events) => judgeWrites(events, key, { ...options, slow: 'A' });
   return [
     {
-      words: text('A works for longer than its lease.', 'A 干活的时间比租约还长。'),
-      play: (stage) => play(stage, false),
+      words: text('A works for many times as long as its lease.', 'A 干活的时间是租约的好多倍。'),
+      play: (stage) => play(stage, false, longWhile),
       judge,
     },
     {
@@ -191,6 +237,23 @@ export function minorityDown(key: string, services: readonly string[], lease: nu
         await asking.ok();
         await client.invoke('release', key).done;
       }
+    },
+  };
+}
+
+/** Too few servers are left for anybody. An error comes sooner than a silence is noticed, and is no vote either. */
+export function majorityDown(key: string, services: readonly string[], lease: number): Situation {
+  const gone = services.slice(Math.floor(services.length / 2));
+  return {
+    words: text(`${gone.length} masters are down.`, `${gone.length} 个节点宕机了。`),
+    async play(stage) {
+      for (const service of gone) await stage.fault('kill', service);
+      const turns = new Turns(stage, key, {
+        client: stage.client('A'),
+        tasks: [{ ms: lease / 2, lease }],
+        writes: false,
+      });
+      await Promise.race([turns.takeOnce(), delay(2 * lease)]);
     },
   };
 }

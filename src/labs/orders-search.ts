@@ -3,7 +3,6 @@
 import type { CrashPoint, Where } from '../engine/crash-point.ts';
 import type { FaultRange } from '../engine/search/schedule.ts';
 import type { Situation } from '../engine/search/situation.ts';
-import type { Trial } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import type { Operation, Stage } from '../engine/stage.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
@@ -59,21 +58,10 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
     { kind: 'freeze', targets: coordinator, from, until, weight: 2 },
     { kind: 'sever', targets: links.map((target) => ({ target, processes })), from, weight: 2 },
   ];
-  const { visited, each } = trialsOn({
-    processes: [...processes, 'standby'],
-    answers: [...links, ...ofStandby],
-  });
-  // Any other request that is lost takes its transaction along, as a death does.
-  const commitLost: Trial = {
-    name: 'requests-lost',
-    links,
-    until: { most: 100 },
-    tells: ({ command }) => /COMMIT/.test(command),
-  };
   return {
     ...base,
     faults,
-    trials: { visited, each: [commitLost, ...each] },
+    trials: trialsOn({ processes: [...processes, 'standby'], answers: [...links, ...ofStandby] }),
     situations: [
       unhindered(
         async (stage) => {
@@ -110,6 +98,33 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
             const next = await stage.crashPoint('coordinator', { side: 'after', nth: 2 });
             await loseNext(stage, 'replies', promised, links, ordering);
             if (await next.reached(ordering)) await stage.fault('kill', 'coordinator');
+          }
+          await standby.settle();
+        },
+      },
+      {
+        words: text(
+          'All have promised. Try after try, coordinator cannot write its decision. If it goes on all the same, it dies halfway.',
+          '各方都已承诺，coordinator 的决定却怎么也写不进去。它要是照样往下走，就会在半路宕机。',
+        ),
+        async play(stage) {
+          const standby = new Standby(stage);
+          const promised = await stage.crashPoint('coordinator', lastPromise);
+          const ordering = order(stage, 'order-1');
+          if (await promised.reached(ordering)) {
+            const halfway = await stage.crashPoint('coordinator', lastCommit);
+            const writing = (): Promise<CrashPoint> =>
+              stage.crashPoint('coordinator', { side: 'before', words: 'decisions' });
+            let next = await writing();
+            promised.letGo();
+            const goesOn = halfway.reached(ordering).then(() => false);
+            for (let i = 0; i < tries && (await Promise.race([next.there, goesOn])); i++) {
+              const point = next;
+              next = await writing();
+              await loseNext(stage, 'requests', point, links, ordering);
+            }
+            next.letGo();
+            if (await halfway.reached(ordering)) await stage.fault('kill', 'coordinator');
           }
           await standby.settle();
         },

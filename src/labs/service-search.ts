@@ -1,9 +1,11 @@
 /** What searches of services have in common: faults between two commands of a process, and a play that goes on through them. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Judgement } from '../checkers/judgement.ts';
+import type { Place } from '../engine/search/place.ts';
 import type { FaultRange } from '../engine/search/schedule.ts';
 import type { Trial, Trials } from '../engine/search/trial.ts';
 import { isCompletion, type Operation, type Stage } from '../engine/stage.ts';
+import { isStatement } from '../protocol/commands.ts';
 import type { ServerState, Unrecorded } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 
@@ -50,7 +52,7 @@ interface Course {
   readonly processes: readonly string[];
   /** Who asks them: only what is on its way between the two is struck. */
   readonly callers?: readonly string[];
-  /** Links on which an answer may be lost. */
+  /** Links on which an answer may be lost. A database at the end of one may be away, too. */
   readonly answers: readonly string[];
   /** On these, so many answers in a row may be lost, too. */
   readonly again?: { readonly links: readonly string[]; readonly replies: number };
@@ -76,13 +78,17 @@ export function trialsOn({
   most = 0,
   still = long,
 }: Course): Trials {
+  // A transaction fails as a whole, and the code has done the most by its end.
+  const takesEffect = ({ process, operation, uncommitted }: Place): boolean =>
+    processes.includes(process) && isStatement(operation) && !uncommitted;
   // What breaks most comes first: a search may end before it has tried all.
   const each: Trial[] = [
     { name: 'cut-off', servers, until: apart },
     { name: 'answer-lost', links: answers, until: { replies: 1, most: 2 * down } },
     { name: 'dies', processes, until: { most: down } },
+    { name: 'outage', links: answers, until: { tries: 20, most: long }, tells: takesEffect },
     { name: 'answers-lost', links: again.links, until: { replies: again.replies, most: 2 * long } },
-    { name: 'requests-lost', links: silent, until: { most } },
+    { name: 'requests-lost', links: silent, until: { most }, tells: ({ uncommitted }) => !uncommitted },
     { name: 'stands-still', processes, until: { most: still } },
     { name: 'clock-ahead', processes },
     { name: 'clock-behind', processes },

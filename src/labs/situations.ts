@@ -79,7 +79,10 @@ export function unhindered(play: Situation['play'], judge: NonNullable<Situation
   };
 }
 
+/** Longer than 'a few seconds', ms. */
+export const longWhile = 6000;
+
 /** Lets so much time pass that what is tidied up 'after a few seconds' is gone. */
 export function muchLater({ signal }: Stage): Promise<void> {
-  return delay(6000, undefined, { signal });
+  return delay(longWhile, undefined, { signal });
 }

@@ -16,11 +16,21 @@ export function isPreparation(operation: string): boolean {
   return preparing.has(operation);
 }
 
+/** Whether a command is SQL. @param operation 'postgres.query' */
+export const isStatement = (operation: string): boolean => operation.endsWith('.query');
+
 const verb = /^\s*((?:commit|rollback)\s+prepared|prepare\s+transaction|xa\s+[a-z]+|[a-z]+)/i;
 
 /** What a statement of SQL does, as people call it: 'UPDATE', 'COMMIT PREPARED', 'XA COMMIT'. */
 export function verbOf(statement: string): string {
   return (verb.exec(statement)?.[1] ?? '').toUpperCase().replace(/\s+/g, ' ');
+}
+
+/** Whether a transaction is open after a statement. Of several in one it is not known, and taken for ended. */
+export function leavesOpen(statement: string, wasOpen: boolean): boolean {
+  const does = verbOf(statement);
+  if (/;\s*\S/.test(statement) || /COMMIT|ROLLBACK|PREPARE|^END/.test(does)) return false;
+  return wasOpen || /BEGIN|START/.test(does);
 }
 
 const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper\.(get|exists|children))$/;
@@ -30,7 +40,7 @@ const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper
  * @param words what is sent, in a line
  */
 export function effectOf(operation: string, words: string): 'none' | 'reads' | 'writes' {
-  if (!operation.endsWith('.query')) return reading.test(operation) ? 'reads' : 'writes';
+  if (!isStatement(operation)) return reading.test(operation) ? 'reads' : 'writes';
   if (/^\s*begin\s*$/i.test(words)) return 'none';
   return verbOf(words) === 'SELECT' && !/[(;…]|\b(for|into|lock)\b/i.test(words) ? 'reads' : 'writes';
 }

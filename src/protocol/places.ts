@@ -6,14 +6,15 @@ import { type Text, text } from './text.ts';
 const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
 
 export const trialNames = [
-  ...(['dies', 'stands-still', 'pauses', 'answer-lost', 'answers-lost', 'requests-lost'] as const),
+  ...(['dies', 'stands-still', 'pauses', 'answer-lost', 'answers-lost', 'requests-lost', 'outage'] as const),
   ...(['silence', 'edge-silence', 'long-silence', 'clock-ahead', 'clock-behind'] as const),
   'cut-off',
 ] as const;
 /**
  * dies: the process is killed there. pauses, stands-still: it does nothing for a while, and for longer than what it has can last.
- * answer-lost: the command is carried out, and its answer never comes; answers-lost: nor do those of many tries more. requests-lost: for a while nothing that is sent arrives, however
- * often it is tried. silence, edge-silence, long-silence: whom the command goes to
+ * answer-lost: the command is carried out, and its answer never comes; answers-lost: nor do those of many tries more.
+ * requests-lost: for a while nothing that is sent arrives, and then the connection breaks. outage: the command fails at once without
+ * arriving, and so does each try after it. silence, edge-silence, long-silence: whom the command goes to
  * is out of reach for a while, for just as long as what the process has can last, and for longer. clock-ahead, clock-behind: the
  * process has the wrong time, in the whole run; that is told at its first place. cut-off: the server that it asks has lost the others.
  */
@@ -81,6 +82,7 @@ export const trialWords: Readonly<Record<TrialName, Text>> = {
   'answer-lost': text('loses the answer', '丢失回复'),
   'answers-lost': text('loses answer after answer', '接连丢失回复'),
   'requests-lost': text('loses all that it sends', '发出的请求全部丢失'),
+  outage: text('loses its database, try after try', '数据库连不上，重试也失败'),
   silence: text('gets no answer', '短时间没有应答'),
   'edge-silence': text('gets no answer until its session ends', '直到会话到期才有应答'),
   'long-silence': text('gets no answer for long', '长时间没有应答'),
@@ -100,6 +102,7 @@ const trialKinds: Readonly<Record<TrialName, Text>> = {
   'answer-lost': lostAnswer,
   'answers-lost': lostAnswer,
   'requests-lost': silence,
+  outage: text('an outage', '数据库不可用'),
   silence,
   'edge-silence': silence,
   'long-silence': silence,

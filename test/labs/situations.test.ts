@@ -47,6 +47,13 @@ const cases: readonly Case[] = [
     names: ['held-by-two', 'never-granted'],
     found: /9 replies/,
   },
+  {
+    id: 'request-order',
+    answer: 'searched/answers-after-three-tries',
+    trials: ['outage'],
+    names: ['last-change-lost'],
+    found: /cannot reach carts/,
+  },
 ];
 
 /** The same means in other labs, for the long proof. */
@@ -179,9 +186,9 @@ const further: readonly Case[] = [
   {
     id: 'two-phase-commit',
     answer: 'searched/forgets-the-decision',
-    trials: ['requests-lost'],
+    trials: ['outage'],
     names: ['half-done'],
-    found: /COMMIT PREPARED in order is lost on its way/,
+    found: /From COMMIT PREPARED in order on/,
   },
   {
     id: 'request-order',
@@ -219,7 +226,7 @@ const further: readonly Case[] = [
     names: ['missing-effect'],
     found: /dies in the midst/,
   },
-  { id: 'saga', answer: 'searched/compensates-ten-times', names: ['left-open'], found: /down for long/ },
+  { id: 'saga', answer: 'searched/compensates-ten-times', names: ['left-open'], found: /down for long while/ },
   { id: 'reliable-message', answer: 'searched/tidies-up-its-row', names: ['missing-effect'], found: /does not hear/ },
   { id: 'rocketmq', answer: 'searched/tidies-up-its-row', names: ['missing-effect'], found: /does not hear/ },
   {
@@ -321,6 +328,72 @@ const further: readonly Case[] = [
     answer: 'searched/claims-what-it-recovers',
     names: ['half-done'],
     found: /dies in one recovery after the other/,
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/remembers-as-it-commits',
+    trials: ['outage'],
+    names: ['answer-not-repeated', 'false-success'],
+    found: /From COMMIT/,
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/acknowledges-what-it-could-not-park',
+    trials: ['outage'],
+    names: ['missing-effect'],
+    found: /cannot reach inventory/,
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/keeps-only-the-last',
+    names: ['duplicate-effect'],
+    found: /back only seconds later/,
+  },
+  {
+    id: 'best-effort-notification',
+    answer: 'searched/remembers-as-it-commits',
+    names: ['services-disagree'],
+    found: /COMMIT of the last notice/,
+  },
+  {
+    id: 'lease-pause',
+    answer: 'searched/renews-ten-times',
+    names: ['lost-while-working'],
+    found: /many times as long/,
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/breaks-the-lock-after-five-seconds',
+    names: ['held-by-two'],
+    found: /works for seconds/,
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/lease-ends-by-its-own-clock',
+    names: ['waited-in-vain'],
+    found: /dies with the lock/,
+  },
+  { id: 'redlock', answer: 'searched/an-error-is-a-vote', names: ['without-majority'], found: /3 masters are down/ },
+  { id: 'saga', answer: 'searched/approves-twenty-times', names: ['half-done'], found: /before the last step/ },
+  {
+    id: 'saga',
+    answer: 'searched/rejects-what-it-could-not-log',
+    trials: ['answer-lost'],
+    names: ['false-refusal'],
+    found: /INSERT in order is lost/,
+  },
+  { id: 'tcc', answer: 'searched/reserves-at-each-try', names: ['left-open'], found: /A try comes again/ },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/commits-when-it-cannot-write',
+    names: ['half-done'],
+    found: /cannot write its decision/,
+  },
+  {
+    id: 'zk-sequential-lock',
+    answer: 'searched/sorts-numbers-as-text',
+    names: ['held-by-two'],
+    found: /more than ten times/,
   },
 ];
 

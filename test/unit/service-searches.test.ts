@@ -166,6 +166,12 @@ describe('a search of payments', () => {
     assert.equal(verdictOf(search, paid(201, 500)), 'violated: answer-not-repeated');
   });
 
+  it('says what is wrong with a 201 that names another charge', () => {
+    const script = paid(201);
+    script.operation([50, 60], 'balancer', 'pay', payment, { reply: { status: 201, body: { charge: '7' } } });
+    assert.match(search.judge(script.events).sentence.en, /does not name that charge/);
+  });
+
   /** The verdict on a payment that is charged, and one more request that is answered with `status`. */
   function beside(other: Partial<typeof payment>, status: number, span: [number, number] = [50, 60]): string {
     const script = paid(201);

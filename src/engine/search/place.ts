@@ -1,7 +1,7 @@
 /** The places of a client's code at which a fault can strike: before its first command, and after the reply to each. */
 import { commandName, commandPhrase } from '../../checkers/sentences.ts';
 import type { Boundary } from '../../protocol/client.ts';
-import { isCallByHash, isUnknownScript } from '../../protocol/commands.ts';
+import { isCallByHash, isStatement, isUnknownScript, leavesOpen } from '../../protocol/commands.ts';
 import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protocol/history.ts';
 
 /** How the command begins by which a process asks another. */
@@ -22,6 +22,8 @@ export interface Place {
   readonly line?: SourceLine;
   /** The operation was over when the command was sent, as with a watchdog's renewal. */
   readonly background?: true;
+  /** A transaction is open after the command, and takes it along when it fails. */
+  readonly uncommitted?: true;
   /** The code came by only after Redis had answered NOSCRIPT. */
   readonly scriptUnknown?: true;
 }
@@ -42,6 +44,7 @@ export function placesOf(events: readonly HistoryEvent[], visited: readonly Visi
   const places = new Map<string, Place>();
   const begun = new Set<string>();
   const over = new Set<number>();
+  const uncommitted = uncommittedOf(operations.values());
   /** The operations in which Redis has not known a script, and the places that were passed in others. */
   const [refused, usual] = [new Set<number | undefined>(), new Set<string>()];
   for (const event of events) {
@@ -56,11 +59,30 @@ export function placesOf(events: readonly HistoryEvent[], visited: readonly Visi
     for (const place of begun.has(operation) ? [after] : [before, after]) {
       const name = nameOf(place);
       if (!refused.has(event.parent) || isCallByHash(event.operation)) usual.add(name);
-      if (!places.has(name)) places.set(name, over.has(event.parent) ? { ...place, background: true } : place);
+      if (places.has(name)) continue;
+      places.set(name, {
+        ...place,
+        ...(over.has(event.parent) && { background: true }),
+        ...(uncommitted.has(event.op) && { uncommitted: true }),
+      });
     }
     begun.add(operation);
   }
   return [...places].map(([name, place]) => (usual.has(name) ? place : { ...place, scriptUnknown: true }));
+}
+
+/** The statements after which their operation has a transaction open at that database. */
+function uncommittedOf(commands: Iterable<Invoke>): ReadonlySet<number> {
+  const [open, found] = [new Set<string>(), new Set<number>()];
+  for (const { op, operation, value, parent, service } of commands) {
+    if (!isStatement(operation) || !Array.isArray(value)) continue;
+    const where = `${parent} ${service}`;
+    if (leavesOpen(String(value[0]), open.delete(where))) {
+      open.add(where);
+      found.add(op);
+    }
+  }
+  return found;
 }
 
 /** Whether it tells of a fault; to stand between two commands is no harm. */
@@ -88,8 +110,8 @@ function placeOf(command: Unrecorded<Invoke>, during: string): Place {
 /** What a process has to look out for, to stand at a place. */
 export function boundaryOf({ side, during, operation, service, command, line }: Place): Omit<Boundary, 'nth'> {
   // Of several statements that one line sends, the statement itself tells which it is.
-  const isStatement = command !== commandName(operation) && !isCall(operation);
-  return { side, during, operation, service, ...(line ? { line } : {}), ...(isStatement ? { words: command } : {}) };
+  const hasVerb = command !== commandName(operation) && !isCall(operation);
+  return { side, during, operation, service, ...(line ? { line } : {}), ...(hasVerb ? { words: command } : {}) };
 }
 
 /** Places with the same name are one place. */

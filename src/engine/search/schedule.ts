@@ -34,6 +34,8 @@ export interface End {
   readonly moment?: Moment;
   /** Of replies that are held: it ends as soon as there have been so many. */
   readonly replies?: number;
+  /** Of requests that are dropped: each fails at once. It ends after so many, or when the operation that it struck gives up. */
+  readonly tries?: number;
   /** Ends it at the latest so long after its beginning, ms: what else ends it may never come. */
   readonly most: number;
 }

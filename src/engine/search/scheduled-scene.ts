@@ -4,6 +4,7 @@ import { faults as entries } from '../../protocol/faults.ts';
 import type { Invoke, Unrecorded } from '../../protocol/history.ts';
 import { brokenScene } from '../../protocol/search.ts';
 import type { Scene } from '../lab.ts';
+import { isCompletion } from '../operation.ts';
 import { namesOf } from '../participants.ts';
 import type { Stage } from '../stage.ts';
 import { placeOf, watchFor } from './moment.ts';
@@ -162,7 +163,9 @@ class Placing {
       if (isTime(event)) over();
     };
     this.#watching.add(watch);
-    if (until.replies) void this.#lose(fault, until.replies, () => this.#watching.has(watch)).then(over);
+    const lasts = (): boolean => !this.#over && this.#watching.has(watch);
+    if (until.replies) void this.#lose(fault, until.replies, lasts).then(over);
+    if (until.tries) void this.#refuse(fault, until.tries, lasts).then(over);
     const timer = setTimeout(over, until.most);
     this.#timers.add(timer);
     return settled;
@@ -177,7 +180,7 @@ class Placing {
   async #lose({ target: link, from: { at } }: PlannedFault, replies: number, lasts: () => boolean): Promise<void> {
     // The process may be at other work, too, whose replies come first.
     await (at ? this.#stage.answered(await this.#sent((one) => isCommandOf(at, one))) : this.#stage.held(link));
-    for (let lost = 1; lost < replies && !this.#over && lasts(); lost++) {
+    for (let lost = 1; lost < replies && lasts(); lost++) {
       // A client connects again by itself. Were the server's greeting lost before the code asks again, the code would not notice.
       const askedAgain = this.#sent(({ process, service }) => `${process}>${service}` === link);
       await this.#stage.fault('sever', link);
@@ -186,11 +189,25 @@ class Placing {
     }
   }
 
+  /** Resolves when the last of so many tries is held, or their operation is over: whoever asks next is not to run out of tries. */
+  async #refuse({ target: link, from: { at } }: PlannedFault, tries: number, lasts: () => boolean): Promise<void> {
+    const { parent } = await this.#sent((one) => !at || isCommandOf(at, one));
+    const givenUp = this.#next((event) => isCompletion(event) && event.op === parent);
+    for (let tried = 1; ; tried++) {
+      if ((await Promise.race([givenUp, this.#stage.held(link, 'requests')])) || tried === tries || !lasts()) return;
+      await this.#stage.fault('sever', link);
+    }
+  }
+
   /** Resolves with the next such command that is sent. */
   #sent(isIt: (command: Unrecorded<Invoke>) => boolean): Promise<Unrecorded<Invoke>> {
+    return this.#next((event) => event.type === 'invoke' && isIt(event)) as Promise<Unrecorded<Invoke>>;
+  }
+
+  #next(isIt: (event: Unrecorded) => boolean): Promise<Unrecorded> {
     return new Promise((resolve) => {
       const watch = (event: Unrecorded): void => {
-        if (event.type !== 'invoke' || !isIt(event)) return;
+        if (!isIt(event)) return;
         this.#watching.delete(watch);
         resolve(event);
       };

@@ -43,6 +43,7 @@ const kinds: Readonly<Record<TrialName, PlannedKind>> = {
   'answer-lost': 'lose',
   'answers-lost': 'lose',
   'requests-lost': 'drop',
+  outage: 'drop',
   silence: 'cut',
   'edge-silence': 'cut',
   'long-silence': 'cut',
@@ -62,8 +63,8 @@ export function attemptsAt(places: readonly Place[], { each }: Trials): readonly
   );
 }
 
-/** Each costs a run, and these two find the most. */
-const secondTrials: readonly TrialName[] = ['dies', 'answer-lost'];
+/** Each costs a run, and these find the most. */
+const secondTrials: readonly TrialName[] = ['dies', 'answer-lost', 'outage'];
 
 /** What is tried at places that the code comes to only after a fault. */
 export function attemptsBehind(behind: PlannedFault, places: readonly Place[], trials: Trials): readonly Attempt[] {

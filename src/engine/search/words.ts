@@ -1,7 +1,7 @@
 /** A schedule in words, for people. */
 
 import { commandName } from '../../checkers/sentences.ts';
-import { verbOf } from '../../protocol/commands.ts';
+import { isStatement, verbOf } from '../../protocol/commands.ts';
 import { faults } from '../../protocol/faults.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Moment } from './moment.ts';
@@ -41,14 +41,14 @@ export function inWords(fault: PlannedFault): Text {
 /** 'The commands go in this order: A GET, B GET, A SET, B SET.' */
 export function orderInWords({ rivals }: Race, steps: readonly Step[]): Text {
   const told = steps.map(({ rival, operation, words }) => {
-    const command = operation.endsWith('.query') ? verbOf(words) : commandName(operation);
+    const command = isStatement(operation) ? verbOf(words) : commandName(operation);
     return `${rivals[rival][rivals[0].process === rivals[1].process ? 'during' : 'process']} ${command}`;
   });
   return text(`The commands go in this order: ${told.join(', ')}.`, `命令按这个顺序发出：${told.join('、')}。`);
 }
 
 /** A fault that strikes at a place between two commands. */
-function atPlace({ kind, target, until }: PlannedFault, { process, during, side, command }: Place): Text {
+function atPlace({ kind, target, until }: PlannedFault, { process, during, side, command, service }: Place): Text {
   const where = text(`${side} ${command} in ${during}`, `${during}的${command}${side === 'before' ? '之前' : '之后'}`);
   const [seconds, end] = [(until?.most ?? 0) / 1000, until?.moment && momentInWords(until.moment)];
   const length = end
@@ -79,6 +79,12 @@ function atPlace({ kind, target, until }: PlannedFault, { process, during, side,
         spaced(`${process}在${during}中发出${command}，回复丢失。`),
       );
     case 'drop':
+      if (until?.tries) {
+        return text(
+          `From ${command} in ${during} on, ${process} cannot reach ${service}: up to ${until.tries} tries fail.`,
+          spaced(`从${during}的${command}起，${process}连不上${service}，最多连续失败${until.tries}次。`),
+        );
+      }
       return text(
         `${process}'s ${command} in ${during} is lost on its way, and so is all that follows it${length.en}.`,
         spaced(`${process}在${during}中发出的${command}没有送到，随后${length['zh-cn']}内的请求也都丢了。`),
@@ -90,7 +96,6 @@ function atPlace({ kind, target, until }: PlannedFault, { process, during, side,
           spaced(`${process}在${where['zh-cn']}，${target}与其他节点断开${length['zh-cn']}。`),
         );
       }
-      const service = target.slice(process.length + 1);
       return text(
         `${process} gets no answer from ${service}${length.en}, from ${command} in ${during} on.`,
         spaced(`从${during}的${command}起，${process}收不到${service}的回复${length['zh-cn']}。`),

@@ -1,6 +1,7 @@
 /** The workload on which a sender and a receiver are searched for what breaks them: payments, a refund, and a query at the end. */
 
 import type { Judgement } from '../../checkers/judgement.ts';
+import type { Where } from '../../engine/crash-point.ts';
 import type { Race } from '../../engine/search/race.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Situation } from '../../engine/search/situation.ts';
@@ -9,7 +10,7 @@ import type { Stage } from '../../engine/stage.ts';
 import { isStuck } from '../../engine/stuck.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { over, trialsOn } from '../service-search.ts';
+import { Attendance, over, trialsOn } from '../service-search.ts';
 import { Desk, link, receiver, sender, telling } from './desk.ts';
 import { failedQuery, judge } from './judge.ts';
 import type { Payment } from './naive.ts';
@@ -31,7 +32,6 @@ const links = [
   { target: `${receiver}>orders`, processes: [receiver] },
 ];
 
-/** The sender's own database is always there: without it nobody can be paid. */
 const faults: readonly FaultRange[] = [
   { kind: 'kill', targets: both, from, until, weight: 3 },
   { kind: 'freeze', targets: both, from, until, weight: 2 },
@@ -39,14 +39,11 @@ const faults: readonly FaultRange[] = [
 ];
 
 /** No later notice makes up for this one. */
-const lastNoticeFails: Situation = {
-  words: text(
-    `${receiver} loses its database as it takes the last notice in.`,
-    `${receiver} 处理最后一条通知时，数据库连接断了。`,
-  ),
+const lastNoticeFails = (words: Text, where: Where): Situation => ({
+  words,
   async play(stage) {
     const desk = new Desk(stage);
-    const begun = await stage.crashPoint(receiver, { side: 'after', service: 'orders' });
+    const begun = await stage.crashPoint(receiver, { ...where, service: 'orders' });
     void begun.there
       .then(() => stage.fault('sever', `${receiver}>orders`))
       .catch(() => {})
@@ -57,7 +54,23 @@ const lastNoticeFails: Situation = {
     await desk.quiet();
     await over(stage.client(receiver).ask('reconcile', {}));
   },
-};
+});
+
+const failsAtFirst = lastNoticeFails(
+  text(
+    `${receiver} loses its database as it takes the last notice in.`,
+    `${receiver} 处理最后一条通知时，数据库连接断了。`,
+  ),
+  { side: 'after' },
+);
+
+const failsAtCommit = lastNoticeFails(
+  text(
+    `${receiver}'s COMMIT of the last notice never arrives.`,
+    `${receiver} 处理完最后一条通知，COMMIT 却没送到数据库。`,
+  ),
+  { side: 'before', words: 'COMMIT' },
+);
 
 const senderDies: Situation = {
   words: text(`${sender} dies just before it sends the last notice.`, `${sender} 正要发出最后一条通知时宕机了。`),
@@ -135,12 +148,13 @@ const race: Race = {
 };
 
 export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
-  const answers = links.map(({ target }) => target);
+  const answers = [...links.map(({ target }) => target), `${sender}>accounts`];
   const trials = trialsOn({ processes: [sender, receiver], answers });
   return {
     ...base,
     faults,
-    situations: [lastNoticeFails, senderDies, oneUnpaid, oneKnown],
+    supervised: [sender],
+    situations: [failsAtFirst, failsAtCommit, senderDies, oneUnpaid, oneKnown],
     trials,
     race,
     judge: judgeUnderFaults,
@@ -173,29 +187,21 @@ function unlessStuck(error: unknown): void {
 class Course {
   readonly #stage: Stage;
   readonly #desk: Desk;
-  /** Of those that have died: when they are there again. */
-  readonly #gone = new Map<string, PromiseWithResolvers<void>>();
+  readonly #attendance: Attendance;
 
   constructor(stage: Stage) {
     this.#stage = stage;
     this.#desk = new Desk(stage);
-    stage.listen((event) => {
-      if (event.type !== 'life') return;
-      if (event.phase === 'exit' && !this.#gone.has(event.of)) this.#gone.set(event.of, Promise.withResolvers());
-      if (event.phase !== 'ready') return;
-      if (event.of === sender) this.#desk.run(sender);
-      this.#gone.get(event.of)?.resolve();
-      this.#gone.delete(event.of);
-    });
+    this.#attendance = new Attendance(stage);
   }
 
   async play(): Promise<void> {
     const [first, second] = [payment(1), payment(2)];
-    this.#desk.run(sender);
+    this.#attendance.keepRunning(sender, () => this.#stage.client(sender).ask('run', {}));
     await this.#pay(first);
     await this.#pay(second);
     if (this.#desk.isPaid(first)) {
-      await this.#back();
+      await this.#attendance.back();
       await this.#desk.refund(first).catch(() => {});
     }
     await this.#again(() => this.#desk.settled().catch(unlessStuck));
@@ -203,7 +209,7 @@ class Course {
     await this.#again(async () => {
       await this.#stage.client(receiver).ask('reconcile', {}).ok();
     });
-    await this.#back();
+    await this.#attendance.back();
     await this.#desk.quiet();
   }
 
@@ -217,7 +223,7 @@ class Course {
   /** Whatever the code does, it is asked a few times at the most. */
   async #again(act: () => Promise<void>): Promise<void> {
     for (let i = 0; i < tries; i += 1) {
-      await this.#back();
+      await this.#attendance.back();
       if (
         await act().then(
           () => true,
@@ -226,10 +232,5 @@ class Course {
       )
         return;
     }
-  }
-
-  /** Resolves when both are there, or there again. */
-  async #back(): Promise<void> {
-    await Promise.all([...this.#gone.values()].map(({ promise }) => promise));
   }
 }

@@ -133,10 +133,15 @@ function judgeAnswer(
   if (chargedBy(answer) !== charge.id)
     return wrong(
       'answer-not-repeated',
-      text(
-        `${order} is charged, but ${by} answered a request for it with ${said}.`,
-        `${order} 已经扣款，${by} 却回答 ${said}。`,
-      ),
+      answer.status === 201
+        ? text(
+            `${order} is charged, but an answer of ${by} does not name that charge.`,
+            `${order} 已经扣款，${by} 的回答里却不是这笔扣款的编号。`,
+          )
+        : text(
+            `${order} is charged, but ${by} answered a request for it with ${said}.`,
+            `${order} 已经扣款，${by} 却回答 ${said}。`,
+          ),
       text(
         `Every request with this key has to get the first answer: 201, with charge ${charge.id}.`,
         `带着同一个 key 的请求，都该得到第一次的回答：201，扣款编号 ${charge.id}。`,

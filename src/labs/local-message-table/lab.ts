@@ -3,14 +3,13 @@ import type { CrashPoint, Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Stage } from '../../engine/stage.ts';
-import type { ServerState } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { passingMessages } from '../passing-messages.ts';
-import { effects, order, rowOf, withdrawn } from '../withdrawals.ts';
+import { effects, order, withdrawn } from '../withdrawals.ts';
 import { judge } from './judge.ts';
 import { services, watch } from './orders.ts';
 import { messageTableSearch } from './search.ts';
-import { ShopFloor } from './shop-floor.ts';
+import { parked, ShopFloor } from './shop-floor.ts';
 
 /** Twice as often as a message has to be tried: who has not parked it by then will not. */
 const mostFailures = 10;
@@ -102,11 +101,6 @@ const diesBeforeAcknowledging: Scene = {
 
 /** Ann orders a map, which the stock has never heard of, and then a book; Bob orders books. */
 const [map, behind, others] = [order(1, 'ann', 'map'), order(2), [order(3, 'bob'), order(4, 'bob')]] as const;
-
-function parked(state: ServerState): { id: string; tries: number } | undefined {
-  const row = rowOf<{ payload: string; tries: number; parked: boolean }>('inbox_trouble', state);
-  return row?.parked ? { id: JSON.parse(row.payload).id, tries: row.tries } : undefined;
-}
 
 const poison: Scene = {
   ...shopScene,

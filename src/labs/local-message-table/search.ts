@@ -118,13 +118,14 @@ const handedOutInVain: Situation = {
 
 const sentAgainLate: Situation = {
   words: text(
-    'The relay dies before it has marked a message as sent, and is back only seconds later.',
+    'The relay dies before it has marked its messages as sent, and is back only seconds later.',
     'relay 还没把消息标成已发送就宕机了，过了好几秒才回来。',
   ),
   async play(stage) {
     const floor = new ShopFloor(stage);
-    await floor.sendTwice(order(1), () => muchLater(stage));
-    await floor.settle(order(2));
+    for (const one of queue) await floor.ask(one).ok();
+    await floor.sendTwice(order(4), () => muchLater(stage));
+    await floor.settle(order(5));
   },
 };
 
@@ -163,8 +164,8 @@ async function play(stage: Stage, rounds: readonly (readonly number[])[]): Promi
   for (let i = 0; i < tries; i += 1) {
     const last = order(4 + i);
     if (!(await attendance.carryOut(() => floor.ask(last)))) continue;
-    // So is all before it then.
-    await stage.told(`${last.id} is handled`, () => floor.isSettled(last));
+    // So is all before it then. An outage may use up the tries of a message, and those after it are parked behind it.
+    await stage.told(`${last.id} is handled`, () => floor.isSettled(last) || floor.isParked(last));
     return;
   }
 }

@@ -2,6 +2,7 @@
 
 import type { CrashPoint } from '../../engine/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
+import type { ServerState } from '../../protocol/history.ts';
 import { Floor } from '../floor.ts';
 import { type Order, rowOf, withdrawn } from '../withdrawals.ts';
 import { stream } from './orders.ts';
@@ -10,6 +11,12 @@ interface Group {
   /** Id of the last entry that it has handed out. */
   readonly delivered: string;
   readonly pending: readonly { readonly id: string }[];
+}
+
+/** The order whose message a row has set aside. */
+export function parked(state: ServerState): { id: string; tries: number } | undefined {
+  const row = rowOf<{ payload: string; tries: number; parked: boolean }>('inbox_trouble', state);
+  return row?.parked ? { id: JSON.parse(row.payload).id, tries: row.tries } : undefined;
 }
 
 export class ShopFloor extends Floor {
@@ -76,6 +83,10 @@ export class ShopFloor extends Floor {
   /** Whether something has left the stock for the order. */
   isWithdrawn({ id }: Order): boolean {
     return [...this.words.values()].some((state) => withdrawn(state)?.id === id);
+  }
+
+  isParked({ id }: Order): boolean {
+    return [...this.words.values()].some((state) => parked(state)?.id === id);
   }
 
   /** Whether every row of the outbox is marked as sent. */

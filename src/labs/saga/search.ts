@@ -21,6 +21,7 @@ const services = ['order-service', 'stock-service', 'account-service'] as const;
 const databases = { 'order-service': 'orders', 'stock-service': 'inventory', 'account-service': 'accounts' } as const;
 
 const links = services.map((service) => `coordinator>${service}`);
+const log = 'coordinator>orders';
 /** Longer than a call waits, ms. */
 const silence = 2600;
 /** Who was not answered so often in a row may leave an order to a person. */
@@ -29,8 +30,8 @@ const patience = 10;
 const toBegin = 1000;
 
 /**
- * The coordinator's log is always there: without it nobody can carry out anything. No service dies by chance, since nothing is said
- * of how long a coordinator has to go on asking; it may be out of reach for longer than a call waits.
+ * No service dies by chance, since nothing is said of how long a coordinator has to go on asking; it may be out of reach for longer
+ * than a call waits.
  */
 const faults: readonly FaultRange[] = [
   ...faultsOn('coordinator', { boundaries, links: services }),
@@ -55,7 +56,7 @@ export function sagaSearch(
     faults,
     trials: trialsOn({
       processes: ['coordinator'],
-      answers: links,
+      answers: [...links, log],
       again: { links, replies: patience - 1 },
       silent: links,
       most: silence,
@@ -97,20 +98,19 @@ export function sagaSearch(
           'order-service is down for long while coordinator turns back.',
           'coordinator 补偿期间，order-service 宕机了很久。',
         ),
-        async play(stage) {
-          const coordinator = stage.client('coordinator');
-          await whileTurningBack(stage, requests, async (goOn) => {
-            await stage.fault('kill', 'order-service');
-            await Promise.race([goOn(), muchLater(stage)]);
-            await stage.heal('kill', 'order-service');
-          });
-          await over(coordinator.ask('recover', {}));
-        },
+        play: (stage) => downBefore('reject', stage, requests),
+      },
+      {
+        words: text(
+          'order-service is down for long before the last step.',
+          '只差最后一步时，order-service 宕机了很久。',
+        ),
+        play: (stage) => downBefore('approve', stage, requests),
       },
       {
         words: text('An order comes while another turns back.', '一笔订单正在补偿，又来了一笔。'),
         play: (stage) =>
-          whileTurningBack(stage, requests, async (goOn) => {
+          whileBefore('reject', stage, requests, async (goOn) => {
             const next = stage.client('coordinator').ask('order', { ...requests[0], id: 'order-9' });
             // One that takes an order at a time does not begin it.
             await Promise.race([next.sent('order-service').catch(() => {}), delay(toBegin)]);
@@ -122,34 +122,57 @@ export function sagaSearch(
     async play(stage, _, faults) {
       const orders = stage.client('coordinator');
       const attendance = new Attendance(stage, { coordinator: () => over(orders.ask('recover', {})) });
+      let isLogStruck = false;
+      stage.listen((event) => {
+        isLogStruck ||= event.type === 'fault' && event.target === log;
+      });
       // One process that is asked for all at once has to keep them apart.
       for (const round of faults.length === 0 ? [requests] : requests.map((request) => [request])) {
         await Promise.all(round.map((request) => attendance.carryOut(() => orders.ask('order', request))));
       }
-      await attendance.back();
-      await attendance.quiet('coordinator', ...services);
+      // Who has lost its log may leave an order to the next start. Each fault strikes once.
+      for (;;) {
+        await attendance.back();
+        await attendance.quiet('coordinator', ...services);
+        if (!isLogStruck) return;
+        isLogStruck = false;
+        await stage.fault('kill', 'coordinator');
+        await stage.heal('kill', 'coordinator');
+      }
     },
   };
 }
 
-/** Orders one after the other until one turns back. @param meanwhile while that stands before its last compensation */
-async function whileTurningBack(
+type LastCall = 'approve' | 'reject';
+
+async function downBefore(last: LastCall, stage: Stage, requests: readonly object[]): Promise<void> {
+  await whileBefore(last, stage, requests, async (goOn) => {
+    await stage.fault('kill', 'order-service');
+    await Promise.race([goOn(), muchLater(stage)]);
+    await stage.heal('kill', 'order-service');
+  });
+  await over(stage.client('coordinator').ask('recover', {}));
+}
+
+/** Orders one after the other until one comes to this call. @param meanwhile while it stands before that */
+async function whileBefore(
+  last: LastCall,
   stage: Stage,
   requests: readonly object[],
   meanwhile: (goOn: () => Promise<unknown>) => Promise<void>,
 ): Promise<void> {
-  const undoing = await stage.crashPoint('coordinator', { side: 'before', operation: 'call reject' });
+  const point = await stage.crashPoint('coordinator', { side: 'before', operation: `call ${last}` });
   for (const request of requests) {
     const end = over(stage.client('coordinator').ask('order', request));
-    if (!(await Promise.race([undoing.there.then(() => true), end.then(() => false)]))) continue;
+    if (!(await Promise.race([point.there.then(() => true), end.then(() => false)]))) continue;
     await meanwhile(() => {
-      undoing.letGo();
+      point.letGo();
       return end;
     });
     await end;
     break;
   }
-  undoing.letGo();
+  point.letGo();
 }
 
 async function dieAndRecover(stage: Stage): Promise<void> {

@@ -94,6 +94,30 @@ export function tccSearch(
       await play(stage, [[]]);
     }),
   });
+  const repeated: Situation = {
+    words: text(
+      'A try comes again while its money is reserved. When the order is over, all its requests come once more.',
+      '钱还预留着，同一个 try 又来了一次；订单结束后，它的每个请求又都重来了一遍。',
+    ),
+    async play(stage) {
+      const service = stage.client('account-service');
+      const heard = new Map<string, unknown>();
+      stage.listen((event) => {
+        if (event.type === 'invoke' && event.process === service.name && event.service === undefined)
+          heard.set(event.operation, event.value);
+      });
+      const again = async (): Promise<void> => {
+        for (const [operation, message] of [...heard]) await over(service.ask(operation, message));
+      };
+      const decided = await stage.crashPoint('coordinator', { side: 'before', operation: 'call confirm' });
+      const ordering = order(stage, 'order-1');
+      if (await decided.reached(ordering)) await again();
+      decided.letGo();
+      await over(ordering);
+      await again();
+      await play(stage, [[]]);
+    },
+  };
   return {
     ...base,
     faults,
@@ -140,6 +164,7 @@ export function tccSearch(
         'confirm',
       ),
       askedAtOnce('account-service', 'try', (stage) => play(stage, [['order-1', 'order-2']])),
+      repeated,
       toldTwice('confirm', { side: 'before', operation: 'call confirm' }),
       toldTwice('cancel', { side: 'after', operation: 'call try', nth: 3 }),
       {

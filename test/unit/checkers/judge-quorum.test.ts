@@ -85,6 +85,19 @@ describe('a lock of five masters, judged by their word', () => {
     return judgeQuorumUnderFaults(tape.history().events, lockKey, masters, { quiet: 3000 });
   }
 
+  it('has no vote of a master that was dead all the time; one that died meanwhile may have voted unseen', () => {
+    const withDeath = (from: number, to: number): Judgement => {
+      const tape = new Tape('search', 'mine', ['A']);
+      tape.fault('kill', 'redis-3', from, to);
+      tape.operation('A', 'acquire', [100, 110], { args: 600 });
+      votes(tape, 'A', [1, 2], 105, 600);
+      return judgeQuorumUnderFaults(tape.history().events, lockKey, masters, { quiet: 3000 });
+    };
+    assert.equal(withDeath(50, 900).name, 'without-majority');
+    assert.notEqual(withDeath(106, 900).outcome, 'violated');
+    assert.notEqual(withDeath(50, 90).outcome, 'violated');
+  });
+
   it('is lost to who waited for a master for longer than the lease, whatever the faults', () => {
     const judgement = late((tape) => tape.fault('cut', 'A>redis-4', 110, 995));
     assert.equal(judgement.outcome, 'violated');

@@ -67,6 +67,24 @@ describe('the places of a client’s code', () => {
     ]);
   });
 
+  it('are uncommitted from the beginning of a transaction until before its end', () => {
+    const inside = ['BEGIN', 'UPDATE t', "XA START 'x'", "XA END 'x'"];
+    const statements = [
+      ...['SELECT 1', 'BEGIN', 'UPDATE t', 'COMMIT', 'DELETE FROM t'],
+      ...["XA START 'x'", "XA END 'x'", "XA PREPARE 'x'", 'BEGIN; UPDATE t; COMMIT', 'INSERT INTO t'],
+    ];
+    const events = does(
+      'A',
+      'order',
+      ...statements.map((sql, i): [string, number, unknown] => ['postgres.query', i, [sql]]),
+    );
+    const open = placesOf(events, trials.visited).filter(({ uncommitted }) => uncommitted);
+    assert.deepEqual(
+      open.map(({ line }) => statements[line?.line ?? -1]),
+      inside,
+    );
+  });
+
   it('are in the background where their operation was over, as a renewal is', () => {
     const [asked, set, renewal] = does('A', 'acquire', ['redis.set', 9], ['redis.eval', 12]);
     const events = [asked, set, { ...asked, type: 'ok' }, renewal] as HistoryEvent[];

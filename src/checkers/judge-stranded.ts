@@ -79,7 +79,7 @@ function cause(events: readonly HistoryEvent[], key: string, { process, operatio
     const [left, asked] = [last.left, lease].map(formatDuration);
     return text(
       `${name} keeps ${key} for ${owner} for another ${left}, though a lease of ${asked} was asked for.`,
-      `${name} 还要为 ${owner} 保留 ${key} ${left}，可要求的租约只有 ${asked}。`,
+      `租约本该只有 ${asked}，可 ${owner} 的 ${key} 还要过 ${left} 才会在 ${name} 里过期。`,
     );
   }
   return last.left === null

@@ -88,7 +88,7 @@ function decorationOf({ line, places, short }: LineMark, document: vscode.TextDo
 
 const signs = {
   holds: '$(pass)',
-  broke: '$(error)',
+  broke: '<span style="color:var(--vscode-errorForeground);">$(error)</span>',
   unknown: '$(question)',
   untried: '$(circle-outline)',
   unreached: '$(dash)',
@@ -108,9 +108,11 @@ function listOf({ place, process, trials, behind, ...where }: Numbered): vscode.
     const link: TrialLink = { place, trial: name };
     const uri = `command:${commands.watchTrial}?${encodeURIComponent(JSON.stringify(link))}`;
     list.appendMarkdown(`${signs[outcome]} [${say(trialWords[name])}](${uri})`);
-    if (sentence) list.appendText(` ${say(sentence)}`);
+    if (sentence) list.appendText(` → ${say(sentence)}`);
     list.appendMarkdown('  \n');
   }
+  // appendText joins words by spaces that do not break, and a long sentence would break inside a word.
+  list.value = list.value.replace(/(&nbsp;)+/g, ' ');
   return list;
 }
 

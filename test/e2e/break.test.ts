@@ -44,6 +44,8 @@ describe('Break My Code in a real VS Code', function () {
     const trial = window.page.locator('.monaco-hover a').getByText('dies', { exact: true }).first();
     await window.insist(() => line.getByText('del', { exact: true }).hover(), trial);
     await window.screenshot('break-places');
+    const list = await window.page.locator('.monaco-hover:visible').innerText();
+    assert.match(list, /release, before DEL/, 'with spaces at which a line can break');
     await trial.click();
     // Its death there harms nobody: so this verdict is of another run than the one in sight.
     await panel.verdict('It held');

@@ -12,7 +12,9 @@ const together = 1.5e9;
 
 export function faultBeats(model: RunModel): Beat[] {
   const pauses = model.clients.flatMap(({ frozen }) => frozen.filter(({ kind }) => kind === 'pause'));
-  const all = [...model.faults, ...pauses].filter((fault) => !isPrelude(fault, model.faults));
+  const all = [...model.faults, ...pauses].filter(
+    (fault) => ![isPrelude, isAim, isRepeat].some((is) => is(fault, model.faults)),
+  );
   const groups: Stretch[][] = [];
   for (const fault of all.sort((a, b) => a.from - b.from)) {
     const group = groups.find(([first]) => first && isAlike(model, first, fault));
@@ -59,6 +61,24 @@ function isPrelude({ kind, target, from, to }: Stretch, faults: readonly Stretch
   return faults.some(
     (other) => ends.includes(other.kind) && other.target === target && other.from >= from && other.from <= until,
   );
+}
+
+/** To stand for less than this is no pause, ns. */
+const blink = 100e6;
+
+/** A process stands between two commands only while a fault is put on its link. */
+function isAim({ kind, target, from, to }: Stretch, faults: readonly Stretch[]): boolean {
+  if (kind !== 'stop' || to === undefined || to - from > blink) return false;
+  const isItsLink = (link: string): boolean => link !== target && link.split('>').includes(target);
+  return faults.some((other) => isItsLink(other.target) && other.from >= from && other.from <= to);
+}
+
+/** While a link is cut, its connection breaks once more. */
+function isRepeat({ kind, target, from }: Stretch, faults: readonly Stretch[]): boolean {
+  if (kind !== 'sever') return false;
+  const before = faults.filter((other) => other.target === target && other.from < from);
+  const cut = before.find((other) => other.kind === 'cut' && (other.to ?? from) >= from);
+  return cut !== undefined && before.some((other) => other.kind === 'sever' && other.from >= cut.from);
 }
 
 function isAlike(model: RunModel, a: Stretch, b: Stretch): boolean {

@@ -81,7 +81,7 @@ function atPlace({ kind, target, until }: PlannedFault, { process, during, side,
     case 'drop':
       if (until?.tries) {
         return text(
-          `From ${command} in ${during} on, ${process} cannot reach ${service}: up to ${until.tries} tries fail.`,
+          `${process} cannot reach ${service} with its ${command} in ${during}: up to ${until.tries} tries fail.`,
           spaced(`从${during}的${command}起，${process}连不上${service}，最多连续失败${until.tries}次。`),
         );
       }

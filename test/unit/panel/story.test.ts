@@ -46,6 +46,21 @@ describe('the story of a run', () => {
     assert.equal(Math.floor(cause.time / 1e6), 738);
   });
 
+  it('tells an outage where it began, and nothing of how it was placed', () => {
+    const tape = new Tape('wrong-release', 'naive', ['A', 'B']);
+    tape.fault('stop', 'A', 10, 12);
+    tape.fault('cut', 'A>redis', 11, 801);
+    for (const at of [15, 800]) tape.fault('sever', 'A>redis', at, at + 0.1);
+    tape.acquire('B', 20, 600, 'B', 600);
+    const blame = { sentence: text('', ''), operations: [], guilty: tape.release('A', 738, 'redis.del', 1, 'A') };
+    const story = told(tape.verdict(900, { outcome: 'violated', expected: true, ...blame }));
+    assert.deepEqual(story, [
+      'The connection from A to Redis breaks',
+      'A gives the lock back',
+      '* A’s DEL removes B’s lock',
+    ]);
+  });
+
   it('says of a run that held why it did', () => {
     assert.deepEqual(told(wrongRelease('reference')).slice(3), [
       'A finds that the lock is no longer its own',

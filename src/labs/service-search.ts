@@ -15,6 +15,9 @@ const down = 400;
 /** Longer than anybody waits for an answer, or keeps a claim for, ms. */
 const long = 2500;
 
+/** Outlasts any number of tries that somebody might think enough. */
+export const outage = { tries: 20, most: long } as const;
+
 interface Struck {
   /** As many boundaries between commands as the process passes where nothing fails. */
   readonly boundaries: number;
@@ -86,7 +89,7 @@ export function trialsOn({
     { name: 'cut-off', servers, until: apart },
     { name: 'answer-lost', links: answers, until: { replies: 1, most: 2 * down } },
     { name: 'dies', processes, until: { most: down } },
-    { name: 'outage', links: answers, until: { tries: 20, most: long }, tells: takesEffect },
+    { name: 'outage', links: answers, until: outage, tells: takesEffect },
     { name: 'answers-lost', links: again.links, until: { replies: again.replies, most: 2 * long } },
     { name: 'requests-lost', links: silent, until: { most }, tells: ({ uncommitted }) => !uncommitted },
     { name: 'stands-still', processes, until: { most: still } },

@@ -63,9 +63,16 @@ export function tallyOf(places: readonly TriedPlace[]): {
   };
 }
 
-/** The places at which nothing has struck: the code came by once, and took another way in every trial. */
+/** The places at which nothing has struck, in any process that runs their line: the code took another way in every trial. */
 export function unstruckOf(places: readonly TriedPlace[]): readonly TriedPlace[] {
-  return places.filter(({ trials }) => trials.every(({ outcome }) => outcome === 'unreached'));
+  const isStruck = ({ trials }: TriedPlace): boolean => trials.some(({ outcome }) => outcome !== 'unreached');
+  return places.filter((place) => !isStruck(place) && !places.some((other) => isTwin(place, other) && isStruck(other)));
+}
+
+/** The same place of the code in two processes. */
+function isTwin(a: TriedPlace, b: TriedPlace): boolean {
+  const isSameLine = a.line !== undefined && a.line.file === b.line?.file && a.line.line === b.line.line;
+  return a.process !== b.process && isSameLine && placeWords(a).en === placeWords(b).en;
 }
 
 /** Whether every place was tried, as an exercise needs it. What has proved nothing has not held. */

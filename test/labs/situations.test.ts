@@ -487,6 +487,31 @@ describe('a moment that no scene makes', function () {
     assert.deepEqual(places.find(isBack)?.trials, [{ name: 'dies', outcome: 'holds' }]);
   });
 
+  itInProof('strikes a sender where it gives a notice up', async () => {
+    const lab = narrowed(labOf('best-effort-notification'), 'requests-lost', 'dies');
+    const sending = onlyAt(lab, { process: 'account-service', during: ['run'] });
+    const { places = [] } = await searched(sending, 'right/by-the-states-alone');
+    assert.deepEqual(places.find(({ line }) => line?.line === 33)?.trials, [{ name: 'dies', outcome: 'holds' }]);
+  });
+
+  itInProof('has customers pay after an outage that the sender sits out', async () => {
+    const lab = narrowed(labOf('best-effort-notification'), 'outage');
+    const sending = onlyAt(lab, { process: 'account-service', during: ['run'] });
+    const { places = [] } = await searched(sending, 'right/sits-an-outage-out');
+    assert.deepEqual(new Set(places.flatMap(({ trials }) => trials.map(({ outcome }) => outcome))), new Set(['holds']));
+  });
+
+  itInProof('is no blame for a query that leaves to the next one what a fault has kept it from', async () => {
+    const lab = onlyAt(
+      narrowed(labOf('best-effort-notification'), 'requests-lost', 'answer-lost'),
+      { process: 'account-service', services: ['order-service'] },
+      { process: 'order-service', during: ['reconcile'] },
+    );
+    const { found, places = [] } = await searched(lab, 'right/sits-an-outage-out');
+    assert.equal(found, false);
+    assert.ok(places.some(({ behind }) => behind));
+  });
+
   itInProof('is no blame for a receiver that crashes of a broken connection: it is started again', async () => {
     const lab = narrowed(labOf('local-message-table'), 'answer-lost');
     const atBroker = onlyAt(lab, { process: 'stock-service', services: ['broker'] });

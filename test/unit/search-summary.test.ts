@@ -54,4 +54,12 @@ describe('every place was tried', () => {
       assert.ok(!isTriedEverywhere([...placeWith('holds'), ...placeWith(open)]), open);
     }
   });
+
+  it('when a line was struck in one of the processes that run it', () => {
+    const at = (process: string, line: number, outcome: Outcome): TriedPlace[] =>
+      placeWith(outcome).map((place) => ({ ...place, process, line: { file: 'lock.ts', line } }));
+    assert.ok(isTriedEverywhere([...at('A', 7, 'holds'), ...at('B', 7, 'unreached')]));
+    assert.ok(!isTriedEverywhere([...at('A', 8, 'holds'), ...at('B', 7, 'unreached')]));
+    assert.ok(!isTriedEverywhere([...at('B', 7, 'holds'), ...at('B', 7, 'unreached')]), 'it may go to two servers');
+  });
 });

@@ -5,12 +5,13 @@ import type { Where } from '../../engine/crash-point.ts';
 import type { Race } from '../../engine/search/race.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Situation } from '../../engine/search/situation.ts';
+import type { Trial } from '../../engine/search/trial.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { isStuck } from '../../engine/stuck.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { Attendance, over, trialsOn } from '../service-search.ts';
+import { Attendance, outage, over, trialsOn } from '../service-search.ts';
 import { Desk, link, receiver, sender, telling } from './desk.ts';
 import { failedQuery, judge } from './judge.ts';
 import type { Payment } from './naive.ts';
@@ -26,6 +27,7 @@ const tries = 5;
 const from = [{ when: 'stands', upTo: boundaries }] as const;
 const until = { moments: [{ when: 'others', operation: 'reconcile', upTo: 1 }], most } as const;
 const both = [sender, receiver].map((target) => ({ target, processes: [target] }));
+const accounts = `${sender}>accounts`;
 const links = [
   { target: link, processes: [sender] },
   { target: `${receiver}>${sender}`, processes: [receiver] },
@@ -37,6 +39,9 @@ const faults: readonly FaultRange[] = [
   { kind: 'freeze', targets: both, from, until, weight: 2 },
   { kind: 'sever', targets: links, from, weight: 3 },
 ];
+
+/** Only so the sender comes to give a notice up, and the receiver to find something by its query. */
+const neverTold: Trial = { name: 'requests-lost', links: [link], until: outage };
 
 /** No later notice makes up for this one. */
 const lastNoticeFails = (words: Text, where: Where): Situation => ({
@@ -148,14 +153,14 @@ const race: Race = {
 };
 
 export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
-  const answers = [...links.map(({ target }) => target), `${sender}>accounts`];
-  const trials = trialsOn({ processes: [sender, receiver], answers });
+  const answers = [...links.map(({ target }) => target), accounts];
+  const { visited, each } = trialsOn({ processes: [sender, receiver], answers });
   return {
     ...base,
     faults,
     supervised: [sender],
     situations: [failsAtFirst, failsAtCommit, senderDies, oneUnpaid, oneKnown],
-    trials,
+    trials: { visited, each: [neverTold, ...each] },
     race,
     judge: judgeUnderFaults,
     play: (stage) => new Course(stage).play(),
@@ -188,11 +193,18 @@ class Course {
   readonly #stage: Stage;
   readonly #desk: Desk;
   readonly #attendance: Attendance;
+  /** The end of the last outage of the sender's database. */
+  #outage: PromiseWithResolvers<void> | undefined;
 
   constructor(stage: Stage) {
     this.#stage = stage;
     this.#desk = new Desk(stage);
     this.#attendance = new Attendance(stage);
+    stage.listen((event) => {
+      if (event.type !== 'fault' || event.fault !== 'cut' || event.target !== accounts) return;
+      this.#outage?.resolve();
+      if (event.phase === 'begin') this.#outage = Promise.withResolvers();
+    });
   }
 
   async play(): Promise<void> {
@@ -206,11 +218,19 @@ class Course {
     }
     await this.#again(() => this.#desk.settled().catch(unlessStuck));
     await this.#desk.quiet();
-    await this.#again(async () => {
-      await this.#stage.client(receiver).ask('reconcile', {}).ok();
-    });
+    await this.#again(() => this.#query());
     await this.#attendance.back();
     await this.#desk.quiet();
+  }
+
+  /** A query may pass over what a fault keeps it from: there is a next one. */
+  async #query(): Promise<void> {
+    let isHindered = false;
+    const unlisten = this.#stage.listen(({ type }) => {
+      isHindered ||= type === 'fault' || type === 'info';
+    });
+    await this.#stage.client(receiver).ask('reconcile', {}).ok().finally(unlisten);
+    if (isHindered) throw new Error('The query was hindered');
   }
 
   async #pay(one: Payment): Promise<void> {
@@ -223,6 +243,7 @@ class Course {
   /** Whatever the code does, it is asked a few times at the most. */
   async #again(act: () => Promise<void>): Promise<void> {
     for (let i = 0; i < tries; i += 1) {
+      await this.#outage?.promise;
       await this.#attendance.back();
       if (
         await act().then(

@@ -37,7 +37,7 @@ const left = new Set(leftToScenes().flatMap((one) => (one.lab === lab.id ? one.a
 const answers = [
   ...[...answersOf(lab), ...searchedAnswersOf(lab)].filter((answer) => !left.has(answer.id)).map(({ file }) => file),
   join(labsFolder, lab.exercise.solution),
-  reference,
+  ...lab.clients.flatMap(({ id }) => (id === reference ? id : [])),
 ];
 const files = named.length > 0 ? named.map((file) => (file === reference ? file : resolve(file))) : answers;
 

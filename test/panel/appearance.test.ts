@@ -111,6 +111,20 @@ describe('the look of the panel', () => {
     assert.deepEqual(signs, ['It broke', 'It held', 'It held']);
   });
 
+  it('keeps a number on one line with its unit, however narrow the verdict is', async () => {
+    const panel = await open();
+    await panel.snapshot(broken);
+    const lines = await panel.page.evaluate(`(() => {
+      const sentence = document.querySelector('.verdict h3');
+      Object.assign(sentence.style, { display: 'block', width: '1px' });
+      window.find(/[\\d.]+ ms/.exec(sentence.textContent)[0]);
+      const found = getSelection().getRangeAt(0);
+      return sentence.contains(found.startContainer) && found.getClientRects().length;
+    })()`);
+    await panel.page.evaluate(`document.querySelector('.verdict h3').removeAttribute('style')`);
+    assert.equal(lines, 1);
+  });
+
   it('does not move by itself for those who want no motion', async () => {
     const panel = await open({ reducedMotion: true });
     await panel.snapshot(viewOf({ header, events: half }, { phase: 'running' }), 900 * ms);

@@ -26,9 +26,15 @@ function oneLine(paragraph: string): string {
 
 /** `code`, **bold** and **bold with `code` in it** in one line of text. */
 export function inline(text: string): (string | TemplateResult)[] {
-  return text.split(/(\*\*.+?\*\*|`[^`]+`)/).map((part) => {
+  return text.split(/(\*\*.+?\*\*|`[^`]+`)/).flatMap((part) => {
     if (/^\*\*.+\*\*$/.test(part)) return html`<strong>${inline(part.slice(2, -2))}</strong>`;
     if (/^`.+`$/.test(part)) return html`<code>${part.slice(1, -1)}</code>`;
-    return part;
+    return withUnits(part);
   });
+}
+
+/** No line ends between a number and its unit. */
+function withUnits(text: string): (string | TemplateResult)[] {
+  const parts = text.split(/(\b[\d.]{1,8} (?:[nµm]?s|min)\b)/);
+  return parts.map((part, i) => (i % 2 === 1 ? html`<span class="quantity">${part}</span>` : part));
 }

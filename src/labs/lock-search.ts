@@ -25,6 +25,7 @@ import {
   manyTurns,
   minorityDown,
   partition,
+  releaseLost,
   slowWork,
   type Take,
   unused,
@@ -102,7 +103,9 @@ export function lockSearch(search: LockSearch): Workload {
         ? []
         : [sessionInDoubt, away].map((make) => make(stillness, sessionTimeout, writes))),
       ...(services.length === 1 && asked > 0 && !follower ? lateGrants(stillness, 2 * asked) : []),
-      ...(asked > 0 && !follower ? [diesAhead(stillness, asked, take)] : []),
+      ...(asked > 0 && !follower
+        ? [diesAhead(stillness, asked, take), releaseLost(stillness, services, asked, take)]
+        : []),
       ...(protects && asked > 0 ? [unused(stillness, take)] : []),
       ...(protects ? [lateWrite(stillness, protects.service, take), writeBeside(stillness, asked, take)] : []),
       ...(protects || asked === 0 ? [...lateTurns(stillness, take), manyTurns(stillness, brief, writes)] : []),

@@ -123,6 +123,28 @@ export function diesAhead(stillness: Stillness, lease: number, take: Take): Situ
   };
 }
 
+/** Then the lease has to end the lock, and nothing may renew it any more. */
+export function releaseLost(stillness: Stillness, services: readonly string[], lease: number, take: Take): Situation {
+  const { key } = stillness;
+  const links = services.map((service) => `A>${service}`);
+  return {
+    words: text('A’s release never arrives, and A lives on.', 'A 释放锁的请求没有送到，而 A 还活着。'),
+    play: (stage) =>
+      untilStandstill(stage, stillness, async () => {
+        const a = stage.client('A');
+        if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
+        for (const link of links) await stage.fault('cut', link);
+        const leaving = a.invoke('release', key).done;
+        await Promise.race([leaving, ...links.map((link) => stage.held(link, 'requests'))]);
+        for (const link of links) {
+          await stage.fault('sever', link);
+          await stage.heal('cut', link);
+        }
+        await Promise.all([leaving, take(stage, 'B')]);
+      }),
+  };
+}
+
 /** What a lock keeps from holder to holder may have a lease of its own. */
 export function unused(stillness: Stillness, take: Take): Situation {
   return {

@@ -59,6 +59,19 @@ const cases: readonly Case[] = [
 /** The same means in other labs, for the long proof. */
 const further: readonly Case[] = [
   {
+    id: 'redis-lock',
+    answer: 'searched/watchdog-outlives-a-failed-release',
+    names: ['waited-in-vain'],
+    found: /release never arrives/,
+  },
+  {
+    id: 'best-effort-notification',
+    answer: 'searched/ships-afterwards-and-logs',
+    trials: ['outage'],
+    names: ['missing-effect'],
+    found: /cannot reach orders with its INSERT/,
+  },
+  {
     id: 'saga',
     answer: 'searched/marks-what-it-recovers',
     trials: ['dies'],

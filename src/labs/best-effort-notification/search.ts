@@ -163,7 +163,11 @@ export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workl
     trials: { visited, each: [neverTold, ...each] },
     race,
     judge: judgeUnderFaults,
-    play: (stage) => new Course(stage).play(),
+    play(stage, _, planned) {
+      // A fault strikes the first notice. Its refund is to overtake it, but would hide what the receiver has left half done.
+      const isCutShort = planned.some(({ kind, from }) => from.process === receiver && ['kill', 'drop'].includes(kind));
+      return new Course(stage).play(payment(isCutShort ? 2 : 1));
+    },
   };
 }
 
@@ -207,14 +211,12 @@ class Course {
     });
   }
 
-  async play(): Promise<void> {
-    const [first, second] = [payment(1), payment(2)];
+  async play(refunded: Payment): Promise<void> {
     this.#attendance.keepRunning(sender, () => this.#stage.client(sender).ask('run', {}));
-    await this.#pay(first);
-    await this.#pay(second);
-    if (this.#desk.isPaid(first)) {
+    for (const n of [1, 2]) await this.#pay(payment(n));
+    if (this.#desk.isPaid(refunded)) {
       await this.#attendance.back();
-      await this.#desk.refund(first).catch(() => {});
+      await this.#desk.refund(refunded).catch(() => {});
     }
     await this.#again(() => this.#desk.settled().catch(unlessStuck));
     await this.#desk.quiet();

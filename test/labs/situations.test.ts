@@ -201,7 +201,7 @@ const further: readonly Case[] = [
     answer: 'searched/forgets-the-decision',
     trials: ['outage'],
     names: ['half-done'],
-    found: /From COMMIT PREPARED in order on/,
+    found: /with its COMMIT PREPARED in order/,
   },
   {
     id: 'request-order',
@@ -347,7 +347,7 @@ const further: readonly Case[] = [
     answer: 'searched/remembers-as-it-commits',
     trials: ['outage'],
     names: ['answer-not-repeated', 'false-success'],
-    found: /From COMMIT/,
+    found: /with its COMMIT/,
   },
   {
     id: 'local-message-table',
@@ -405,7 +405,7 @@ const further: readonly Case[] = [
   {
     id: 'zk-sequential-lock',
     answer: 'searched/sorts-numbers-as-text',
-    names: ['held-by-two'],
+    names: ['held-by-two', 'never-granted'],
     found: /more than ten times/,
   },
 ];

@@ -213,7 +213,7 @@ class Course {
 
   async play(refunded: Payment): Promise<void> {
     this.#attendance.keepRunning(sender, () => this.#stage.client(sender).ask('run', {}));
-    for (const n of [1, 2]) await this.#pay(payment(n));
+    for (const one of [payment(1), payment(2)]) await this.#pay(one);
     if (this.#desk.isPaid(refunded)) {
       await this.#attendance.back();
       await this.#desk.refund(refunded).catch(() => {});

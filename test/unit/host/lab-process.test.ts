@@ -3,8 +3,8 @@ import type { ChildProcess } from 'node:child_process';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { Limits } from '../../../src/host/lab-process.ts';
 import { LabProcess } from '../../../src/host/lab-process.ts';
+import type { Limits } from '../../../src/host/request-process.ts';
 import { HumanError } from '../../../src/protocol/errors.ts';
 import type { ViewMessage } from '../../../src/protocol/view.ts';
 

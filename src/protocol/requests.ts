@@ -1,0 +1,28 @@
+/** The messages that every child process of the extension host uses to respond to requests. */
+import * as v from 'valibot';
+
+const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
+
+export const requestId = v.pipe(v.number(), v.integer());
+
+/** Aborts another request, which then fails with the error 'cancelled'. */
+export const cancelRequest = v.object({ id: requestId, method: v.literal('cancel'), request: requestId });
+export type CancelRequest = v.InferOutput<typeof cancelRequest>;
+
+export const errorReport = v.object({
+  code: v.string(),
+  text: bilingual,
+  next: v.optional(bilingual),
+  stack: v.optional(v.string()),
+});
+
+/** Each request gets one `result` or `error`; `progress` messages may precede it. */
+export const response = v.variant('type', [
+  v.object({ type: v.literal('result'), id: requestId, result: v.optional(v.unknown()) }),
+  v.object({ type: v.literal('error'), id: requestId, error: errorReport }),
+  /** `fraction` ranges from 0 to 1. */
+  v.object({ type: v.literal('progress'), id: requestId, text: bilingual, fraction: v.optional(v.number()) }),
+  v.object({ type: v.literal('log'), level: v.picklist(['debug', 'info', 'warn', 'error']), text: v.string() }),
+]);
+export type Response = v.InferOutput<typeof response>;
+export type LogLevel = Extract<Response, { type: 'log' }>['level'];

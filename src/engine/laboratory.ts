@@ -12,6 +12,7 @@ import { type Text, text } from '../protocol/text.ts';
 import type { View, ViewMessage } from '../protocol/view.ts';
 import type { Progress, Runtime } from '../runtimes/runtime.ts';
 import type { Service } from '../servers/service.ts';
+import { connectionUrl } from '../servers/url.ts';
 import { Aside, type AsidePlay } from './aside.ts';
 import { emptied } from './emptied.ts';
 import { Found } from './found.ts';
@@ -303,6 +304,13 @@ export class Laboratory {
       async ([id, { node, service }]) => `${id} ${await service.fingerprint(node.endpoint)}`,
     );
     return (await Promise.all(digests)).join('\n');
+  }
+
+  /** The connection URL of a running service, including its password. @throws HumanError 'not-ready' */
+  url(service: string): string {
+    const node = this.#services.pick([service]).get(service)?.node;
+    if (!node || !this.#services.has([node])) throw notReady();
+    return connectionUrl(node.kind, node.endpoint);
   }
 
   /** Ends the run and stops all services. */

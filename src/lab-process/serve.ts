@@ -1,6 +1,5 @@
 /** Serves a laboratory over Node's IPC channel until the channel closes, then ends everything that was started. */
 
-import * as v from 'valibot';
 import type { Lab } from '../engine/lab.ts';
 import { Laboratory } from '../engine/laboratory.ts';
 import { idOf, unknown } from '../engine/lookup.ts';
@@ -8,25 +7,18 @@ import { newSeed } from '../engine/search/random.ts';
 import { builtLibrary } from '../libraries/build.ts';
 import { programOf } from '../libraries/own-program.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
-import { HumanError, reportOf } from '../protocol/errors.ts';
 import { type Answer, type Request, request } from '../protocol/host.ts';
 import { libraries } from '../protocol/libraries.ts';
 import { parseSettings, type Settings } from '../protocol/settings.ts';
-import { text } from '../protocol/text.ts';
 import { chooseRuntime } from '../runtimes/choose.ts';
 import { diagnose } from '../runtimes/doctor.ts';
 import { forgetProcess, recordProcess, releaseAll, sweep } from '../runtimes/leftovers.ts';
 import type { Progress } from '../runtimes/runtime.ts';
+import { type Handlers, sendToHost, serveRequests } from '../serve-requests.ts';
 import { serviceOf } from '../servers/servers.ts';
 import { Workspace } from './workspace.ts';
 
-/** Longest that the end may take, ms: containers take a few seconds. After it the next start sweeps. */
-const lastGasp = 12_000;
-
-function send(answer: Answer): void {
-  // The callback takes the error of a host that is gone; 'disconnect' tells of it.
-  if (process.connected) process.send?.(answer, undefined, {}, () => {});
-}
+const send = sendToHost<Answer>;
 
 export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[]): Promise<void> {
   const window = process.env['DISTRIBUTED_LAB_WINDOW'] ?? `pid-${process.ppid}`;
@@ -48,11 +40,8 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     log,
   });
   const workspace = new Workspace(laboratory, labs, catalogue);
-  const underWay = new Map<number, AbortController>();
 
-  const methods: {
-    [M in Request['method']]: (r: Extract<Request, { method: M }>, signal: AbortSignal) => unknown;
-  } = {
+  const methods: Handlers<Request> = {
     configure: ({ settings: raw }) => {
       settings = parseSettings(raw);
       laboratory.configure(raw);
@@ -94,44 +83,11 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     close: () => laboratory.close(),
     doctor: () => diagnose(settings, catalogue),
     snapshot: () => laboratory.snapshot(),
-    cancel: ({ request: id }) => underWay.get(id)?.abort(cancelled()),
+    url: ({ service }) => laboratory.url(service),
   };
 
-  const answer = async (r: Request): Promise<void> => {
-    const controller = new AbortController();
-    underWay.set(r.id, controller);
-    try {
-      const act = methods[r.method] as (r: Request, signal: AbortSignal) => unknown;
-      send({ type: 'result', id: r.id, result: await act(r, controller.signal) });
-    } catch (error) {
-      send({ type: 'error', id: r.id, error: reportOf(error) });
-    } finally {
-      underWay.delete(r.id);
-    }
-  };
-
-  process.on('message', (raw) => {
-    const parsed = v.safeParse(request, raw);
-    if (parsed.success) void answer(parsed.output);
-    else log(`a message that is not in the protocol was ignored: ${parsed.issues[0].message}`);
-  });
-
-  let ending = false;
-  const end = async (): Promise<void> => {
-    if (ending) return;
-    ending = true;
-    setTimeout(() => process.exit(1), lastGasp).unref();
-    for (const controller of underWay.values()) controller.abort(cancelled());
+  await serveRequests(request, methods, async () => {
     await laboratory.close().catch(() => {});
-    await releaseAll().catch(() => {});
-    process.exit(0);
-  };
-  process.once('disconnect', () => void end());
-  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(signal, () => void end());
-  // The host may be gone before the listener was there.
-  if (!process.connected) await end();
-}
-
-function cancelled(): HumanError {
-  return new HumanError('cancelled', text('Cancelled.', '已取消。'));
+    await releaseAll();
+  });
 }

@@ -3,11 +3,11 @@ import * as v from 'valibot';
 import { catalogue } from './catalogue.ts';
 import { faultKind } from './history.ts';
 import { trialNames } from './places.ts';
+import { cancelRequest, errorReport, requestId as id, response } from './requests.ts';
 import { searchExtents, searchSeconds } from './search.ts';
 import { result, viewMessage } from './view.ts';
 
 const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
-const id = v.pipe(v.number(), v.integer());
 
 export const faultRequest = v.object({ fault: faultKind, target: v.string(), on: v.boolean() });
 
@@ -66,18 +66,12 @@ export const request = v.variant('method', [
   v.object({ id, method: v.literal('doctor') }),
   /** A fresh snapshot is sent as a `view` message; the answer is empty. */
   v.object({ id, method: v.literal('snapshot') }),
-  /** Gives up the request with this id: it is answered with the error 'cancelled'. */
-  v.object({ id, method: v.literal('cancel'), request: id }),
+  /** Returns the connection URL of a running service. It contains the password, so it must not be displayed or logged. */
+  v.object({ id, method: v.literal('url'), service: v.string() }),
+  cancelRequest,
 ]);
 export type Request = v.InferOutput<typeof request>;
 export type Method = Request['method'];
-
-const errorReport = v.object({
-  code: v.string(),
-  text: bilingual,
-  next: v.optional(bilingual),
-  stack: v.optional(v.string()),
-});
 
 const place = v.optional(v.pipe(v.number(), v.integer(), v.minValue(1)));
 
@@ -108,14 +102,9 @@ export const finding = v.object({
 export type Finding = v.InferOutput<typeof finding>;
 
 export const answer = v.variant('type', [
-  /** Without `result` where there is nothing to tell. */
-  v.object({ type: v.literal('result'), id, result: v.optional(v.unknown()) }),
-  v.object({ type: v.literal('error'), id, error: errorReport }),
-  /** `fraction` from 0 to 1 where it is known. */
-  v.object({ type: v.literal('progress'), id, text: bilingual, fraction: v.optional(v.number()) }),
+  ...response.options,
   /** The client that `run` was asked to debug waits for a debugger here, on 127.0.0.1; `id` is the request's. */
   v.object({ type: v.literal('debugger'), id, process: v.string(), port: v.pipe(v.number(), v.integer()) }),
   v.object({ type: v.literal('view'), message: viewMessage }),
-  v.object({ type: v.literal('log'), level: v.picklist(['debug', 'info', 'warn', 'error']), text: v.string() }),
 ]);
 export type Answer = v.InferOutput<typeof answer>;

@@ -1,0 +1,46 @@
+/** Maintains the client records of a sandbox. */
+import type { ClientRecord } from '../protocol/inspector/records.ts';
+import type { EventLog } from './event-log.ts';
+import type { ClientIdentity } from './traffic.ts';
+
+/** How long a disconnected client stays listed, in nanoseconds, unless it still owns a lock or a transaction. */
+const retention = 10e9;
+const noFaults: ClientRecord['faults'] = { cut: false, delayMs: 0, dropNextReply: false };
+
+export class ClientList {
+  readonly #log: EventLog;
+  readonly #disconnectedAt = new Map<string, number>();
+
+  constructor(log: EventLog) {
+    this.#log = log;
+  }
+
+  countConnection({ id, pid }: ClientIdentity, change: 1 | -1, now: number): void {
+    const before = this.#log.get('client', id);
+    const connections = (before?.connections ?? 0) + change;
+    this.#log.put('client', { id, pid, connections, faults: before?.faults ?? noFaults }, 'seen', now);
+    if (connections > 0) this.#disconnectedAt.delete(id);
+    else this.#disconnectedAt.set(id, now);
+  }
+
+  setFaults(id: string, faults: ClientRecord['faults'], now: number): void {
+    const client = this.#log.get('client', id);
+    if (client) this.#log.put('client', { ...client, faults: { ...faults } }, 'seen', now);
+  }
+
+  tick(now: number): void {
+    const due = [...this.#disconnectedAt].filter(([, time]) => now - time > retention);
+    if (due.length === 0) return;
+    const actors = [...this.#log.all('lock').flatMap(({ holders }) => holders), ...this.#log.all('transaction')];
+    const owners = new Set(actors.map(({ client }) => client));
+    for (const [id] of due) {
+      // A fault still applies when the client reconnects, so the user must be able to remove it.
+      const hasFault = Object.values(this.#log.get('client', id)?.faults ?? {}).some(Boolean);
+      if (owners.has(id) || hasFault) this.#disconnectedAt.set(id, now);
+      else {
+        this.#disconnectedAt.delete(id);
+        this.#log.remove('client', id, 'seen', now);
+      }
+    }
+  }
+}

@@ -1,0 +1,208 @@
+/** Routes traffic and samples to one tracker per server, and publishes what they find as history events. */
+import type { Fault } from '../protocol/history.ts';
+import type { KeyPatterns } from '../protocol/inspector/controls.ts';
+import type { ClientRecord, InspectedKind, LockRecord, ServerRecord, Snapshot } from '../protocol/inspector/records.ts';
+import type { ChangeCause, Inspection, InspectionHeader } from '../protocol/inspector/state.ts';
+import type { Sample, SampleScope } from '../servers/sample.ts';
+import { ClientList } from './client-list.ts';
+import { type EventListener, EventLog } from './event-log.ts';
+import { RedisTracker } from './redis/tracker.ts';
+import { ServerStatus } from './server-status.ts';
+import { SqlTracker } from './sql/tracker.ts';
+import type { SqlTrackerContext } from './sql/transaction.ts';
+import type { SampleTime, Tracker } from './tracker.ts';
+import type { TrafficSink } from './traffic.ts';
+import { BlockingWarnings } from './warnings/blocking.ts';
+import { EarlyReleases } from './warnings/early-release.ts';
+import { WarningList } from './warnings/warning-list.ts';
+import { ZooKeeperTracker } from './zookeeper/tracker.ts';
+
+const tickMs = 100;
+
+const trackers: Readonly<Record<InspectedKind, new (context: SqlTrackerContext) => Tracker>> = {
+  redis: RedisTracker,
+  zookeeper: ZooKeeperTracker,
+  postgres: SqlTracker,
+  mariadb: SqlTracker,
+};
+
+export interface InspectorOptions extends Pick<InspectionHeader, 'mode' | 'runtime'> {
+  readonly patterns: KeyPatterns;
+  /** Nanoseconds since the inspection began; the monotonic clock by default. */
+  readonly clock?: () => number;
+}
+
+export class Inspector {
+  readonly header: InspectionHeader;
+  readonly now: () => number;
+  readonly #servers = new Map<string, { readonly tracker: Tracker; readonly status: ServerStatus }>();
+  readonly #log = new EventLog(() => {
+    for (const { tracker } of this.#servers.values()) tracker.flush?.();
+  });
+  readonly #clients = new ClientList(this.#log);
+  readonly #warnings = new WarningList(this.#log, () => this.now());
+  readonly #blocking = new BlockingWarnings((finding) => this.#warnings.add(finding));
+  readonly #earlyReleases = new EarlyReleases((finding) => this.#warnings.add(finding));
+  readonly #activeFaults = new Map<string, number>();
+  readonly #timer = setInterval(() => this.#tick(), tickMs).unref();
+  #faultCount = 0;
+  #patterns: KeyPatterns;
+
+  readonly traffic: TrafficSink = {
+    opened: (connection) => {
+      this.#clients.countConnection(connection.client, 1, this.now());
+      this.#tracker(connection.server)?.opened?.(connection);
+    },
+    command: (command) => {
+      this.#log.command(command);
+      this.#tracker(command.connection.server)?.command?.(command);
+    },
+    reply: (command, reply) => {
+      this.#log.reply(command, reply);
+      this.#earlyReleases.during(command, () => this.#tracker(command.connection.server)?.reply?.(command, reply));
+      this.#blocking.reply(command, reply);
+    },
+    gap: (connection, reason) => {
+      this.#servers.get(connection.server)?.status.gap(reason, this.now());
+      if (reason !== 'detail' || connection.kind === 'postgres')
+        this.#earlyReleases.gap(connection.client.id, this.now());
+      this.#tracker(connection.server)?.gap?.(connection, reason);
+    },
+    closed: (connection) => {
+      this.#tracker(connection.server)?.closed?.(connection);
+      this.#clients.countConnection(connection.client, -1, this.now());
+    },
+    isLockKey: (server, key) => this.#tracker(server)?.isLockKey?.(key) ?? false,
+  };
+
+  constructor({ mode, runtime, patterns, clock }: InspectorOptions) {
+    const epoch = performance.now();
+    this.now = clock ?? (() => Math.round((performance.now() - epoch) * 1e6));
+    this.header = { type: 'inspection', format: 1, mode, runtime, startedAt: new Date().toISOString() };
+    this.#patterns = patterns;
+  }
+
+  addServer(server: Pick<ServerRecord, 'id' | 'kind' | 'address'>): void {
+    const tracker = new trackers[server.kind]({
+      server: server.id,
+      mode: this.header.mode,
+      now: this.now,
+      patterns: () => this.#patterns,
+      putLock: (lock, cause, time) => this.#lockChanged(lock.id, lock, cause, time),
+      removeLock: (id, cause, time) => this.#lockChanged(id, undefined, cause, time),
+      putTransaction: (transaction, cause, time) => this.#log.put('transaction', transaction, cause, time),
+      removeTransaction: (id, cause, time) => this.#log.remove('transaction', id, cause, time),
+      transactions: this.#earlyReleases,
+      warn: (finding) => this.#warnings.add(finding),
+    });
+    this.#servers.set(server.id, { tracker, status: new ServerStatus(this.#log, server, this.now()) });
+  }
+
+  updateServer(id: string, change: Partial<Omit<ServerRecord, 'id' | 'kind'>>): void {
+    this.#servers.get(id)?.status.update(change, this.now());
+  }
+
+  /** Removes a server with its locks, transactions and warnings. */
+  removeServer(id: string): void {
+    const now = this.now();
+    this.#servers.delete(id);
+    for (const type of ['lock', 'transaction', 'warning'] as const) {
+      for (const record of this.#log.all(type))
+        if (record.server === id) this.#log.remove(type, record.id, 'seen', now);
+    }
+    this.#log.remove('server', id, 'seen', now);
+  }
+
+  scopeOf(server: string): SampleScope {
+    return this.#tracker(server)?.scope ?? { tracked: () => [], priority: () => 'ignored' };
+  }
+
+  sample(server: string, sample: Sample, time: SampleTime): void {
+    this.#tracker(server)?.sample(sample, time);
+  }
+
+  setPatterns(patterns: KeyPatterns): void {
+    this.#patterns = { ...patterns };
+    this.#tick();
+  }
+
+  setClientFaults(client: string, faults: ClientRecord['faults']): void {
+    this.#clients.setFaults(client, faults, this.now());
+  }
+
+  /** Records an injected fault. Beginning an active fault, or ending an inactive one, records nothing. */
+  recordFault(fault: Fault['fault'], target: string, phase: Fault['phase']): void {
+    const key = `${fault} ${target}`;
+    if (this.#activeFaults.has(key) === (phase === 'begin')) return;
+    const id = this.#activeFaults.get(key) ?? this.#faultCount++;
+    if (phase === 'begin') this.#activeFaults.set(key, id);
+    else this.#activeFaults.delete(key);
+    this.#log.add({ type: 'fault', time: this.now(), fault, target, phase, id, by: 'learner' });
+  }
+
+  expiring(lock: LockRecord): void {
+    this.#tracker(lock.server)?.expiring?.(lock);
+  }
+
+  restarting(server: string): void {
+    this.#tracker(server)?.restarting?.();
+  }
+
+  /** @returns a function that unsubscribes */
+  subscribe(listener: EventListener): () => void {
+    return this.#log.subscribe(listener);
+  }
+
+  /** Evaluates all warnings without waiting for more evidence, and delivers pending events. Use it before a final report. */
+  flush(): void {
+    this.#tick();
+    this.#earlyReleases.report(Number.POSITIVE_INFINITY);
+    this.#log.flush();
+  }
+
+  /** The current records, including changes that subscribers have not received yet. */
+  snapshot(): Snapshot {
+    const log = this.#log;
+    return {
+      time: this.now(),
+      servers: log.all('server'),
+      clients: log.all('client'),
+      locks: log.all('lock'),
+      transactions: log.all('transaction'),
+      warnings: log.all('warning'),
+    };
+  }
+
+  /** The retained events that subscribers have received; the next batch continues them. */
+  history(): Inspection {
+    const { window } = this.#log;
+    return { header: this.header, from: window.from, now: this.now(), events: window.events() };
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#log.flush();
+  }
+
+  #tracker(server: string): Tracker | undefined {
+    return this.#servers.get(server)?.tracker;
+  }
+
+  #lockChanged(id: string, lock: LockRecord | undefined, cause: ChangeCause, time: number): void {
+    this.#earlyReleases.lockChanged(this.#log.get('lock', id), lock, cause, time);
+    if (lock) this.#log.put('lock', lock, cause, time);
+    else this.#log.remove('lock', id, cause, time);
+  }
+
+  #tick(): void {
+    const now = this.now();
+    for (const { tracker, status } of this.#servers.values()) {
+      tracker.tick(now);
+      status.tick(now);
+    }
+    this.#clients.tick(now);
+    this.#blocking.check(this.snapshot());
+    this.#earlyReleases.report(now);
+    this.#earlyReleases.retain((client) => this.#log.get('client', client) !== undefined);
+  }
+}

@@ -1,0 +1,26 @@
+/** A running inspection, as the command line and the editor use it. */
+import type { SandboxFault } from '../protocol/inspector/controls.ts';
+import type { InspectedKind } from '../protocol/inspector/records.ts';
+import type { Inspector } from './inspector.ts';
+
+export interface Session {
+  readonly inspector: Inspector;
+  /** Samples every connected server now and publishes the result. */
+  refresh(): Promise<void>;
+  /** Safe to call twice. */
+  close(): Promise<void>;
+}
+
+export interface Sandbox extends Session {
+  /** The URLs contain passwords. */
+  readonly connections: readonly {
+    readonly server: string;
+    readonly kind: InspectedKind;
+    readonly url: string;
+    readonly jdbcUrl?: string;
+  }[];
+  /** The variables to add to `inherited` so that a program connects to the sandbox and reports its source lines. */
+  environment(inherited: Readonly<Record<string, string | undefined>>): Record<string, string>;
+  /** @throws HumanError when the target no longer exists or does not support the fault */
+  inject(fault: SandboxFault): Promise<void>;
+}

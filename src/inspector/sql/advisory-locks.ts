@@ -1,0 +1,157 @@
+/** Tracks Postgres advisory locks. Traffic gives exact times and source lines; samples give waiters and computed keys. */
+import { type Holder, recordId } from '../../protocol/inspector/records.ts';
+import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import type { SampledAdvisoryLock } from '../../servers/sample.ts';
+import type { SampleTime, TrackerContext } from '../tracker.ts';
+import type { Command, Reply } from '../traffic.ts';
+import { type AdvisoryCall, isNumericKey } from './statements.ts';
+
+const claimLimit = 1000;
+const computedKeyLimit = 1000;
+
+/** One session's hold on a lock, or its wait for it. */
+interface Claim extends SampledAdvisoryLock {
+  readonly actor: Holder;
+  /** The acquisitions seen in traffic. Both are 0 for a claim that only a sample has shown. */
+  readonly counts: Record<AdvisoryCall['scope'], number>;
+}
+
+const isSameLock = (a: SampledAdvisoryLock, b: SampledAdvisoryLock): boolean =>
+  a.key === b.key && a.database === b.database;
+const identityOf = ({ database, key, session, shared, granted }: SampledAdvisoryLock): string =>
+  `${database} ${key} ${session} ${shared} ${granted}`;
+
+export class AdvisoryLocks {
+  readonly #context: TrackerContext;
+  readonly #claims = new Map<string, Claim>();
+  /** When traffic last changed each session's claims. An older sample must not undo the change. */
+  readonly #changedAt = new Map<string | undefined, number>();
+  /** The keys that samples have revealed for expressions such as hashtext('job'). */
+  readonly #computedKeys = new Map<string, string>();
+
+  constructor(context: TrackerContext) {
+    this.#context = context;
+  }
+
+  completed(calls: readonly AdvisoryCall[], { connection, origin }: Command, { time, value, error }: Reply): void {
+    const { session, database = '', client } = connection;
+    this.#changedAt.set(session, time);
+    for (const call of error ? [] : calls) {
+      const key = this.#computedKeys.get(call.key) ?? call.key;
+      const lock = { key, database, session, shared: call.shared, granted: true };
+      if (call.action === 'unlock-all') this.release(session, 'session', time);
+      else if (call.action === 'unlock') this.#unlock(lock, time);
+      else if (call.action === 'lock' || (calls.length === 1 && returnedTrue(value))) {
+        this.#acquire(lock, call, { client: client.id, session, since: time, ...origin });
+      }
+    }
+    this.#drop((claim) => claim.session === session && !claim.granted, 'seen', time);
+  }
+
+  #acquire(lock: SampledAdvisoryLock, { scope }: AdvisoryCall, actor: Holder): void {
+    // The grant can reach the proxy before the reply to the previous holder's unlock.
+    const conflicts = (other: Claim): boolean =>
+      other.granted && isSameLock(other, lock) && other.session !== lock.session && !(other.shared && lock.shared);
+    this.#drop(conflicts, 'released', actor.since);
+    this.#claims.delete(identityOf({ ...lock, granted: false }));
+    const known = this.#claims.get(identityOf(lock));
+    if (!known && this.#claims.size >= claimLimit) return;
+    const counts = known?.counts ?? { session: 0, transaction: 0 };
+    counts[scope]++;
+    const first =
+      known && !known.actor.sinceFirstSeen ? known.actor : { ...actor, since: known?.actor.since ?? actor.since };
+    this.#claims.set(identityOf(lock), { ...lock, counts, actor: first });
+    this.#publish(lock, 'acquired', actor.since);
+  }
+
+  #unlock(lock: SampledAdvisoryLock, time: number): void {
+    const counts = this.#claims.get(identityOf(lock))?.counts;
+    if (!counts) return;
+    counts.session = Math.max(0, counts.session - 1);
+    if (counts.session + counts.transaction === 0) this.#claims.delete(identityOf(lock));
+    this.#publish(lock, 'released', time);
+  }
+
+  /** Releases all of a session's locks of one scope. */
+  release(session: string | undefined, scope: AdvisoryCall['scope'], time: number): void {
+    for (const [identity, claim] of this.#claims) {
+      if (claim.session !== session || claim.counts[scope] === 0) continue;
+      claim.counts[scope] = 0;
+      if (claim.counts.session + claim.counts.transaction === 0) this.#claims.delete(identity);
+      this.#changedAt.set(session, time);
+      this.#publish(claim, 'released', time);
+    }
+  }
+
+  sessionEnded(session: string, time: number): void {
+    this.#drop((claim) => claim.session === session, 'session-ended', time);
+  }
+
+  sample(
+    locks: readonly SampledAdvisoryLock[],
+    { from, to }: SampleTime,
+    actorOf: (lock: SampledAdvisoryLock) => Holder,
+  ): void {
+    for (const [session, time] of this.#changedAt) if (time < from) this.#changedAt.delete(session);
+    const isCurrent = ({ session }: SampledAdvisoryLock): boolean => !this.#changedAt.has(session);
+    const listed = new Set(locks.map(identityOf));
+    const gone = [...this.#claims.values()].filter((claim) => isCurrent(claim) && !listed.has(identityOf(claim)));
+    const added = locks
+      .filter((lock) => isCurrent(lock) && !this.#claims.has(identityOf(lock)))
+      .slice(0, Math.max(0, claimLimit - this.#claims.size + gone.length));
+    for (const claim of gone) this.#claims.delete(identityOf(claim));
+    for (const lock of added) {
+      this.#claims.set(identityOf(lock), { ...lock, actor: actorOf(lock), counts: { session: 0, transaction: 0 } });
+    }
+    const resolved = gone.flatMap((claim) => (isNumericKey(claim.key) ? [] : (this.#resolve(claim, gone) ?? [])));
+    for (const lock of [...gone, ...added, ...resolved]) this.#publish(lock, 'seen', to);
+  }
+
+  /** Matches a claim named by an expression with the session's sampled lock, if there is only one of each. */
+  #resolve(computed: Claim, gone: readonly Claim[]): Claim | undefined {
+    const isOwn = ({ session }: Claim): boolean => session === computed.session;
+    const [sampled, another] = [...this.#claims.values()].filter((claim) => isOwn(claim) && claim.actor.sinceFirstSeen);
+    if (!sampled || another || gone.filter((claim) => isOwn(claim) && !isNumericKey(claim.key)).length > 1)
+      return undefined;
+    if (this.#computedKeys.size >= computedKeyLimit) this.#computedKeys.clear();
+    this.#computedKeys.set(computed.key, sampled.key);
+    this.#claims.set(identityOf(sampled), { ...computed, key: sampled.key });
+    return sampled;
+  }
+
+  #drop(matches: (claim: Claim) => boolean, cause: ChangeCause, time: number): void {
+    for (const [identity, claim] of this.#claims) {
+      if (!matches(claim)) continue;
+      this.#claims.delete(identity);
+      this.#changedAt.set(claim.session, time);
+      this.#publish(claim, cause, time);
+    }
+  }
+
+  #publish(lock: SampledAdvisoryLock, cause: ChangeCause, time: number): void {
+    const { server } = this.#context;
+    const { key: name, database } = lock;
+    const id = recordId(server, name, database);
+    const claims = [...this.#claims.values()].filter((claim) => isSameLock(claim, lock));
+    if (claims.length === 0) return this.#context.removeLock(id, cause, time);
+    const held = claims.filter(({ granted }) => granted);
+    const holders = held.map(({ actor, shared, counts }) => {
+      const count = counts.session + counts.transaction;
+      return { ...actor, ...(shared && { shared }), ...(count > 1 && { count }) };
+    });
+    const waiters = claims.filter(({ granted }) => !granted).map(({ actor }) => ({ ...actor, inferred: false }));
+    const expiry = held.some(({ counts }) => counts.transaction > 0 && counts.session === 0)
+      ? 'transaction'
+      : 'session';
+    this.#context.putLock(
+      { id, server, name, database, kind: 'advisory', holders, waiters, expiry, renewals: 0 },
+      cause,
+      time,
+    );
+  }
+}
+
+function returnedTrue(result: unknown): boolean {
+  const [row] = (result as { rows?: object[] } | undefined)?.rows ?? [];
+  return Object.values(row ?? {}).some((value) => value === true || value === 't');
+}

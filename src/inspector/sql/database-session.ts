@@ -1,0 +1,182 @@
+/** Follows the transactions of one database session: from its traffic where that is complete, and otherwise from samples. */
+import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import type { SampledSession } from '../../servers/sample.ts';
+import { gapDuration, type SampleTime } from '../tracker.ts';
+import type { Command, Reply } from '../traffic.ts';
+import type { PreparedTransactions } from './prepared.ts';
+import { gidOf, statementText, writtenTableOf } from './statements.ts';
+import { type SqlTrackerContext, type Statement, Transaction } from './transaction.ts';
+
+/** A statement in autocommit mode is listed as a transaction once it has run this long, in nanoseconds. */
+const slowStatement = 50e6;
+
+/** The command tags that end a transaction. ROLLBACK is also the tag of ROLLBACK TO SAVEPOINT and of a failed COMMIT. */
+const endings: ReadonlyMap<string, ChangeCause> = new Map([
+  ['COMMIT', 'committed'],
+  ['ROLLBACK', 'rolled-back'],
+  ['PREPARE TRANSACTION', 'prepared'],
+]);
+
+export class DatabaseSession {
+  readonly id: string;
+  readonly client: string;
+  transaction: Transaction | undefined;
+  lastTraffic = Number.NEGATIVE_INFINITY;
+  readonly #context: SqlTrackerContext;
+  readonly #prepared: PreparedTransactions;
+  /** Commands without a reply, in order. Only the first is running. */
+  readonly #pending = new Map<Command, Statement>();
+  #isTraced = false;
+  #incompleteUntil = Number.NEGATIVE_INFINITY;
+  #isChanged = false;
+  #previousSample: { readonly session: SampledSession; readonly time: number } | undefined;
+
+  constructor(id: string, client: string, context: SqlTrackerContext, prepared: PreparedTransactions) {
+    this.id = id;
+    this.client = client;
+    this.#context = context;
+    this.#prepared = prepared;
+  }
+
+  command(command: Command): void {
+    const { time } = command;
+    if (time <= this.#incompleteUntil) return;
+    this.#isTraced = true;
+    this.lastTraffic = time;
+    const sql = statementText(command);
+    this.#pending.set(command, { sql, time, writtenTable: writtenTableOf(sql) });
+    if (this.#pending.size === 1) this.#startNext(time);
+  }
+
+  #startNext(time: number): void {
+    const [statement] = this.#pending.values();
+    if (!statement) return;
+    const transaction = this.#open(time);
+    transaction.add(statement);
+    transaction.enter('active', time);
+    this.#context.transactions.statement(this.client, transaction, statement);
+  }
+
+  #open(time: number): Transaction {
+    this.#isChanged = true;
+    this.transaction ??= new Transaction(this.#context.server, this.id, time);
+    return this.transaction;
+  }
+
+  reply(command: Command, { time, tags = [], transaction: status, error }: Reply): void {
+    const statement = this.#pending.get(command);
+    if (!statement) return;
+    this.#pending.delete(command);
+    this.lastTraffic = time;
+    statement.finished = time;
+    statement.origin = command.origin;
+    for (const tag of tags) this.#completed(tag, String(command.args[0]), time);
+    if (status === 'idle') this.#end(error ? 'rolled-back' : 'committed', time);
+    else if (status) this.#begin(time);
+    if (this.transaction) this.#open(time).enter('idle-in-transaction', time);
+    this.#startNext(time);
+  }
+
+  #completed(tag: string, sql: string, time: number): void {
+    if (tag === 'BEGIN' || tag === 'START TRANSACTION') return this.#begin(time);
+    const cause = endings.get(tag.replace(/ PREPARED$/, ''));
+    if (!cause || (tag === 'ROLLBACK' && /\brollback\s+(\w+\s+)?to\b/i.test(sql))) return;
+    const gid = tag.includes('PREPARE') ? gidOf(sql, tag) : undefined;
+    const open = gid === undefined ? undefined : this.transaction?.toRecord(this.client);
+    this.#end(cause, time);
+    if (gid === undefined) return;
+    if (cause !== 'prepared') this.#prepared.resolved(gid, cause, time);
+    else if (open) this.#prepared.prepared(gid, open, time);
+  }
+
+  #begin(time: number): void {
+    const transaction = this.#open(time);
+    if (transaction.explicit) return;
+    transaction.explicit = true;
+    this.#context.putTransaction(transaction.toRecord(this.client), 'seen', transaction.since);
+  }
+
+  #end(cause: ChangeCause, time: number): void {
+    const { transaction } = this;
+    if (!transaction) return;
+    if (transaction.explicit) this.publish(time);
+    this.transaction = undefined;
+    this.#context.removeTransaction(transaction.id, cause, time);
+    if (this.#isTraced) this.#context.transactions.ended(this.client, transaction, cause, time);
+  }
+
+  /** Falls back to samples. */
+  gap(now: number): void {
+    if (this.#isTraced && this.transaction)
+      this.#context.transactions.ended(this.client, this.transaction, 'seen', now);
+    this.#isTraced = false;
+    this.#incompleteUntil = now + gapDuration;
+    this.#pending.clear();
+  }
+
+  /** @returns whether the session has ended; the server keeps running a statement whose client has disconnected */
+  closed(now: number): boolean {
+    const hasEnded = this.#isTraced && this.#pending.size === 0;
+    if (hasEnded) this.#end('session-ended', now);
+    this.lastTraffic = now;
+    this.gap(now);
+    return hasEnded;
+  }
+
+  sample(sampled: SampledSession | undefined, time: SampleTime): void {
+    if (this.lastTraffic >= time.from) return;
+    // Parsing a statement can block before the proxy reports it as a command.
+    const isUnreported = !this.transaction && sampled?.wait !== undefined;
+    if (this.#isTraced && !isUnreported) this.#supplement(sampled, time);
+    else if (!sampled || sampled.state === 'idle') this.#end('seen', time.to);
+    else this.#follow(sampled, time);
+    this.#previousSample = sampled && { session: sampled, time: time.to };
+  }
+
+  /** Adds what traffic cannot show: locked tables and waits. */
+  #supplement(sampled: SampledSession | undefined, { to }: SampleTime): void {
+    if (!this.transaction) return;
+    if (!sampled || sampled.state === 'idle') {
+      if (this.#pending.size === 0) this.#end('seen', to);
+      return;
+    }
+    const transaction = this.#open(to);
+    const { wait, tables } = sampled;
+    transaction.tables = tables;
+    const wasBlocked = transaction.state === 'blocked';
+    const { stateSince } = transaction;
+    if (wait) transaction.enter('blocked', wasBlocked ? stateSince : Math.max(stateSince, to - (wait.age ?? 0)), wait);
+    else if (wasBlocked) transaction.enter('active', to);
+  }
+
+  #follow(sampled: SampledSession, { from, to }: SampleTime): void {
+    const { wait, statement, transactionAge, stateAge } = sampled;
+    const previous = this.#previousSample;
+    // An age that is shorter than the time since the previous sample was reset. MariaDB rounds ages down to seconds.
+    const wasReset = (age: number | undefined, before: number | undefined): boolean =>
+      previous !== undefined &&
+      age !== undefined &&
+      (age < (before ?? 0) || (age % 1e9 !== 0 && age < from - previous.time));
+    if (wasReset(transactionAge, previous?.session.transactionAge)) this.#end('seen', to);
+    const isNew = !this.transaction;
+    const transaction = this.#open(to - (transactionAge ?? stateAge ?? 0));
+    transaction.explicit = true;
+    transaction.tables = sampled.tables;
+    const state = wait ? 'blocked' : sampled.state === 'idle-in-transaction' ? sampled.state : 'active';
+    const isSame = !isNew && state === transaction.state && !wasReset(stateAge, previous?.session.stateAge);
+    transaction.enter(state, isSame ? transaction.stateSince : to - (wait?.age ?? stateAge ?? 0), wait);
+    const sql = statementText({ args: [statement] });
+    if (sql && sql !== transaction.statements.at(-1)?.sql) transaction.add({ sql, time: to - (stateAge ?? 0) });
+  }
+
+  /** Publishes the latest state. The states within one batch of events are coalesced. */
+  publish(now: number): void {
+    const { transaction } = this;
+    if (!transaction || !this.#isChanged) return;
+    if (!transaction.explicit && transaction.state !== 'blocked' && now - transaction.since < slowStatement) return;
+    const [running] = this.#pending;
+    if (running) running[1].origin = running[0].origin;
+    this.#isChanged = false;
+    this.#context.putTransaction(transaction.toRecord(this.client), 'seen', now);
+  }
+}

@@ -1,0 +1,71 @@
+/** Recognizes the few things that the Inspector needs in Postgres statements. Samples correct whatever this misses. */
+import { abbreviateText } from '../abbreviate.ts';
+import type { Command } from '../traffic.ts';
+
+const statementLimit = 1000;
+
+export const statementText = ({ args }: Pick<Command, 'args'>): string =>
+  abbreviateText(String(args[0] ?? ''), statementLimit);
+
+/** The statement without its literals and comments, so that executions with different values compare equal. */
+export const shapeOf = (sql: string): string => sql.replace(/'(?:[^']|'')*'?|\/\*.*?\*\/|--[^\n]*|\b\d+\b/gs, '?');
+
+const write =
+  /\b(?:(?<!\b(?:for|key|do|on)\s+)update|insert\s+into|delete\s+from|merge\s+into)\s+(?:only\s+)?(?:(?:"[^"]+"|[\p{L}\w]+)\.)?(?:"([^"]+)"|([\p{L}\w]+))/iu;
+
+/** The first table that the statement modifies, without its schema. */
+export function writtenTableOf(sql: string): string | undefined {
+  const match = write.exec(shapeOf(sql));
+  return match?.[1] ?? match?.[2]?.toLowerCase();
+}
+
+export const mentionsTable = (sql: string, table: string): boolean =>
+  shapeOf(sql)
+    .toLowerCase()
+    .split(/[^\p{L}\w]+/u)
+    .includes(table.toLowerCase());
+
+/** The global ID that follows a command tag such as 'PREPARE TRANSACTION' or 'COMMIT PREPARED'. */
+export function gidOf(sql: string, tag: string): string | undefined {
+  return new RegExp(`${tag.replace(' ', '\\s+')}\\s*'((?:[^']|'')*)'`, 'i').exec(sql)?.[1]?.replaceAll("''", "'");
+}
+
+export interface AdvisoryCall {
+  readonly action: 'lock' | 'try' | 'unlock' | 'unlock-all';
+  /** '42' or '1,2'; or the expression, such as "hashtext('job')", when only the server can compute the key. */
+  readonly key: string;
+  readonly shared: boolean;
+  readonly scope: 'session' | 'transaction';
+}
+
+export const isNumericKey = (key: string): boolean => /^-?\d+(,-?\d+)?$/.test(key);
+
+const advisoryCall =
+  /(?:\bselect|,)\s*(?:pg_catalog\.)?pg_(try_)?advisory_(xact_)?(lock|unlock)(_shared|_all)?\s*\(((?:[^()]|\((?:[^()]|\([^()]*\))*\))*)\)/gi;
+
+/** The advisory lock functions that a statement calls unconditionally and exactly once. */
+export function advisoryCallsOf(sql: string, parameters: readonly unknown[]): AdvisoryCall[] {
+  if (!/advisory_/i.test(sql)) return [];
+  return sql.split(';').flatMap((part) => {
+    const shape = shapeOf(part);
+    if (!/^[\s?]*select\b.*advisory_/is.test(shape) || /\b(from|where|case)\b/i.test(shape)) return [];
+    return Array.from(
+      part.matchAll(advisoryCall),
+      ([, attempt, xact, verb = '', suffix = '', args = '']): AdvisoryCall => {
+        const action = verb.toLowerCase() === 'lock' ? (attempt ? 'try' : 'lock') : 'unlock';
+        return {
+          action: suffix.toLowerCase() === '_all' ? 'unlock-all' : action,
+          key: keyOf(args, parameters),
+          shared: suffix.toLowerCase() === '_shared',
+          scope: xact ? 'transaction' : 'session',
+        };
+      },
+    );
+  });
+}
+
+function keyOf(args: string, parameters: readonly unknown[]): string {
+  const bound = args.replace(/\$(\d+)/g, (_, position: string) => `'${parameters[Number(position) - 1]}'`);
+  const numbers = bound.replace(/::\w+|[\s'()]/g, '');
+  return isNumericKey(numbers) ? numbers : abbreviateText(bound.trim(), 200);
+}

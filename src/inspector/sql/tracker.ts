@@ -1,0 +1,102 @@
+/** Tracks the transactions and advisory locks of a Postgres or MariaDB server. */
+import type { Holder } from '../../protocol/inspector/records.ts';
+import type { Sample, SampledAdvisoryLock } from '../../servers/sample.ts';
+import type { SampleTime, Tracker } from '../tracker.ts';
+import type { Command, Connection, Reply } from '../traffic.ts';
+import { AdvisoryLocks } from './advisory-locks.ts';
+import { DatabaseSession } from './database-session.ts';
+import { PreparedTransactions } from './prepared.ts';
+import { advisoryCallsOf, statementText } from './statements.ts';
+import type { SqlTrackerContext } from './transaction.ts';
+
+export class SqlTracker implements Tracker {
+  readonly #context: SqlTrackerContext;
+  readonly #advisory: AdvisoryLocks;
+  readonly #prepared: PreparedTransactions;
+  readonly #connections = new Set<Connection>();
+  readonly #sessions = new Map<string, DatabaseSession>();
+
+  constructor(context: SqlTrackerContext) {
+    this.#context = context;
+    this.#advisory = new AdvisoryLocks(context);
+    this.#prepared = new PreparedTransactions(context);
+  }
+
+  opened(connection: Connection): void {
+    this.#connections.add(connection);
+  }
+
+  command(command: Command): void {
+    this.#sessionOf(command.connection)?.command(command);
+  }
+
+  reply(command: Command, reply: Reply): void {
+    const session = this.#sessionOf(command.connection);
+    if (!session) return;
+    session.reply(command, reply);
+    const calls = advisoryCallsOf(statementText(command), command.args.slice(1));
+    if (calls.length > 0) this.#advisory.completed(calls, command, reply);
+    const hasEnded = reply.transaction === 'idle' && !reply.tags?.includes('PREPARE TRANSACTION');
+    if (hasEnded) this.#advisory.release(session.id, 'transaction', reply.time);
+  }
+
+  gap(connection: Connection): void {
+    this.#sessionOf(connection)?.gap(this.#context.now());
+  }
+
+  closed(connection: Connection): void {
+    const now = this.#context.now();
+    const session = this.#sessionOf(connection);
+    this.#connections.delete(connection);
+    if (session?.closed(now)) this.#advisory.sessionEnded(session.id, now);
+  }
+
+  sample(sample: Sample, time: SampleTime): void {
+    if (sample.kind !== 'sql') return;
+    const connected = new Set(Array.from(this.#connections, (connection) => this.#sessionOf(connection)));
+    const sampled = new Map(sample.sessions.map((session) => [session.id, session]));
+    for (const { id, name } of sample.sessions) if (!this.#sessions.has(id)) this.#add(id, `${name} (${id})`.trim());
+
+    this.#prepared.sample(sample.prepared, time, (id) => {
+      const session = this.#sessions.get(id);
+      return session?.transaction?.toRecord(session.client) ?? { client: session?.client };
+    });
+    const prepared = new Set(sample.prepared.map(({ session }) => session));
+    for (const [id, session] of this.#sessions) {
+      session.sample(prepared.has(id) ? undefined : sampled.get(id), time);
+      if (!connected.has(session) && !sampled.has(id) && session.lastTraffic < time.from) this.#sessions.delete(id);
+    }
+    this.flush();
+    this.#advisory.sample(sample.advisoryLocks, time, (lock) => this.#actorOf(lock, time.to));
+  }
+
+  tick(): void {
+    this.flush();
+  }
+
+  flush(): void {
+    const now = this.#context.now();
+    for (const session of this.#sessions.values()) session.publish(now);
+  }
+
+  #actorOf({ session, granted }: SampledAdvisoryLock, now: number): Holder {
+    const { client, transaction } = this.#sessions.get(session ?? '') ?? {};
+    if (granted) return { client, session, since: now, sinceFirstSeen: true };
+    return { client, session, since: transaction?.stateSince ?? now, ...transaction?.statements.at(-1)?.origin };
+  }
+
+  #sessionOf({ session: id, client }: Connection): DatabaseSession | undefined {
+    if (id === undefined) return undefined;
+    const known = this.#sessions.get(id);
+    if (known?.client === client.id) return known;
+    // A sample saw the session before its handshake ended, or a restarted server has reused the ID.
+    if (known?.transaction) this.#context.removeTransaction(known.transaction.id, 'seen', this.#context.now());
+    return this.#add(id, client.id);
+  }
+
+  #add(id: string, client: string): DatabaseSession {
+    const session = new DatabaseSession(id, client, this.#context, this.#prepared);
+    this.#sessions.set(id, session);
+    return session;
+  }
+}

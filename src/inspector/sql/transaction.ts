@@ -1,0 +1,89 @@
+/** An open or prepared transaction, as the SQL tracker accumulates it. */
+import { recordId, type TransactionRecord } from '../../protocol/inspector/records.ts';
+import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import type { SampledSession } from '../../servers/sample.ts';
+import type { TrackerContext } from '../tracker.ts';
+import type { Command } from '../traffic.ts';
+
+const retainedStatements = 200;
+const publishedStatements = 12;
+
+export interface Statement {
+  readonly sql: string;
+  readonly time: number;
+  readonly writtenTable?: string | undefined;
+  origin?: Command['origin'];
+  finished?: number;
+}
+
+/** Receives the transactions whose traffic is completely known. */
+export interface TransactionListener {
+  statement(client: string, transaction: Transaction, statement: Statement): void;
+  ended(client: string, transaction: Transaction, cause: ChangeCause, time: number): void;
+}
+
+export interface SqlTrackerContext extends TrackerContext {
+  putTransaction(transaction: TransactionRecord, cause: ChangeCause, time: number): void;
+  removeTransaction(id: string, cause: ChangeCause, time: number): void;
+  readonly transactions: TransactionListener;
+}
+
+export const preparedId = (server: string, gid: string): string => recordId(server, `prepared:${gid}`);
+
+export class Transaction {
+  readonly id: string;
+  readonly server: string;
+  readonly session: string;
+  readonly since: number;
+  readonly statements: Statement[] = [];
+  /** False for a single statement in autocommit mode. */
+  explicit = false;
+  state: TransactionRecord['state'] = 'active';
+  stateSince: number;
+  tables: readonly string[] = [];
+  #wait: SampledSession['wait'];
+
+  constructor(server: string, session: string, since: number) {
+    this.id = recordId(server, session);
+    this.server = server;
+    this.session = session;
+    this.since = since;
+    this.stateSince = since;
+  }
+
+  add(statement: Statement): void {
+    // The first statement stays, because it locates the transaction in the source.
+    if (this.statements.push(statement) > retainedStatements) this.statements.splice(1, 1);
+  }
+
+  enter(state: TransactionRecord['state'], time: number, wait?: SampledSession['wait']): void {
+    this.state = state;
+    this.stateSince = time;
+    this.#wait = wait;
+  }
+
+  toRecord(client: string | undefined): TransactionRecord {
+    const { id, server, session, since, state, stateSince, statements } = this;
+    const wait = this.#wait;
+    return {
+      id,
+      server,
+      client,
+      session,
+      task: statements.at(-1)?.origin?.task,
+      line: statements.find(({ origin }) => origin?.line)?.origin?.line,
+      since,
+      state,
+      stateSince,
+      statements: statements
+        .slice(-publishedStatements)
+        .map(({ sql, time, origin }) => ({ sql, time, line: origin?.line })),
+      tables: [...this.tables],
+      waitingFor: wait && { type: wait.type, name: wait.name },
+      blockedBy: (wait?.blockers ?? []).flatMap((blocker) => {
+        if ('gid' in blocker) return { transaction: preparedId(server, blocker.gid), inferred: blocker.inferred };
+        return wait?.type === 'advisory' ? [] : { transaction: recordId(server, blocker.session), inferred: false };
+      }),
+    };
+  }
+}

@@ -1,0 +1,74 @@
+/** Detects `idle-blocker`, `prepared-in-doubt` and `deadlock`. Each is reported once for as long as its condition lasts. */
+import type { Snapshot } from '../../protocol/inspector/records.ts';
+import { serverOf, stateSince, type WaitEdge, waitCycles, waitEdges } from '../../protocol/inspector/wait-graph.ts';
+import type { Finding } from '../tracker.ts';
+import type { Command, Reply } from '../traffic.ts';
+import { deadlock, deadlockVictim, idleBlocker, preparedInDoubt } from './blocking-findings.ts';
+
+/** How long each condition must last, in nanoseconds. Correct programs pass through all of these states briefly. */
+export const thresholds = { idle: 2e9, prepared: 5e9, observedCycle: 0.3e9, inferredCycle: 2e9 } as const;
+
+/** The SQLSTATE `deadlock_detected`. */
+const deadlockDetected = '40P01';
+
+export class BlockingWarnings {
+  readonly #warn: (finding: Finding) => void;
+  #reported: ReadonlySet<string> = new Set();
+  #deadlocked: readonly WaitEdge[] = [];
+
+  constructor(warn: (finding: Finding) => void) {
+    this.#warn = warn;
+  }
+
+  check(snapshot: Snapshot): void {
+    const now = snapshot.time;
+    // The records of a disconnected server are stale, so their age proves nothing.
+    const stale = new Set(snapshot.servers.filter(({ state }) => state === 'reconnecting').map(({ id }) => id));
+    const transactions = snapshot.transactions.filter(({ server }) => !stale.has(server));
+    const edges = waitEdges({ transactions, locks: snapshot.locks.filter(({ server }) => !stale.has(server)) });
+    const current = new Set<string>();
+    const found = (key: string, finding: () => Finding): void => {
+      current.add(key);
+      if (!this.#reported.has(key)) this.#warn(finding());
+    };
+
+    const cycles = waitCycles(edges);
+    const deadlocks = cycles.filter((cycle) => hasLasted(cycle, now));
+    for (const cycle of deadlocks) {
+      const key = cycle.map(({ resource }) => `${resource.id} ${resource.actor.since}`).sort();
+      found(key.join(), () => deadlock(cycle, now));
+    }
+    this.#deadlocked = deadlocks.flat();
+
+    const inCycle = new Set(cycles.flat().map(({ resource }) => resource.actor));
+    for (const transaction of transactions) {
+      const { id, state, server, session } = transaction;
+      const age = now - transaction.stateSince;
+      const isInDoubt = state === 'prepared' && age >= thresholds.prepared;
+      const isIdle = state === 'idle-in-transaction' && age >= thresholds.idle && !inCycle.has(transaction);
+      if (!isInDoubt && !isIdle) continue;
+      const blocked = edges.filter(
+        ({ resource }) =>
+          resource.actor === transaction ||
+          (isIdle && serverOf(resource) === server && resource.actor.session === session),
+      );
+      const key = `${id} ${transaction.since}`;
+      if (isInDoubt) found(key, () => preparedInDoubt(transaction, blocked, now));
+      else if (blocked.length > 0) found(key, () => idleBlocker(transaction, blocked, now));
+    }
+    this.#reported = current;
+  }
+
+  /** Reports a deadlock that Postgres resolved before the samples showed it. */
+  reply(command: Command, reply: Reply): void {
+    if (reply.error?.code !== deadlockDetected) return;
+    const { server, session } = command.connection;
+    const isKnown = this.#deadlocked.some(({ from }) => serverOf(from) === server && from.actor.session === session);
+    if (!isKnown) this.#warn(deadlockVictim(command, reply));
+  }
+}
+
+function hasLasted(cycle: readonly WaitEdge[], now: number): boolean {
+  const formed = Math.max(...cycle.flatMap(({ from, resource }) => [stateSince(from), stateSince(resource)]));
+  return now - formed >= (cycle.some(({ inferred }) => inferred) ? thresholds.inferredCycle : thresholds.observedCycle);
+}

@@ -1,0 +1,196 @@
+/**
+ * Detects `released-before-commit`. Traffic does not say which lock protects which transaction, and one process may run
+ * unrelated work concurrently. A release is therefore reported only if the traffic offers no other explanation for it.
+ */
+import { formatDuration } from '../../protocol/duration.ts';
+import type { SourceLine } from '../../protocol/history.ts';
+import type { Evidence, Holder, LockRecord } from '../../protocol/inspector/records.ts';
+import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import { isSameTask } from '../../protocol/inspector/wait-graph.ts';
+import { text } from '../../protocol/text.ts';
+import { mentionsTable, shapeOf } from '../sql/statements.ts';
+import type { Statement, Transaction, TransactionListener } from '../sql/transaction.ts';
+import { type Finding, gapDuration } from '../tracker.ts';
+import type { Command } from '../traffic.ts';
+
+/** How long a finding waits for evidence that its statement does not depend on a lock, in nanoseconds. */
+const grace = 1e9;
+const shapeLimit = 500;
+const commitLimit = 32;
+
+interface Release {
+  readonly lock: LockRecord;
+  readonly holder: Holder;
+  readonly time: number;
+  readonly line: SourceLine | undefined;
+  /** The statements that ran under the lock. */
+  readonly statements: readonly Statement[];
+  successor?: Holder | undefined;
+}
+
+class ClientActivity {
+  /** By lock ID. */
+  readonly holds = new Map<string, readonly Holder[]>();
+  readonly open = new Set<Transaction>();
+  /** The most recently committed writes. */
+  readonly committed: Statement[] = [];
+  /** The shapes of statements that the client has run in a transaction while it held no lock. */
+  readonly unprotected = new Set<string>();
+  incompleteUntil = Number.NEGATIVE_INFINITY;
+}
+
+export class EarlyReleases implements TransactionListener {
+  readonly #warn: (finding: Finding) => void;
+  readonly #clients = new Map<string, ClientActivity>();
+  readonly #releases = new Map<Transaction, Release>();
+  #pending: { readonly finding: Finding; readonly due: number; isRefuted(): boolean }[] = [];
+  #command: Command | undefined;
+
+  constructor(warn: (finding: Finding) => void) {
+    this.#warn = warn;
+  }
+
+  /** Attributes the lock changes that `track` publishes to `command`. */
+  during(command: Command, track: () => void): void {
+    this.#command = command;
+    try {
+      track();
+    } finally {
+      this.#command = undefined;
+    }
+  }
+
+  gap(client: string, now: number): void {
+    this.#activity(client).incompleteUntil = now + gapDuration;
+  }
+
+  statement(client: string, transaction: Transaction, { sql }: Statement): void {
+    const { open, holds, unprotected } = this.#activity(client);
+    open.add(transaction);
+    const isUnprotected = transaction.explicit && holds.size === 0 && !this.#releases.has(transaction);
+    if (isUnprotected && unprotected.size < shapeLimit) unprotected.add(shapeOf(sql));
+  }
+
+  lockChanged(before: LockRecord | undefined, after: LockRecord | undefined, cause: ChangeCause, time: number): void {
+    for (const { client } of before?.holders ?? []) this.#clients.get(client ?? '')?.holds.delete(before?.id ?? '');
+    for (const [client, holders] of Map.groupBy(after?.holders ?? [], (holder) => holder.client)) {
+      if (after && client !== undefined) this.#activity(client).holds.set(after.id, holders);
+    }
+    for (const holder of cause === 'released' ? (before?.holders ?? []) : []) {
+      const remains = after?.holders.some(({ client, since }) => client === holder.client && since === holder.since);
+      if (before && !remains) this.#released(before, holder, time);
+    }
+    for (const release of this.#releases.values()) {
+      if (release.lock.id === after?.id) release.successor ??= after.holders[0];
+    }
+  }
+
+  #released(lock: LockRecord, holder: Holder, time: number): void {
+    const activity = this.#clients.get(holder.client ?? '');
+    if (!activity || holder.shared || lock.kind === 'semaphore' || holder.since <= activity.incompleteUntil) return;
+    const ranUnder = (hold: Holder, statement: Statement): boolean =>
+      statement.time >= hold.since && isSameTask(hold, statement.origin ?? {}) !== false;
+    // The lock has a purpose of its own if it enclosed a write and its commit.
+    if (activity.committed.some((write) => ranUnder(holder, write))) return;
+
+    const candidates = [...activity.open].filter(({ statements }) => statements.some((one) => ranUnder(holder, one)));
+    const [transaction] = candidates;
+    if (!transaction?.explicit || candidates.length > 1) return;
+    const isOwnSession = lock.server === transaction.server && holder.session === transaction.session;
+    if (lock.kind === 'advisory' && (!isOwnSession || lock.expiry === 'transaction')) return;
+    // A task that is waiting for a statement cannot acquire or release a lock at the same time.
+    const wasBusy = (at: number): boolean =>
+      transaction.statements.some((one) => one.time < at && at < (one.finished ?? Number.POSITIVE_INFINITY));
+    if (!isOwnSession && (wasBusy(holder.since) || wasBusy(time))) return;
+
+    const otherHolds = [...activity.holds.values()].flat();
+    const statements = transaction.statements.filter(
+      (one) => ranUnder(holder, one) && !otherHolds.some((other) => ranUnder(other, one)),
+    );
+    const line = this.#command?.connection.client.id === holder.client ? this.#command?.origin?.line : undefined;
+    if (statements.length > 0) this.#releases.set(transaction, { lock, holder, time, line, statements });
+  }
+
+  ended(client: string, transaction: Transaction, cause: ChangeCause, time: number): void {
+    const activity = this.#activity(client);
+    const release = this.#releases.get(transaction);
+    activity.open.delete(transaction);
+    this.#releases.delete(transaction);
+    const writes = transaction.statements.filter(({ writtenTable }) => writtenTable !== undefined);
+    if (cause !== 'committed' || writes.length === 0) return;
+    if (!release) {
+      if (activity.committed.push(...writes.slice(-1)) > commitLimit) activity.committed.shift();
+      return;
+    }
+    // An ORM reads under the lock and may defer its write until the commit.
+    const guarded =
+      release.statements.find(({ writtenTable }) => writtenTable !== undefined) ??
+      release.statements.find(({ sql }) => writes.some(({ writtenTable = '' }) => mentionsTable(sql, writtenTable)));
+    if (!guarded) return;
+    const isLinked = release.lock.kind === 'advisory' || isSameTask(release.holder, guarded.origin ?? {}) === true;
+    this.#pending.push({
+      finding: { ...findingOf(client, release, guarded, transaction, time), inferred: !isLinked },
+      due: time + grace,
+      isRefuted: () => !isLinked && activity.unprotected.has(shapeOf(guarded.sql)),
+    });
+  }
+
+  /** Reports the findings whose grace period has ended by `now`. */
+  report(now: number): void {
+    for (const { finding, due, isRefuted } of this.#pending) if (due <= now && !isRefuted()) this.#warn(finding);
+    this.#pending = this.#pending.filter(({ due }) => due > now);
+  }
+
+  retain(isKnown: (client: string) => boolean): void {
+    for (const client of this.#clients.keys()) if (!isKnown(client)) this.#clients.delete(client);
+  }
+
+  #activity(client: string): ClientActivity {
+    const activity = this.#clients.get(client) ?? new ClientActivity();
+    this.#clients.set(client, activity);
+    return activity;
+  }
+}
+
+function findingOf(
+  client: string,
+  release: Release,
+  guarded: Statement,
+  transaction: Transaction,
+  time: number,
+): Finding {
+  const { lock, holder, successor, line } = release;
+  const delay = formatDuration(time - release.time);
+  const acquisition = ({ client: who = '?', since, line }: Holder): Evidence => ({
+    time: since,
+    text: text(`${who} acquired ${lock.name}.`, `${who} 获取了 ${lock.name}。`),
+    line,
+  });
+  return {
+    name: 'released-before-commit',
+    server: lock.server,
+    subject: lock.name,
+    time: release.time,
+    line: line ?? holder.line,
+    message: text(
+      `${client} released ${lock.name} before its transaction committed, so the next holder could read stale data.`,
+      `${client} 在事务提交之前释放了 ${lock.name}，下一个持有者可能读到旧数据。`,
+    ),
+    evidence: [
+      acquisition(holder),
+      {
+        time: guarded.time,
+        text: text(`${client} ran a statement in a transaction.`, `${client} 在事务中执行了语句。`),
+        detail: guarded.sql,
+        line: guarded.origin?.line,
+      },
+      { time: release.time, text: text(`${client} released the lock.`, `${client} 释放了锁。`), line },
+      ...(successor ? [acquisition(successor)] : []),
+      {
+        time,
+        text: text(`The transaction committed ${delay} after the release.`, `事务在释放锁 ${delay} 之后才提交。`),
+        line: transaction.statements.at(-1)?.origin?.line,
+      },
+    ],
+  };
+}

@@ -1,0 +1,36 @@
+/** Groups repeated findings into a bounded list of warnings. */
+import type { EventLog } from '../event-log.ts';
+import type { Finding } from '../tracker.ts';
+
+/** The limit is per warning name, so that one frequent problem cannot displace the others. */
+const limitPerName = 25;
+
+export class WarningList {
+  readonly #log: EventLog;
+  readonly #now: () => number;
+  /** For each name, the warning IDs by group, least recently updated first. IDs are opaque because groups contain paths. */
+  readonly #ids = new Map<string, Map<string, string>>();
+  #count = 0;
+
+  constructor(log: EventLog, now: () => number) {
+    this.#log = log;
+    this.#now = now;
+  }
+
+  add(finding: Finding): void {
+    const { name, server, subject, line } = finding;
+    const ids = this.#ids.get(name) ?? new Map<string, string>();
+    this.#ids.set(name, ids);
+    const group = `${server} ${line ? `${line.file}:${line.line}` : subject}`;
+    const id = ids.get(group) ?? `${name}-${++this.#count}`;
+    ids.delete(group);
+    ids.set(group, id);
+    const count = (this.#log.get('warning', id)?.count ?? 0) + 1;
+    this.#log.put('warning', { ...finding, id, count }, 'seen', this.#now());
+    for (const [oldest, oldestId] of ids) {
+      if (ids.size <= limitPerName) break;
+      ids.delete(oldest);
+      this.#log.remove('warning', oldestId, 'seen', this.#now());
+    }
+  }
+}

@@ -1,0 +1,26 @@
+/** What the user can change in a running inspection. */
+import * as v from 'valibot';
+
+export const maxDelayMs = 60_000;
+
+/** `client`, `lock` and `server` are record IDs. */
+export const sandboxFault = v.variant('kind', [
+  v.object({ kind: v.literal('cut'), client: v.string(), on: v.boolean() }),
+  /** 0 removes the delay. */
+  v.object({
+    kind: v.literal('delay'),
+    client: v.string(),
+    ms: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(maxDelayMs)),
+  }),
+  v.object({ kind: v.literal('drop-reply'), client: v.string(), on: v.boolean() }),
+  v.object({ kind: v.literal('expire'), lock: v.string() }),
+  v.object({ kind: v.literal('restart'), server: v.string() }),
+]);
+export type SandboxFault = v.InferOutput<typeof sandboxFault>;
+
+/** Glob patterns (`*`, `?`, backslash escapes) for Redis keys and ZooKeeper paths. `ignoreKeys` takes precedence. */
+export const keyPatterns = v.object({
+  lockKeys: v.optional(v.array(v.string()), []),
+  ignoreKeys: v.optional(v.array(v.string()), []),
+});
+export type KeyPatterns = v.InferOutput<typeof keyPatterns>;

@@ -1,0 +1,152 @@
+/** Joins lock waiters and blocked transactions from all servers into one wait-for graph. */
+import type { Holder, LockRecord, Snapshot, TransactionRecord, Waiter } from './records.ts';
+
+/** A transaction, or a client in its role as the holder or a waiter of one lock. */
+export type Party = { readonly id: string } & (
+  | { readonly role: 'transaction'; readonly actor: TransactionRecord }
+  | { readonly role: 'holder'; readonly actor: Holder; readonly lock: LockRecord }
+  | { readonly role: 'waiter'; readonly actor: Waiter; readonly lock: LockRecord }
+);
+
+export interface WaitEdge {
+  readonly from: Party;
+  readonly to: Party;
+  /** What `from` waits for: a lock hold or a transaction. It differs from `to` when its owner is itself waiting, as `to`. */
+  readonly resource: Party;
+  readonly inferred: boolean;
+}
+
+export interface WaitNode {
+  readonly party: Party;
+  /** The edge to the parent. A root has one only when it closes a cycle. */
+  readonly edge: WaitEdge | undefined;
+  readonly inCycle: boolean;
+  readonly children: readonly WaitNode[];
+}
+
+type Records = Pick<Snapshot, 'locks' | 'transactions'>;
+type Task = { readonly task?: string | undefined };
+
+/** Whether two actions of one client ran in the same thread or request; undefined when that is unknown. */
+export function isSameTask({ task: a }: Task, { task: b }: Task): boolean | undefined {
+  if (a === undefined || b === undefined || a.split(':')[0] !== b.split(':')[0]) return undefined;
+  return a === b;
+}
+
+export const serverOf = (party: Party): string =>
+  party.role === 'transaction' ? party.actor.server : party.lock.server;
+
+/** When the party entered its current state. */
+export const stateSince = (party: Party): number =>
+  party.role === 'transaction' ? party.actor.stateSince : party.actor.since;
+
+/** A database session runs one statement at a time, unlike a Redis connection or a ZooKeeper session. */
+const isDatabaseSession = (party: Party): boolean => party.role === 'transaction' || party.lock.kind === 'advisory';
+
+const isSameDatabase = (a: Party, b: Party): boolean =>
+  isDatabaseSession(a) && isDatabaseSession(b) && serverOf(a) === serverOf(b);
+
+const isSameSession = (a: Party, b: Party): boolean =>
+  isSameDatabase(a, b) && a.actor.session !== undefined && a.actor.session === b.actor.session;
+
+interface Wait {
+  readonly party: Party;
+  readonly blockers: readonly { readonly resource: Party; readonly inferred: boolean }[];
+}
+
+function waitsOf({ locks, transactions }: Records): Wait[] {
+  const parties = new Map(
+    transactions.map((actor) => [actor.id, { id: `transaction/${actor.id}`, role: 'transaction', actor } as const]),
+  );
+  const waits: Wait[] = Array.from(parties.values(), (party) => ({
+    party,
+    blockers: party.actor.blockedBy.flatMap(({ transaction, inferred }) => {
+      const resource = parties.get(transaction);
+      return resource ? [{ resource, inferred }] : [];
+    }),
+  }));
+  for (const lock of locks) {
+    if (lock.waiters.length === 0) continue;
+    const holders = lock.holders.map(
+      (actor, i): Party => ({ id: `holder/${lock.id}/${i}`, role: 'holder', actor, lock }),
+    );
+    lock.waiters.forEach((actor, i) => {
+      const party: Party = { id: `waiter/${lock.id}/${i}`, role: 'waiter', actor, lock };
+      const others = holders.filter((holder) => !isSameSession(holder, party));
+      waits.push({ party, blockers: others.map((resource) => ({ resource, inferred: actor.inferred })) });
+    });
+  }
+  return waits.filter(({ blockers }) => blockers.length > 0);
+}
+
+/** The waits that probably keep a client from releasing `resource`. No server can confirm this link. */
+function inferredWaits(resource: Party, clientWaits: readonly Wait[]): Wait[] {
+  if (resource.role === 'transaction' && resource.actor.state !== 'idle-in-transaction') return [];
+  const competesWithItself = clientWaits.some(({ blockers }) =>
+    blockers.some((blocker) => blocker.resource.actor.client === resource.actor.client),
+  );
+  return clientWaits.filter(({ party, blockers }) => {
+    if (stateSince(party) < resource.actor.since || blockers.some((one) => one.resource === resource)) return false;
+    // Two sessions of one pool usually serve independent work, even within one request.
+    if (isSameDatabase(resource, party)) return false;
+    const bothLocks = !isDatabaseSession(resource) && !isDatabaseSession(party);
+    return isSameTask(resource.actor, party.actor) ?? !(bothLocks && competesWithItself);
+  });
+}
+
+export function waitEdges(records: Records): WaitEdge[] {
+  const waits = waitsOf(records);
+  const byClient = Map.groupBy(waits, ({ party }) => party.actor.client);
+  const owners = new Map<Party, { to: Party; inferred: boolean }[]>();
+  const resolve = (resource: Party): { to: Party; inferred: boolean }[] => {
+    const observed = waits.find(({ party }) => party === resource || isSameSession(party, resource));
+    if (observed) return [{ to: observed.party, inferred: false }];
+    const { client } = resource.actor;
+    const inferred = client === undefined ? [] : inferredWaits(resource, byClient.get(client) ?? []);
+    if (inferred.length === 0) return [{ to: resource, inferred: false }];
+    return inferred.map(({ party }) => ({ to: party, inferred: true }));
+  };
+  return waits.flatMap(({ party: from, blockers }) =>
+    blockers.flatMap(({ resource, inferred }) => {
+      const targets = owners.get(resource) ?? resolve(resource);
+      owners.set(resource, targets);
+      return targets.map((target) => ({ from, to: target.to, resource, inferred: inferred || target.inferred }));
+    }),
+  );
+}
+
+/** Cycles that have no party in common, each as its edges in order. */
+export function waitCycles(edges: readonly WaitEdge[]): WaitEdge[][] {
+  const outgoing = Map.groupBy(edges, ({ from }) => from);
+  const visited = new Set<Party>();
+  const search = (party: Party, path: readonly WaitEdge[]): WaitEdge[] | undefined => {
+    const start = path.findIndex(({ from }) => from === party);
+    if (start >= 0) return path.slice(start);
+    if (visited.has(party)) return undefined;
+    visited.add(party);
+    for (const edge of outgoing.get(party) ?? []) {
+      const cycle = search(edge.to, [...path, edge]);
+      if (cycle) return cycle;
+    }
+    return undefined;
+  };
+  return [...outgoing.keys()].map((party) => search(party, [])).filter((cycle) => cycle !== undefined);
+}
+
+/** The wait-for trees, each with its root blocker on top. A party with several root blockers appears under each. */
+export function waitTrees(records: Records): WaitNode[] {
+  const edges = waitEdges(records);
+  const incoming = Map.groupBy(edges, ({ to }) => to);
+  const waiting = new Set(edges.map(({ from }) => from));
+  const cycles = waitCycles(edges);
+  const cyclic = new Set(cycles.flat().map(({ from }) => from));
+  const tree = (party: Party, edge: WaitEdge | undefined, shown: Set<Party>): WaitNode => {
+    const direct = (incoming.get(party) ?? []).filter(({ from }) => !shown.has(from) && shown.add(from));
+    return { party, edge, inCycle: cyclic.has(party), children: direct.map((one) => tree(one.from, one, shown)) };
+  };
+  const roots = [...incoming.keys()].filter((party) => !waiting.has(party));
+  return [
+    ...cycles.flatMap(([edge]) => (edge ? tree(edge.from, edge, new Set([edge.from])) : [])),
+    ...roots.sort((a, b) => a.actor.since - b.actor.since).map((root) => tree(root, undefined, new Set([root]))),
+  ];
+}

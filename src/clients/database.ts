@@ -32,7 +32,7 @@ export interface Driver<Client> {
 }
 
 /** So many rows of a reply are told on the history. */
-const rowsTold = 5;
+export const rowsTold = 5;
 
 export function toldRows<Row>({ rows, rowCount }: PostgresResult<Row>): unknown {
   return { rowCount, rows: rows.slice(0, rowsTold).map((row) => plain(JSON.stringify(row))) };

@@ -3,7 +3,7 @@
  * when the service restarts, and on which the network's faults can be placed.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { type Flow, Pipe, reset } from './pipe.ts';
+import { type Flow, Pipe, type PipeOptions, reset } from './pipe.ts';
 
 export interface Address {
   readonly host: string;
@@ -30,7 +30,8 @@ export class Link {
     replies: { held: false, delay: 0 },
   };
 
-  private constructor(name: string, target: () => Address) {
+  /** A link without a port of its own, for use with {@link carry}. */
+  constructor(name: string, target: () => Address) {
     this.name = name;
     this.#target = target;
     this.#listener = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => this.accept(socket));
@@ -138,12 +139,12 @@ export class Link {
   }
 
   /** Has a connection pass here that was not made by the link: between `client` and `server`, which is at its target. */
-  carry(client: Socket, server: Socket): void {
+  carry(client: Socket, server: Socket, options?: Record<Direction, PipeOptions>): void {
     const connection: Connection = {
       client,
       server,
-      requests: new Pipe(client, server, this.#flows.requests),
-      replies: new Pipe(server, client, this.#flows.replies),
+      requests: new Pipe(client, server, this.#flows.requests, options?.requests),
+      replies: new Pipe(server, client, this.#flows.replies, options?.replies),
     };
     this.#connections.add(connection);
     let open = 2;

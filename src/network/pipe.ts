@@ -9,6 +9,15 @@ export interface Flow {
   onHeld?: (() => void) | undefined;
 }
 
+export interface PipeOptions {
+  /** Receives each chunk on arrival, before any hold or delay. A chunk that is not forwarded is lost. */
+  intercept?(bytes: Buffer, forward: (bytes: Buffer) => void): void;
+  /** Called after a chunk was written to the sink. */
+  onSent?(bytes: Buffer): void;
+  /** Keeps the source open after the sink has closed, until the opposite pipe has delivered the sink's last bytes. */
+  readonly lingers?: boolean;
+}
+
 /** More than this waiting, and the source is not read from: TCP's own backpressure then reaches the sender. */
 const limit = 1 << 20;
 
@@ -25,6 +34,7 @@ export class Pipe {
   readonly #source: Socket;
   readonly #sink: Socket;
   readonly #flow: Flow;
+  readonly #options: PipeOptions;
   readonly #queue: Item[] = [];
   #waiting = 0;
   #lastAt = Number.NEGATIVE_INFINITY;
@@ -32,11 +42,13 @@ export class Pipe {
   #sinkGone = false;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(source: Socket, sink: Socket, flow: Flow) {
+  constructor(source: Socket, sink: Socket, flow: Flow, options: PipeOptions = {}) {
     this.#source = source;
     this.#sink = sink;
     this.#flow = flow;
-    source.on('data', (bytes) => this.#take({ due: this.#due(), bytes }));
+    this.#options = options;
+    const forward = (bytes: Buffer): void => this.#take({ due: this.#due(), bytes });
+    source.on('data', (bytes) => (options.intercept ? options.intercept(bytes, forward) : forward(bytes)));
     source.once('end', () => this.#take({ due: this.#due(), ending: 'end' }));
     source.on('error', () => this.#take({ due: this.#due(), ending: 'reset' }));
     sink.on('drain', () => {
@@ -64,14 +76,15 @@ export class Pipe {
   /** Sends what may go now. */
   push(): void {
     if (this.#sinkGone) {
+      if (this.#options.lingers) this.#source.resume();
       // Behind a cut, nobody hears that the other side is gone.
-      if (!this.#flow.held) this.#source.destroy();
+      else if (!this.#flow.held) this.#source.destroy();
       return;
     }
     while (!this.#flow.held && !this.#blocked) {
       const item = this.#queue[0];
       if (!item) break;
-      const early = item.due - performance.now();
+      const early = item.due === 0 ? 0 : item.due - performance.now();
       if (early > 0) {
         this.#timer ??= setTimeout(() => {
           this.#timer = undefined;
@@ -90,6 +103,7 @@ export class Pipe {
   }
 
   #take(item: Item): void {
+    if (this.#sinkGone && this.#options.lingers) return;
     this.#queue.push(item);
     this.#lastAt = performance.now();
     if ('bytes' in item) this.#waiting += item.bytes.length;
@@ -102,8 +116,11 @@ export class Pipe {
     if ('bytes' in item) {
       this.#waiting -= item.bytes.length;
       this.#blocked = !this.#sink.write(item.bytes);
+      this.#options.onSent?.(item.bytes);
     } else if (item.ending === 'end') {
       this.#sink.end();
+    } else if (this.#options.lingers && this.#sink.writableLength > 0) {
+      this.#sink.destroySoon();
     } else {
       reset(this.#sink);
     }

@@ -23,10 +23,14 @@ const binary: Readonly<Record<number, (bytes: Buffer) => unknown>> = {
  */
 export function valuesOf(fields: Fields, types: readonly number[], formats: readonly number[]): unknown[] {
   return fields.list(2, (i) => {
-    const bytes = fields.counted();
-    if (bytes === null) return null;
+    const length = fields.remaining < 4 ? Number.POSITIVE_INFINITY : fields.int();
+    if (length < 0) return null;
+    const bytes = fields.take(Math.min(length, fields.remaining));
+    const isBinary = (formats[i] ?? formats[0]) === 1;
+    // The decoder keeps only the start of a very long message.
+    if (bytes.length < length) return isBinary ? '…' : `${bytes}…`;
     const read = binary[types[i] ?? 0];
-    if ((formats[i] ?? formats[0]) === 1) return read?.(bytes) ?? `\\x${bytes.toString('hex')}`;
+    if (isBinary) return read?.(bytes) ?? `\\x${bytes.toString('hex')}`;
     return read === int ? Number(bytes) : String(bytes);
   });
 }

@@ -1,96 +1,230 @@
 /**
- * Redis's protocol, both ways and in both versions, as far as it takes to know where a message ends and what it says.
+ * A streaming parser for RESP2 and RESP3.
  * Source: https://github.com/redis/redis-specifications/blob/master/protocol/RESP3.md
  */
 
-/** What a server answers with in place of a value. */
+/** An error reply. */
 export class Refusal extends Error {
   override readonly name = 'ReplyError';
 }
 
+/** Strings are truncated to this many bytes. */
+export const maxString = 64 * 1024;
+/** The approximate memory limit for one message, in bytes. Later elements are omitted. */
+const maxMessage = 1024 * 1024;
+const elementCost = 32;
+const maxDepth = 1000;
+
+const [CR, LF, MINUS, ZERO] = [13, 10, 45, 48];
+const [INVALID, LINE, BULK, LIST, MAP, ATTRIBUTE] = [0, 1, 2, 3, 4, 5];
+/** The layout of an element, by its first byte. */
+const layouts = new Uint8Array(256);
+for (const [types, layout] of Object.entries({ '+-:,#_(': LINE, '$=!': BULK, '*~>': LIST, '%': MAP, '|': ATTRIBUTE })) {
+  for (const type of types) layouts[type.charCodeAt(0)] = layout;
+}
+
+function scalar(type: number, text: string): unknown {
+  switch (String.fromCharCode(type)) {
+    case '-':
+    case '!':
+      return new Refusal(text);
+    case ':':
+    case ',':
+      return Number(text);
+    case '#':
+      return text === 't';
+    case '_':
+      return null;
+    case '=':
+      // A verbatim string starts with its format, such as 'txt:'.
+      return text.slice(4);
+    default:
+      return text;
+  }
+}
+
+/** Assembles the value of one message. */
+class ValueBuilder {
+  value: unknown;
+  readonly #open: { readonly items: unknown[]; missing: number; readonly isAttribute: boolean }[] = [];
+  readonly #parts: Buffer[] = [];
+  #partsLength = 0;
+  #room = maxMessage;
+
+  appendText(bytes: Buffer, start: number, end: number): void {
+    const length = Math.min(end - start, maxString - this.#partsLength);
+    if (length <= 0 || this.#room <= 0) return;
+    this.#parts.push(bytes.subarray(start, start + length));
+    this.#partsLength += length;
+  }
+
+  endText(type: number): void {
+    const text = String(this.#parts.length > 1 ? Buffer.concat(this.#parts) : (this.#parts[0] ?? ''));
+    this.add(scalar(type, text));
+    this.#room -= this.#partsLength;
+    this.#parts.length = 0;
+    this.#partsLength = 0;
+  }
+
+  openList(length: number, isAttribute: boolean): void {
+    if (this.#open.length >= maxDepth) throw new RangeError('A RESP message is nested too deeply.');
+    if (length > 0) this.#open.push({ items: [], missing: length, isAttribute });
+    else if (!isAttribute) this.add([]);
+  }
+
+  add(value: unknown): void {
+    const list = this.#open.at(-1);
+    if (!list) {
+      this.value = value;
+      return;
+    }
+    if (this.#room > 0) list.items.push(value);
+    this.#room -= elementCost;
+    if (--list.missing > 0) return;
+    this.#open.pop();
+    if (!list.isAttribute) this.add(list.items);
+  }
+}
+
+/** Reads one message at a time. It allocates nothing unless it is asked to build the value. */
+export class RespParser {
+  /** The type byte of the current message, after any attribute. */
+  type = 0;
+  /** The number of bulk strings read so far. */
+  strings = 0;
+  /** The start and end offsets of the first bulk strings. Valid only if the message lies in one chunk. */
+  readonly offsets = new Int32Array(64);
+  #builder: ValueBuilder | undefined;
+  #missingElements = 0;
+  #hasType = false;
+  /** The type byte of the current element, or 0 between elements. */
+  #element = 0;
+  #length = 0;
+  #isNull = false;
+  /** The unread bytes of the current bulk string, including its CRLF. */
+  #missingBytes = 0;
+
+  get isInMessage(): boolean {
+    return this.#missingElements > 0;
+  }
+
+  /** A string, number, boolean, array, null or {@link Refusal}. Maps are flat arrays. */
+  get value(): unknown {
+    return this.#builder?.value;
+  }
+
+  begin(buildsValue: boolean): void {
+    this.#builder = buildsValue ? new ValueBuilder() : undefined;
+    this.#missingElements = 1;
+    this.#hasType = false;
+    this.#element = 0;
+    this.#missingBytes = 0;
+    this.strings = 0;
+  }
+
+  /**
+   * @returns the offset after the message, or -1 if it continues in the next chunk
+   * @throws Error when the bytes are not RESP
+   */
+  read(bytes: Buffer, from: number): number {
+    const size = bytes.length;
+    let at = from;
+    while (at < size) {
+      if (this.#element === 0) this.#beginElement(bytes[at++] as number);
+      if (layouts[this.#element] === LINE) at = this.#readLine(bytes, at, size);
+      else {
+        if (this.#missingBytes === 0) at = this.#readLength(bytes, at, size);
+        if (this.#missingBytes > 0) at = this.#readBulk(bytes, at, size);
+      }
+      if (this.#element === 0 && --this.#missingElements === 0) return at;
+    }
+    return -1;
+  }
+
+  #beginElement(type: number): void {
+    if (layouts[type] === INVALID) throw new Error(`Byte ${type} is not a RESP type.`);
+    this.#element = type;
+    this.#length = 0;
+    this.#isNull = false;
+    if (this.#hasType || this.#missingElements > 1) return;
+    this.type = type;
+    this.#hasType = layouts[type] !== ATTRIBUTE;
+  }
+
+  #readLine(bytes: Buffer, from: number, size: number): number {
+    let at = from;
+    while (at < size && bytes[at] !== LF) at++;
+    this.#builder?.appendText(bytes, from, bytes[at - 1] === CR ? at - 1 : at);
+    if (at === size) return at;
+    this.#endText();
+    return at + 1;
+  }
+
+  #readLength(bytes: Buffer, from: number, size: number): number {
+    let length = this.#length;
+    for (let at = from; at < size; ) {
+      const byte = bytes[at++] as number;
+      if (byte >= ZERO && byte <= ZERO + 9) length = length * 10 + byte - ZERO;
+      else if (byte === LF) {
+        this.#beginContent(length, at);
+        return at;
+      } else if (byte === MINUS) this.#isNull = true;
+      else if (byte !== CR) throw new Error('A RESP length is not an integer.');
+    }
+    this.#length = length;
+    return size;
+  }
+
+  #beginContent(length: number, at: number): void {
+    const layout = layouts[this.#element];
+    if (this.#isNull) this.#builder?.add(null);
+    else if (layout === BULK) {
+      this.#missingBytes = length + 2;
+      const slot = 2 * this.strings++;
+      if (slot < this.offsets.length) {
+        this.offsets[slot] = at;
+        this.offsets[slot + 1] = at + length;
+      }
+      return;
+    } else {
+      const count = layout === LIST ? length : 2 * length;
+      // An attribute is followed by the value that it describes.
+      this.#missingElements += layout === ATTRIBUTE ? count + 1 : count;
+      this.#builder?.openList(count, layout === ATTRIBUTE);
+    }
+    this.#element = 0;
+  }
+
+  #readBulk(bytes: Buffer, from: number, size: number): number {
+    const end = Math.min(size, from + this.#missingBytes);
+    this.#builder?.appendText(bytes, from, Math.min(end, from + this.#missingBytes - 2));
+    this.#missingBytes -= end - from;
+    if (this.#missingBytes === 0) this.#endText();
+    return end;
+  }
+
+  #endText(): void {
+    this.#builder?.endText(this.#element);
+    this.#element = 0;
+  }
+}
+
+export const pushType = '>'.charCodeAt(0);
+
 export interface Message {
-  /** Text, a number, a list, null, or a {@link Refusal}. */
   readonly value: unknown;
-  /** Whether nobody has asked for it: a subscriber's. */
   readonly isPush: boolean;
-  /** Where the next one begins. */
+  /** The offset of the next message. */
   readonly end: number;
 }
 
-/** Ends each line. */
-const newline = '\r\n';
-
 /**
- * Reads the message that begins at `from`; undefined: it is not there to its end.
- * @throws Error when it is none
+ * Reads the message at `from`, or returns undefined if it is incomplete.
+ * @throws Error when the bytes are not RESP
  */
 export function readMessage(bytes: Buffer, from = 0): Message | undefined {
-  const lineEnd = bytes.indexOf(newline, from);
-  if (lineEnd < 0) return undefined;
-  const type = String.fromCharCode(bytes[from] ?? 0);
-  const line = bytes.toString('utf8', from + 1, lineEnd);
-  const next = lineEnd + newline.length;
-  const whole = (value: unknown): Message => ({ value, isPush: false, end: next });
-  switch (type) {
-    case '+':
-    case '(':
-      return whole(line);
-    case '-':
-      return whole(new Refusal(line));
-    case ':':
-    case ',':
-      return whole(Number(line));
-    case '#':
-      return whole(line === 't');
-    case '_':
-      return whole(null);
-    case '$':
-    case '=':
-    case '!':
-      return readText(bytes, next, { type, length: lengthOf(line) });
-    case '*':
-    case '~':
-    case '>':
-    case '%':
-    case '|':
-      return readList(bytes, next, { type, length: lengthOf(line) });
-    default:
-      throw new Error(`A message of Redis does not begin with ${JSON.stringify(type)}.`);
-  }
-}
-
-interface Head {
-  readonly type: string;
-  readonly length: number;
-}
-
-function lengthOf(line: string): number {
-  const length = Number(line);
-  if (!Number.isInteger(length) || length < -1) throw new Error(`'${line}' is no length.`);
-  return length;
-}
-
-function readText(bytes: Buffer, from: number, { type, length }: Head): Message | undefined {
-  if (length < 0) return { value: null, isPush: false, end: from };
-  const end = from + length + newline.length;
-  if (bytes.length < end) return undefined;
-  const text = bytes.toString('utf8', from, from + length);
-  // Of a text that says what it is, 'txt:', only what follows counts.
-  const value = type === '!' ? new Refusal(text) : type === '=' ? text.slice(4) : text;
-  return { value, isPush: false, end };
-}
-
-function readList(bytes: Buffer, from: number, { type, length }: Head): Message | undefined {
-  if (length < 0) return { value: null, isPush: false, end: from };
-  const count = type === '%' || type === '|' ? 2 * length : length;
-  const value: unknown[] = [];
-  let end = from;
-  while (value.length < count) {
-    const item = readMessage(bytes, end);
-    if (!item) return undefined;
-    value.push(item.value);
-    end = item.end;
-  }
-  // An attribute comes before the value that it is about.
-  return type === '|' ? readMessage(bytes, end) : { value, isPush: type === '>', end };
+  const parser = new RespParser();
+  parser.begin(true);
+  const end = parser.read(bytes, from);
+  return end < 0 ? undefined : { value: parser.value, isPush: parser.type === pushType, end };
 }

@@ -1,0 +1,49 @@
+/** The interface of the protocol decoders, which the lab relay and the sandbox proxy share. */
+
+/** Follows one connection. Chunks may end anywhere. After a method throws, the decoder must not be used again. */
+export interface Decoder {
+  fromClient(chunk: Buffer): void;
+  fromServer(chunk: Buffer): void;
+  /** While a command is being reported: the position of its last byte among all bytes that the client has sent. */
+  readonly offset: number;
+  /** Whether the server still owes a reply, including replies to unreported requests. */
+  readonly awaitsReply: boolean;
+  /** Whether the current command needs more data from the client, as COPY FROM does. */
+  readonly awaitsInput?: boolean;
+}
+
+export interface DecodedCommand {
+  readonly operation: string;
+  readonly key?: string | undefined;
+  readonly args: readonly unknown[];
+  /** The client has turned replies off. */
+  readonly hasNoReply?: boolean;
+  readonly setsWatch?: boolean;
+}
+
+export interface DecodedReply {
+  readonly value?: unknown;
+  readonly error?: { readonly code: string; readonly message: string; readonly detail?: string };
+  readonly tags?: readonly string[];
+  readonly transaction?: 'idle' | 'open' | 'failed';
+}
+
+export type OnReply = (reply: DecodedReply) => void;
+
+/** Commands and replies never include handshakes, heartbeats or credentials. */
+export interface DecoderListener {
+  /** Called before each command is decoded. Returning false skips the command and its reply. */
+  admit(mayAffectLock: boolean): boolean;
+  command(command: DecodedCommand): OnReply;
+  isLockKey?(key: string): boolean;
+  /** @param password lets a ZooKeeper client resume the session */
+  session?(id: string, password?: Uint8Array): void;
+  database?(name: string): void;
+  watchFired?(path: string, event: string): void;
+}
+
+/** The first byte that a TLS client sends. Source: RFC 8446, 5.1 */
+export const tlsHandshake = 22;
+
+/** Replaces a credential. */
+export const redacted = '(redacted)';

@@ -1,0 +1,39 @@
+/** Postgres message formats. Source: https://www.postgresql.org/docs/current/protocol-message-formats.html */
+import { type DecodedReply, tlsHandshake } from '../../../clients/programs/decoder.ts';
+import type { Fields } from '../../../clients/programs/fields.ts';
+import type { Framing } from '../../../clients/programs/message-splitter.ts';
+
+/** The type byte and the length. */
+export const headerLength = 5;
+/** The server's own limit, in bytes. */
+const maxLength = 2 ** 30;
+
+export const framing: Framing = {
+  maxKept: 256 * 1024,
+  lengthAt(bytes, start) {
+    if (bytes[start] === tlsHandshake) throw new RangeError('The connection uses TLS.');
+    if (start + headerLength > bytes.length) return undefined;
+    // Startup messages have no type byte. They are short, so their length starts with a zero.
+    const typeLength = bytes[start] === 0 ? 0 : 1;
+    const length = bytes.readInt32BE(start + typeLength);
+    if (length < 4 || length > maxLength) throw new RangeError(`Invalid message length ${length}.`);
+    return typeLength + length;
+  },
+};
+
+export type ServerError = NonNullable<DecodedReply['error']>;
+
+/** Reads an ErrorResponse. After a fatal error, the server closes the connection. */
+export function readError(fields: Fields): { readonly error: ServerError; readonly isFatal: boolean } {
+  const parts: Record<string, string> = {};
+  for (let part = fields.terminated(); part !== ''; part = fields.terminated()) parts[part.charAt(0)] = part.slice(1);
+  const { C: code = '', M: message = '', D: detail, V: severity } = parts;
+  return { error: { code, message, ...(detail && { detail }) }, isFatal: severity === 'FATAL' || severity === 'PANIC' };
+}
+
+/** Reads the database name from the parameters of a StartupMessage. */
+export function readDatabase(fields: Fields): string {
+  const parameters = new Map<string, string>();
+  while (fields.remaining > 1) parameters.set(fields.terminated(), fields.terminated());
+  return parameters.get('database') || (parameters.get('user') ?? '');
+}

@@ -1,0 +1,67 @@
+/** The bodies of ZooKeeper requests and responses. Source: zookeeper.jute, ZooDefs and CreateMode of ZooKeeper 3.9. */
+import type { Fields } from '../../../clients/programs/fields.ts';
+import { modeFlags } from './protocol.ts';
+
+/** Longer node data is truncated to this many bytes. */
+const maxText = 64 * 1024;
+
+export const text = (fields: Fields): string => fields.counted()?.toString('utf8', 0, maxText) ?? '';
+const watch = (fields: Fields): string[] => (fields.int(1) === 0 ? [] : ['watch']);
+const version = (fields: Fields): number[] => [fields.int()].filter((wanted) => wanted >= 0);
+const nothing = (): null => null;
+
+function dataAndMode(fields: Fields): string[] {
+  const data = text(fields);
+  // The ACL is not reported, because it can contain password digests.
+  fields.list(4, () => [fields.int(), fields.counted(), fields.counted()]);
+  const flags = fields.int();
+  // Container nodes and TTL nodes also outlive their session.
+  return [data, Object.entries(modeFlags).find(([, known]) => known === flags)?.[0] ?? 'persistent'];
+}
+
+function stat(fields: Fields): unknown {
+  const czxid = String(fields.long());
+  fields.skip(24);
+  const dataVersion = fields.int();
+  fields.skip(8);
+  const ephemeralOwner = `0x${fields.long().toString(16)}`;
+  fields.skip(16);
+  return { czxid, version: dataVersion, ephemeralOwner };
+}
+
+/** Reads a value and discards the field after it. */
+function followedBy<T>(read: (fields: Fields) => T, discard: (fields: Fields) => unknown): (fields: Fields) => T {
+  return (fields) => {
+    const value = read(fields);
+    discard(fields);
+    return value;
+  };
+}
+
+export interface Operation {
+  /** As in lab histories. */
+  readonly name: string;
+  /** Reads the arguments after the path. */
+  args(fields: Fields): unknown[];
+  result(fields: Fields): unknown;
+}
+
+const createWithStat: Operation = { name: 'create', args: dataAndMode, result: followedBy(text, stat) };
+const children: Operation = { name: 'children', args: watch, result: (fields) => fields.list(4, () => text(fields)) };
+
+/** The operations on a single path, by opcode. */
+export const operations: Readonly<Record<number, Operation>> = {
+  1: { name: 'create', args: dataAndMode, result: text },
+  2: { name: 'delete', args: version, result: nothing },
+  3: { name: 'exists', args: watch, result: stat },
+  4: { name: 'get', args: watch, result: text },
+  5: { name: 'set', args: (fields) => [text(fields), ...version(fields)], result: stat },
+  8: children,
+  9: { name: 'sync', args: () => [], result: nothing },
+  12: children,
+  13: { name: 'check', args: version, result: nothing },
+  15: createWithStat,
+  19: createWithStat,
+  21: { ...createWithStat, args: followedBy(dataAndMode, (fields) => fields.long()) },
+  106: { name: 'addWatch', args: () => ['watch'], result: nothing },
+};

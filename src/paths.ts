@@ -27,3 +27,7 @@ export const watchdogEntry: string = bundled ? join(here, 'client-watchdog.mjs')
 export const typeScriptHooks: string = join(here, 'client-typescript.mjs');
 /** What the lab process runs. */
 export const labProcessEntry: string = bundled ? join(here, 'lab-process.mjs') : join(here, 'lab-process', 'main.ts');
+/** The driver hooks for users' Node programs: a bundle when packaged, otherwise its entry point. */
+export const nodePreloadEntry: string = bundled
+  ? join(here, 'node-preload.cjs')
+  : join(here, 'hooks', 'node', 'preload.ts');

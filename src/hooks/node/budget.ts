@@ -1,0 +1,16 @@
+/** Saved before a test framework can replace the clock. */
+const { uptime } = process;
+
+/** A token bucket. The returned function says whether one more costly action is allowed now. */
+export function budget(perSecond: number, burst: number): () => boolean {
+  let tokens = burst;
+  let refilled = uptime();
+  return () => {
+    const now = uptime();
+    tokens = Math.min(burst, tokens + (now - refilled) * perSecond);
+    refilled = now;
+    if (tokens < 1) return false;
+    tokens--;
+    return true;
+  };
+}

@@ -1,0 +1,53 @@
+/** Finds the line of the user's code that is calling a driver. */
+import { isAbsolute } from 'node:path';
+import type { Origin } from '../channel.ts';
+import { budget } from './budget.ts';
+import { safely } from './patch.ts';
+import { isLibrary, type Position, positionOf } from './source-position.ts';
+import { currentTask } from './tasks.ts';
+
+const maxFrames = 40;
+
+/** Stack captures are limited for each category, so that a flood of cache reads leaves the lines of locks intact. */
+const budgets = {
+  lock: budget(1000, 2000),
+  sql: budget(1000, 2000),
+  other: budget(200, 1000),
+};
+
+function stackFrames(): NodeJS.CallSite[] {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  try {
+    Error.prepareStackTrace = (_error, frames) => frames;
+    Error.stackTraceLimit = maxFrames;
+    const holder = { stack: [] };
+    Error.captureStackTrace(holder, captureOrigin);
+    return holder.stack;
+  } finally {
+    Error.prepareStackTrace = prepareStackTrace;
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
+function callerPosition(): Position | undefined {
+  for (const frame of stackFrames()) {
+    const name = frame.getFileName();
+    if (!name || name === __filename || !(name.startsWith('file:') || isAbsolute(name))) continue;
+    if (isLibrary(name)) {
+      // Frames beyond pg-pool's hand-over belong to the code that released the connection.
+      if (frame.getFunctionName() === '_pulseQueue') return undefined;
+      continue;
+    }
+    const position = positionOf(name, frame);
+    if (!position || !isLibrary(position.file)) return position;
+  }
+  return undefined;
+}
+
+/** Never throws. Returns undefined when nothing is known or the category is over its budget. */
+export function captureOrigin(category: keyof typeof budgets): Origin | undefined {
+  if (!budgets[category]()) return undefined;
+  const position = safely(callerPosition);
+  const task = currentTask();
+  return task ? { ...position, task } : position;
+}

@@ -1,0 +1,31 @@
+/** node-redis queues an array of arguments during the user's call, and encodes the same array just before writing it. */
+import type { Origin } from '../channel.ts';
+import { afterMethod, beforeMethod, type Class, type ModuleHook } from './patch.ts';
+import { redisOrigin } from './redis-origin.ts';
+import { type Chunk, expectCommand } from './sockets.ts';
+
+const origins = new WeakMap<object, Origin>();
+
+function hookQueue({ default: { prototype } }: { default: Class }): void {
+  beforeMethod(prototype, 'addCommand', (_queue, args) => {
+    const [command] = args;
+    if (!Array.isArray(command)) return;
+    const origin = redisOrigin(String(command[0]), command.slice(1));
+    if (!origin) return;
+    // The program may send one array from several lines, so each call gets a copy.
+    const copy = Object.assign([], command);
+    origins.set(copy, origin);
+    args[0] = copy;
+  });
+}
+
+function hookEncoder(exports: object): void {
+  afterMethod<unknown, Chunk[]>(exports, 'default', (_self, chunks, [command]) => {
+    expectCommand(chunks, origins.get(command as object));
+  });
+}
+
+export const nodeRedisHooks: readonly ModuleHook[] = [
+  [/\/@redis\/client\/dist\/lib\/client\/commands-queue\.js$/, hookQueue],
+  [/\/@redis\/client\/dist\/lib\/(RESP|client\/RESP2)\/encoder\.js$/, hookEncoder],
+];

@@ -1,0 +1,101 @@
+/** Hooks for pg, and for the places where pg-pool and Knex call it after the user's call has left the stack. */
+import type { Origin } from '../channel.ts';
+import { captureOrigin } from './capture.ts';
+import { beforeMethod, type Class, type Method, type ModuleHook, safely, wrapMethod } from './patch.ts';
+import { describingWrites } from './sockets.ts';
+import { boundToTask } from './tasks.ts';
+
+interface Client {
+  readonly _queryQueue?: object[];
+  /** The name in older versions. Newer ones print a warning when it is read. */
+  readonly queryQueue?: object[];
+}
+
+interface Call {
+  readonly sql: unknown;
+  readonly origin: Origin | undefined;
+}
+
+/** By client: the statement that a library is about to send on the user's behalf. */
+const delegated = new WeakMap<object, Call>();
+const queryOrigins = new WeakMap<object, Origin | undefined>();
+
+function sqlOf(query: unknown): unknown {
+  return typeof query === 'string' ? query : safely(() => (query as { text?: unknown }).text);
+}
+
+/** Wraps the instance, because cursors and COPY streams have their own `submit`. */
+function trackQuery(query: object, origin: Origin | undefined): void {
+  const wrapped = queryOrigins.has(query);
+  queryOrigins.set(query, origin);
+  if (wrapped) return;
+  wrapMethod(query, 'submit', (submit, self, args) => {
+    const stream = (args[0] as { stream?: unknown } | undefined)?.stream;
+    return describingWrites(
+      (socket, chunk) =>
+        socket === stream ? [{ bytes: Buffer.byteLength(chunk), origin: queryOrigins.get(query) }] : undefined,
+      () => submit.apply(self, args),
+    );
+  });
+}
+
+function hookClient({ prototype }: Class): void {
+  let calling: { client: Client; origin: Origin | undefined } | undefined;
+  wrapMethod<Client>(prototype, 'query', (query, client, args) => {
+    const call = delegated.get(client);
+    delegated.delete(client);
+    calling = { client, origin: call && call.sql === sqlOf(args[0]) ? call.origin : captureOrigin('sql') };
+    try {
+      return query.apply(client, args);
+    } finally {
+      calling = undefined;
+    }
+  });
+  // `query` calls this right after it has queued the Query object.
+  beforeMethod<Client>(prototype, '_pulseQueryQueue', (client) => {
+    if (calling?.client !== client) return;
+    const { origin } = calling;
+    calling = undefined;
+    const query = (client._queryQueue ?? client.queryQueue)?.at(-1);
+    if (query) trackQuery(query, origin);
+  });
+}
+
+function hookPool({ prototype }: Class): void {
+  let calling: Call | undefined;
+  wrapMethod(prototype, 'query', (query, pool, args) => {
+    calling = { sql: sqlOf(args[0]), origin: captureOrigin('sql') };
+    try {
+      return query.apply(pool, args);
+    } finally {
+      calling = undefined;
+    }
+  });
+  beforeMethod(prototype, 'connect', (_pool, args) => {
+    const call = calling;
+    calling = undefined;
+    if (typeof args[0] !== 'function') return;
+    const callback = args[0] as Method;
+    args[0] = boundToTask(function (...results) {
+      const [, client] = results;
+      if (call && client) delegated.set(client, call);
+      return callback.apply(this, results);
+    });
+  });
+}
+
+/** The BEGIN and COMMIT that Knex sends by itself point at the call of `transaction()`. */
+function hookKnexTransaction({ prototype }: Class): void {
+  const starts = new WeakMap<object, Origin | undefined>();
+  beforeMethod<object>(prototype, '_evaluateContainer', (transaction) => starts.set(transaction, captureOrigin('sql')));
+  beforeMethod<object>(prototype, 'query', (transaction, [client, sql]) => {
+    const origin = captureOrigin('sql');
+    delegated.set(client as object, { sql, origin: origin?.file ? origin : starts.get(transaction) });
+  });
+}
+
+export const pgHooks: readonly ModuleHook[] = [
+  [/\/pg\/lib\/client\.js$/, hookClient],
+  [/\/pg-pool\/index\.js$/, hookPool],
+  [/\/knex\/lib\/execution\/transaction\.js$/, hookKnexTransaction],
+];

@@ -1,0 +1,40 @@
+/**
+ * Loaded into users' programs through NODE_OPTIONS, always as a CommonJS bundle (see bundle.ts). It hooks drivers as they
+ * load. All supported drivers are CommonJS, so this also covers programs that import them from ES modules.
+ */
+import { Module } from 'node:module';
+import { channelVariable } from '../channel.ts';
+import { ioredisHooks } from './ioredis.ts';
+import { nodeRedisHooks } from './node-redis.ts';
+import { afterMethod, beforeMethod } from './patch.ts';
+import { pgHooks } from './pg.ts';
+import { hookSockets } from './sockets.ts';
+import { noteCompiled } from './source-position.ts';
+import { hookRequests } from './tasks.ts';
+import { zooKeeperHooks } from './zookeeper.ts';
+
+const hooks = [...ioredisHooks, ...nodeRedisHooks, ...pgHooks, ...zooKeeperHooks];
+/** Nested sandboxes with different cache folders each add their own copy of the preload. */
+const installed = Symbol.for('distributed-lab.source-lines');
+
+function hookModules(channel: string): void {
+  let hasDriver = false;
+  beforeMethod(Module.prototype, '_compile', (_module, [code, file]) => noteCompiled(String(file), String(code)));
+  afterMethod<Module, void>(Module.prototype, 'load', (loaded) => {
+    const path = loaded.filename.replaceAll('\\', '/');
+    const install = hooks.find(([file]) => file.test(path))?.[1];
+    if (!install) return;
+    if (!hasDriver) {
+      hasDriver = true;
+      hookSockets(channel);
+      hookRequests();
+    }
+    install(loaded.exports as never);
+  });
+}
+
+const channel = process.env[channelVariable];
+if (channel && !(installed in Module)) {
+  Object.defineProperty(Module, installed, { value: true });
+  hookModules(channel);
+}

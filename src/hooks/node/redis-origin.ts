@@ -1,0 +1,48 @@
+/** The origin of a Redis command, for both Redis drivers. */
+import type { Origin } from '../channel.ts';
+import { captureOrigin } from './capture.ts';
+
+const lockCommands = /^(eval|evalsha|fcall|setnx|del|delex|unlink|p?expire)$/i;
+/** An argument that is random enough to identify one acquisition. */
+const token = /^(?=.*\d)(?=.*[a-z])[\w+/=-]{20,64}$/i;
+const maxScriptCalls = 500;
+const maxScriptArguments = 16;
+
+/** Recent script calls by script and arguments. Null marks a call that was made from several lines. */
+const scriptCalls = new Map<string, Origin | null>();
+const digests = new Map<string, string>();
+
+function digestOf(script: string): string {
+  let digest = digests.get(script);
+  if (!digest) {
+    digest = (require('node:crypto') as typeof import('node:crypto')).createHash('sha1').update(script).digest('hex');
+    if (digests.size >= maxScriptCalls) digests.clear();
+    digests.set(script, digest);
+  }
+  return digest;
+}
+
+/**
+ * Lock libraries repeat a script from a timer, or after NOSCRIPT, when the user's call is no longer on the stack. The same
+ * script with the same keys and token continues the earlier call.
+ */
+function scriptOrigin(isDigest: boolean, args: readonly unknown[], origin: Origin | undefined): Origin | undefined {
+  const [script, keyCount, ...rest] = args;
+  if (rest.length > maxScriptArguments || rest.some((each) => typeof each !== 'string' || each.length > 256))
+    return origin;
+  if (!rest.slice(Number(keyCount)).some((each) => token.test(String(each)))) return origin;
+  const call = `${isDigest ? script : digestOf(String(script))} ${rest.join(' ')}`;
+  const earlier = scriptCalls.get(call);
+  if (!origin?.file) return earlier ? { ...earlier, task: origin?.task } : origin;
+  const consistent = earlier === undefined || (earlier?.file === origin.file && earlier.line === origin.line);
+  scriptCalls.set(call, consistent ? origin : null);
+  if (scriptCalls.size > maxScriptCalls) scriptCalls.delete(scriptCalls.keys().next().value ?? '');
+  return origin;
+}
+
+export function redisOrigin(name: string, args: readonly unknown[]): Origin | undefined {
+  const mayLock = lockCommands.test(name) || args.includes('NX') || args.includes('nx');
+  if (!mayLock) return captureOrigin('other');
+  const origin = captureOrigin('lock');
+  return /^eval/i.test(name) ? scriptOrigin(/sha$/i.test(name), args, origin) : origin;
+}

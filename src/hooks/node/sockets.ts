@@ -1,0 +1,77 @@
+/** Records which bytes of a connection belong to which origin, just before a driver writes them. */
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import type { Origin } from '../channel.ts';
+import { OriginWriter } from './origin-writer.ts';
+import { beforeMethod, safely } from './patch.ts';
+
+export type Chunk = string | Buffer;
+
+/** An encoded command, or a part of one. */
+export interface Span {
+  readonly bytes: number;
+  readonly origin: Origin | undefined;
+}
+
+/** Returns the consecutive spans that start with this write, or undefined if it is not the write the driver announced. */
+type DescribeWrite = (socket: Socket, chunk: Chunk) => readonly Span[] | undefined;
+
+interface Recording {
+  readonly writer: OriginWriter;
+  /** Counted here because `socket.bytesWritten` walks through the whole write buffer. */
+  offset: number;
+}
+
+/** Null marks a connection that does not lead to a sandbox. */
+const recordings = new WeakMap<Socket, Recording | null>();
+let describeWrite: DescribeWrite | undefined;
+
+/** Applies `describe` to the writes that `action` makes synchronously. */
+export function describingWrites<T>(describe: DescribeWrite, action: () => T): T {
+  const outer = describeWrite;
+  describeWrite = describe;
+  try {
+    return action();
+  } finally {
+    describeWrite = outer;
+  }
+}
+
+/** Announces that the next writes are the chunks of one command. */
+export function expectCommand(chunks: readonly Chunk[], origin: Origin | undefined): void {
+  describeWrite = (_socket, chunk) => {
+    describeWrite = undefined;
+    if (chunk !== chunks[0]) return undefined;
+    return origin ? [{ origin, bytes: chunks.reduce((sum, each) => sum + Buffer.byteLength(each), 0) }] : [];
+  };
+}
+
+function startRecording(channel: string, socket: Socket): void {
+  const { localPort, remotePort, remoteAddress = '' } = socket;
+  if (!localPort || !remotePort) return;
+  recordings.set(socket, null);
+  if ('encrypted' in socket || !/^(::1|(::ffff:)?127\.0\.0\.1)$/.test(remoteAddress)) return;
+  const writer = new OriginWriter(join(channel, String(remotePort)), localPort);
+  recordings.set(socket, { writer, offset: socket.bytesWritten });
+  socket.once('close', () => {
+    recordings.delete(socket);
+    safely(() => writer.close());
+  });
+}
+
+export function hookSockets(channel: string): void {
+  const net = require('node:net') as typeof import('node:net');
+  beforeMethod<Socket>(net.Socket.prototype, 'write', (socket, args) => {
+    const chunk = args[0] as Chunk;
+    const spans = describeWrite?.(socket, chunk);
+    if (spans && !recordings.has(socket)) startRecording(channel, socket);
+    const recording = recordings.get(socket);
+    if (!recording) return;
+    let from = recording.offset;
+    recording.offset += Buffer.byteLength(chunk, typeof args[1] === 'string' ? (args[1] as BufferEncoding) : 'utf8');
+    for (const { bytes, origin } of spans ?? []) {
+      if (origin) recording.writer.write(from, from + bytes, origin);
+      from += bytes;
+    }
+  });
+}

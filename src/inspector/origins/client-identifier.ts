@@ -1,0 +1,96 @@
+/** Maps connections to the local processes that opened them, so that all connections of a program are one client. */
+import { setImmediate } from 'node:timers/promises';
+import type { ClientIdentity } from '../traffic.ts';
+import { findOwnersWithLsof, windowsOwnerFinder } from './command-owners.ts';
+import { findOwnersInProc } from './proc-owners.ts';
+import { type FindOwners, type ProcessInfo, portPair } from './process-table.ts';
+
+const maxProcesses = 4096;
+const maxNames = 4096;
+/** How many recent clients are searched before all other processes. */
+const recentProcesses = 16;
+const fallbackName = 'client';
+
+type Answer = (owner?: ProcessInfo) => void;
+
+function platformFinder(): FindOwners {
+  if (process.platform === 'linux') return findOwnersInProc;
+  return process.platform === 'win32' ? windowsOwnerFinder() : findOwnersWithLsof;
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
+export class ClientIdentifier {
+  readonly #findOwners: FindOwners;
+  readonly #timeoutMs: number;
+  /** By pid; the process that connected last comes last. */
+  readonly #clients = new Map<number, { readonly started: string; readonly identity: ClientIdentity }>();
+  readonly #nameCounts = new Map<string, number>();
+  #waiting = new Map<string, Answer[]>();
+  #searching = false;
+
+  constructor(findOwners: FindOwners = platformFinder(), timeoutMs = 4000) {
+    this.#findOwners = findOwners;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Never rejects. A connection whose process is not found in time is a client of its own: 'client', 'client-2'. */
+  async identify(clientPort: number, proxyPort: number): Promise<ClientIdentity> {
+    let timer: NodeJS.Timeout | undefined;
+    const owner = await new Promise<ProcessInfo | undefined>((resolve) => {
+      timer = setTimeout(() => resolve(undefined), this.#timeoutMs);
+      const pair = portPair(clientPort, proxyPort);
+      this.#waiting.set(pair, [...(this.#waiting.get(pair) ?? []), resolve]);
+      if (!this.#searching) void this.#search();
+    });
+    clearTimeout(timer);
+    return owner ? this.#identityOf(owner) : { id: this.#uniqueId(fallbackName) };
+  }
+
+  /** Connections that arrive during a search share the next one. */
+  async #search(): Promise<void> {
+    this.#searching = true;
+    while (this.#waiting.size > 0) {
+      await setImmediate();
+      const batch = this.#waiting;
+      this.#waiting = new Map();
+      const found = (pair: string, owner?: ProcessInfo): void => {
+        for (const answer of batch.get(pair) ?? []) answer(owner);
+      };
+      const pairs = new Set(batch.keys());
+      const knownPids = [...this.#clients.keys()].slice(-recentProcesses).reverse();
+      await this.#findOwners({ pairs, knownPids, found, signal: AbortSignal.timeout(this.#timeoutMs) }).catch(() => {});
+      for (const pair of pairs) found(pair);
+    }
+    this.#searching = false;
+  }
+
+  #identityOf({ pid, started, name }: ProcessInfo): ClientIdentity {
+    const known = this.#clients.get(pid);
+    const identity = known?.started === started ? known.identity : { id: this.#uniqueId(name), pid };
+    this.#clients.delete(pid);
+    if (this.#clients.size >= maxProcesses) this.#forgetOne();
+    this.#clients.set(pid, { started, identity });
+    return identity;
+  }
+
+  #forgetOne(): void {
+    const pids = [...this.#clients.keys()];
+    this.#clients.delete(pids.find((pid) => !isRunning(pid)) ?? pids[0] ?? 0);
+  }
+
+  #uniqueId(programName: string): string {
+    // A program named 'worker-2' must not collide with the second 'worker'.
+    const wanted = programName.replace(/-(\d+)$/, '_$1');
+    const name = this.#nameCounts.has(wanted) || this.#nameCounts.size < maxNames ? wanted : fallbackName;
+    const count = (this.#nameCounts.get(name) ?? 0) + 1;
+    this.#nameCounts.set(name, count);
+    return count === 1 ? name : `${name}-${count}`;
+  }
+}

@@ -1,0 +1,37 @@
+/** Installs the driver hooks for Node programs and adds them to NODE_OPTIONS. */
+import { randomUUID } from 'node:crypto';
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { channelVersion } from '../../hooks/channel.ts';
+import { preloadBundle } from '../../hooks/node/bundle.ts';
+import { nodePreloadEntry } from '../../paths.ts';
+
+async function preloadCode(): Promise<string> {
+  if (!nodePreloadEntry.endsWith('.ts')) return readFile(nodePreloadEntry, 'utf8');
+  // Only a checkout gets here. An import would pull esbuild into the packaged bundles.
+  const esbuild = createRequire(nodePreloadEntry)('esbuild') as typeof import('esbuild');
+  const { outputFiles } = await esbuild.build({ ...preloadBundle, entryPoints: [nodePreloadEntry], write: false });
+  return outputFiles.map(({ text }) => text).join('');
+}
+
+/**
+ * Copies the preload into `folder` and returns its path. Node refuses to start when a preload is missing, so the copy
+ * is replaced atomically and never removed: a terminal can outlive both the sandbox and this version of the extension.
+ */
+export async function installNodePreload(folder: string): Promise<string> {
+  const file = join(folder, `node-preload-${channelVersion}.cjs`);
+  const [code, installed] = await Promise.all([preloadCode(), readFile(file, 'utf8').catch(() => undefined)]);
+  if (code === installed) return file;
+  const temporary = `${file}.${randomUUID()}`;
+  await writeFile(temporary, code, { mode: 0o600 });
+  await rename(temporary, file);
+  return file;
+}
+
+/** The preload comes first, because another preload may load a driver. */
+export function withPreload(nodeOptions: string | undefined, preload: string): string {
+  const option = `--require "${preload.replace(/["\\]/g, '\\$&')}"`;
+  if (!nodeOptions) return option;
+  return nodeOptions.includes(option) ? nodeOptions : `${option} ${nodeOptions}`;
+}

@@ -1,0 +1,116 @@
+/** Reads the hook records of one connection. src/hooks/channel.ts describes the format. */
+import { closeSync, constants, openSync, readSync, unlinkSync } from 'node:fs';
+import { isAbsolute, join, sep } from 'node:path';
+import * as v from 'valibot';
+import { channelVersion, maxRecordBytes, segmentBytes, segmentName } from '../../hooks/channel.ts';
+import type { Command } from '../traffic.ts';
+
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const header = v.object({ version: v.literal(channelVersion), pid: count });
+const record = v.object({
+  from: count,
+  to: count,
+  file: v.optional(v.pipe(v.string(), v.regex(/^\P{Cc}+$/u), v.check(isAbsolute))),
+  line: v.optional(v.pipe(count, v.minValue(1))),
+  task: v.optional(v.pipe(v.string(), v.regex(/^[a-z]{1,16}:[\w.-]{1,64}$/))),
+});
+const message = v.union([record, v.object({ continued: v.literal(true) })]);
+type OriginRecord = v.InferOutput<typeof record>;
+
+const scratch = Buffer.allocUnsafe(32 * 1024);
+
+export class OriginReader {
+  readonly #folder: string;
+  readonly #clientPort: number;
+  readonly #pid: number | undefined;
+  #segment = 0;
+  #descriptor: number | undefined;
+  #position = 0;
+  #unread = Buffer.alloc(0);
+  #record: OriginRecord | undefined;
+  #closed = false;
+
+  constructor(folder: string, clientPort: number, pid: number | undefined) {
+    this.#folder = folder;
+    this.#clientPort = clientPort;
+    this.#pid = pid;
+  }
+
+  /** The origin of the byte at `offset`. Offsets must not decrease. A missing or invalid file yields no more origins. */
+  originAt(offset: number): Command['origin'] {
+    if (this.#closed) return undefined;
+    try {
+      while (!this.#record || this.#record.to <= offset) {
+        this.#record = this.#nextRecord();
+        if (!this.#record) return undefined;
+      }
+    } catch {
+      this.close();
+      return undefined;
+    }
+    const { from, file, line, task } = this.#record;
+    if (offset < from) return undefined;
+    return { ...(file && line ? { line: { file: file.replaceAll(sep, '/'), line } } : {}), ...(task ? { task } : {}) };
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#closeSegment();
+    this.#remove(this.#segment);
+    this.#remove(this.#segment + 1);
+  }
+
+  #nextRecord(): OriginRecord | undefined {
+    const line = this.#nextLine(this.#descriptor ?? this.#openSegment());
+    if (line === undefined) return undefined;
+    const parsed = v.parse(message, JSON.parse(line));
+    if ('from' in parsed) return parsed;
+    this.#closeSegment();
+    this.#segment++;
+    return this.#nextRecord();
+  }
+
+  #openSegment(): number {
+    this.#descriptor = openSync(this.#path(this.#segment), constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    this.#remove(this.#segment);
+    const { pid } = v.parse(header, JSON.parse(this.#nextLine(this.#descriptor) ?? ''));
+    if (pid !== (this.#pid ?? pid)) throw new Error('The file belongs to an earlier connection from the same port.');
+    return this.#descriptor;
+  }
+
+  #nextLine(descriptor: number): string | undefined {
+    while (this.#position <= 2 * segmentBytes) {
+      const end = this.#unread.indexOf(0x0a);
+      if ((end < 0 ? this.#unread.length : end) > maxRecordBytes) break;
+      if (end >= 0) {
+        const line = this.#unread.toString('utf8', 0, end);
+        this.#unread = this.#unread.subarray(end + 1);
+        return line;
+      }
+      const size = readSync(descriptor, scratch, 0, scratch.length, this.#position);
+      if (size === 0) return undefined;
+      this.#position += size;
+      this.#unread = Buffer.concat([this.#unread, scratch.subarray(0, size)]);
+    }
+    throw new RangeError('A record or segment is too large.');
+  }
+
+  #closeSegment(): void {
+    if (this.#descriptor !== undefined) closeSync(this.#descriptor);
+    this.#descriptor = undefined;
+    this.#position = 0;
+    this.#unread = Buffer.alloc(0);
+  }
+
+  #path(segment: number): string {
+    return join(this.#folder, segmentName(this.#clientPort, segment));
+  }
+
+  #remove(segment: number): void {
+    try {
+      unlinkSync(this.#path(segment));
+    } catch {
+      // Usually there is no such file. Anything left is removed with the folder.
+    }
+  }
+}

@@ -1,0 +1,70 @@
+/** Names a program after its command line. Arguments can hold secrets, so in doubt the name is the executable's. */
+
+const baseName = (path: string): string => path.split(/[\\/]/).findLast(Boolean) ?? '';
+
+interface Launcher {
+  readonly executable: RegExp;
+  /** Options whose value is the next argument. */
+  readonly withValue: RegExp;
+  /** Options that are known to stand alone. After any other option, the next argument might be its value. */
+  readonly alone: RegExp;
+  /** Options that replace the program with inline code or standard input. */
+  readonly inline?: RegExp;
+  readonly file: RegExp;
+  /** Shortens a program that is not named like a file. */
+  readonly shorten?: (name: string) => string;
+}
+
+const launchers: readonly Launcher[] = [
+  {
+    executable: /^(node|nodejs|bun|deno)$/,
+    withValue: /^(-r|-C|--(require|import|(experimental-)?loader|conditions|env-file|watch-path|title))$/,
+    alone: /^(run|--|--(inspect.*|no-.*|enable-.*|watch|.*=.*))$/s,
+    inline: /^(-|eval|-e|-p|-pe|--(eval|print)(=.*)?)$/s,
+    file: /\.[cm]?[jt]sx?$/,
+  },
+  {
+    executable: /^(python|pypy)[\d.]*w?$/i,
+    withValue: /^-[WX]$/,
+    alone: /^-([bBdEiIOPqsSuv]*m?|[WX].+)$/,
+    inline: /^(-$|-[bBdEiIOPqsSuv]*(c|m.))/,
+    file: /\.py[cwz]?$/,
+  },
+  {
+    executable: /^javaw?$/,
+    withValue: /^(-cp|-classpath|-p|--(?!module$|enable-preview$|show-version$)[a-z-]+)$/,
+    alone: /^-/,
+    file: /\.(jar|war|java)$/,
+    shorten: (name) => name.slice(name.lastIndexOf('.') + 1),
+  },
+];
+
+function launchedProgram(launcher: Launcher, args: readonly string[], exact: boolean): string | undefined {
+  let certain = exact;
+  for (let i = 0; i < args.length; i++) {
+    const argument = args[i] ?? '';
+    if (launcher.inline?.test(argument)) return undefined;
+    if (launcher.withValue.test(argument)) i++;
+    else if (launcher.alone.test(argument)) continue;
+    // A Java argument file may itself name the main class.
+    else if (/^[-@]/.test(argument)) certain = false;
+    else {
+      const name = baseName(argument);
+      if (launcher.file.test(name)) return name;
+      const isClass = launcher.shorten && /^([a-z]\w*\.)+[A-Z]\w*$/.test(name);
+      return certain || isClass ? (launcher.shorten?.(name) ?? name) : undefined;
+    }
+  }
+  return undefined;
+}
+
+/** @param exact false when `argv` was split at spaces, so that an element may be a fragment of an argument */
+export function programName(argv: readonly string[], exact = true): string {
+  const [first = '', ...args] = argv;
+  // A process that sets its title puts its arguments into the first element.
+  const path = args.some(Boolean) || /\.exe$/i.test(first) ? first : (first.split(/:?\s/, 1)[0] ?? '');
+  const executable = baseName(path).replace(/\.exe$/i, '');
+  const launcher = launchers.find((candidate) => candidate.executable.test(executable));
+  const name = (launcher && launchedProgram(launcher, args, exact)) || executable;
+  return [...name.replace(/[^\p{L}\p{N}_.+-]+/gu, '_')].slice(0, 48).join('') || 'client';
+}

@@ -1,0 +1,81 @@
+/** Joins the records of driver hooks to the commands that pass through the sandbox proxies. */
+import { chmod, mkdir, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { cacheFolder } from '../../cache.ts';
+import { channelVariable } from '../../hooks/channel.ts';
+import type { Connection, TrafficSink } from '../traffic.ts';
+import { installNodePreload, withPreload } from './node-preload.ts';
+import { OriginReader } from './origin-reader.ts';
+
+const removeFolder = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 3 });
+
+export class SourceLines {
+  readonly #channel: string;
+  readonly #preload: string;
+  /** By server ID. */
+  readonly #folders = new Map<string, string>();
+  readonly #readers = new Map<Connection, OriginReader>();
+
+  private constructor(channel: string, preload: string) {
+    this.#channel = channel;
+    this.#preload = preload;
+  }
+
+  /** All sandboxes of a user share the channel's address, so an old terminal also works with the next sandbox. */
+  static async open({ cache = cacheFolder() }: { readonly cache?: string } = {}): Promise<SourceLines> {
+    const channel = resolve(cache, 'source-lines');
+    await mkdir(channel, { recursive: true });
+    // Access to the folder is what authenticates a hook.
+    await chmod(channel, 0o700);
+    return new SourceLines(channel, await installNodePreload(channel));
+  }
+
+  /** Accepts records for connections to a proxy, which must already own `proxyPort`. */
+  async listen(server: string, proxyPort: number): Promise<void> {
+    const folder = join(this.#channel, String(proxyPort));
+    await removeFolder(folder);
+    await mkdir(folder, { mode: 0o700 });
+    this.#folders.set(server, folder);
+  }
+
+  /** The variables to add to `inherited` so that a program reports its source lines. */
+  environment(inherited: Readonly<Record<string, string | undefined>>): Record<string, string> {
+    return { [channelVariable]: this.#channel, NODE_OPTIONS: withPreload(inherited.NODE_OPTIONS, this.#preload) };
+  }
+
+  /** Returns a sink that sets `command.origin` before it passes a command on to `sink`. */
+  wrap(sink: TrafficSink): TrafficSink {
+    return {
+      opened: (connection) => {
+        const { server, clientPort, client } = connection;
+        const folder = this.#folders.get(server);
+        if (folder) this.#readers.set(connection, new OriginReader(folder, clientPort, client.pid));
+        sink.opened(connection);
+      },
+      command: (command) => {
+        const { connection, offset } = command;
+        const origin = offset === undefined ? undefined : this.#readers.get(connection)?.originAt(offset);
+        if (origin) command.origin = origin;
+        sink.command(command);
+      },
+      closed: (connection) => {
+        this.#readers.get(connection)?.close();
+        this.#readers.delete(connection);
+        sink.closed(connection);
+      },
+      reply: (command, reply) => sink.reply(command, reply),
+      gap: (connection, reason) => sink.gap(connection, reason),
+      isLockKey: (server, key) => sink.isLockKey(server, key),
+    };
+  }
+
+  /** Safe to call twice. */
+  async close(): Promise<void> {
+    for (const reader of this.#readers.values()) reader.close();
+    this.#readers.clear();
+    const folders = [...this.#folders.values()];
+    this.#folders.clear();
+    // A folder that a running program keeps busy is cleared by the next `listen` on its port.
+    await Promise.allSettled(folders.map(removeFolder));
+  }
+}

@@ -1,6 +1,7 @@
 /** Emptying a server whatever the code that had it before has done to it. */
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
+import { ExternalNode } from '../runtimes/external.ts';
 import type { RunningService } from './run-options.ts';
 
 /** A server of ours that does not let itself be emptied for so long is started anew, ms. */
@@ -10,10 +11,11 @@ const afresh = 20_000;
 
 /**
  * Empties a server. One that cannot be (its password was changed, it is busy with an endless script, it was told to pause)
- * is killed and started without its data, if it is ours.
- * @throws HumanError of the runtime when that does not help, or when the server is not ours
+ * is killed and started without its data, if it is ours. An external server loses only the lab's own data.
+ * @throws HumanError of the runtime when that does not help, or when an external server contains foreign data
  */
 export async function emptied({ node, service }: RunningService, log: (line: string) => void): Promise<void> {
+  if (node instanceof ExternalNode) return node.reset();
   try {
     await within(patience, service.reset(node.endpoint));
   } catch (error) {

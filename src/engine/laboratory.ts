@@ -28,6 +28,7 @@ import { PlaceMap } from './search/place-map.ts';
 import { scheduledScene } from './search/scheduled-scene.ts';
 import { trialsOf } from './search/trial.ts';
 import { inWords } from './search/words.ts';
+import { sameServers, settingsChanged } from './server-settings.ts';
 import { Services } from './services.ts';
 import { SideBySide } from './side-by-side.ts';
 import { refuseTooOld } from './too-old.ts';
@@ -69,6 +70,8 @@ export class Laboratory {
   #labs: readonly Lab[];
   #catalogue: readonly LabInfo[];
   #settings: Settings = parseSettings({});
+  /** The settings at the last `open`, which the running servers follow. */
+  #applied: Settings = this.#settings;
   #lab: Lab | undefined;
   readonly #found = new Found();
   /** What the last search in this lab has tried. */
@@ -94,7 +97,7 @@ export class Laboratory {
       machine: thisMachine,
       first: this.#services,
       more: () => new Services({ serviceOf, changed: () => {}, log }),
-      another: () => options.chooseRuntime({ ...this.#settings, runtime: this.#services.runtime?.kind ?? 'auto' }),
+      another: () => options.chooseRuntime({ ...this.#applied, runtime: this.#services.runtime?.kind ?? 'auto' }),
       log,
     });
     this.#player = new Player(this.#publisher, {
@@ -106,11 +109,16 @@ export class Laboratory {
   }
 
   /**
-   * Takes new settings; they count from the next `open` on services that do not run yet.
+   * Takes new settings; the next `open` replaces servers that no longer match them. Runs on such external servers end at once.
    * @throws HumanError 'bad-setting'
    */
   configure(raw: unknown): void {
     this.#settings = parseSettings(raw);
+    if (this.#externalOutdated) this.#endRuns(settingsChanged());
+  }
+
+  get #externalOutdated(): boolean {
+    return this.#services.runtime?.kind === 'external' && !sameServers(this.#applied, this.#settings);
   }
 
   /** Id of the lab that was opened last; undefined: none was. */
@@ -155,8 +163,11 @@ export class Laboratory {
       results: changes ? before : view.results,
     });
     try {
+      if (!sameServers(this.#applied, this.#settings)) await this.#stopServers();
+      this.#applied = this.#settings;
+      await this.#services.prepareFor(lab.services);
       if (!this.#services.has(lab.services)) {
-        const runtime = this.#services.runtime ?? (await this.#options.chooseRuntime(this.#settings));
+        const runtime = this.#services.runtime ?? (await this.#options.chooseRuntime(this.#applied));
         signal.throwIfAborted();
         await this.#services.start(runtime, lab.services, signal, progress);
       }
@@ -188,7 +199,7 @@ export class Laboratory {
   #playOf({ scene, client, mine, program = mine, faultless }: Choice): AsidePlay {
     const lab = this.#current();
     const play = { lab, scene: findScene(lab, scene), client: codeOf(lab, client, program), faultless };
-    if (!this.#isReady()) throw notReady();
+    this.#requireServers();
     return play;
   }
 
@@ -226,7 +237,7 @@ export class Laboratory {
     const lab = this.#current();
     const workload = lab.search;
     if (!workload) throw noSearch(lab.id);
-    if (!this.#isReady()) throw notReady();
+    this.#requireServers();
     const play = { lab, client: codeOf(lab, client, program) };
     const map = new PlaceMap(workload.trials && trialsOf(workload.trials, play.client.file));
     this.#map = map;
@@ -252,10 +263,19 @@ export class Laboratory {
   /** Ends the runs or the search under way, if there are any; resolves when all is over. */
   async abort(): Promise<void> {
     const reason = new HumanError('cancelled', text('The run was stopped before its end.', '运行在结束前被停止。'));
-    this.#ending.abort(reason);
-    this.#ending = new AbortController();
+    this.#endRuns(reason);
     await Promise.allSettled(this.#underWay);
     await this.#aside.dismiss();
+  }
+
+  #endRuns(reason: HumanError): void {
+    this.#ending.abort(reason);
+    this.#ending = new AbortController();
+  }
+
+  #requireServers(): void {
+    if (this.#externalOutdated) throw settingsChanged();
+    if (!this.#isReady()) throw notReady();
   }
 
   #forget(): void {
@@ -292,6 +312,7 @@ export class Laboratory {
   async reset(): Promise<void> {
     await this.abort();
     const lab = this.#current();
+    if (this.#externalOutdated) throw settingsChanged();
     const services = this.#services.pick(lab.services.map((service) => service.id));
     await Promise.all([...services.values()].map((service) => emptied(service, this.#options.log)));
     this.#publisher.standing({ results: [], run: null });
@@ -317,8 +338,12 @@ export class Laboratory {
   async close(): Promise<void> {
     await this.abort();
     this.#publisher.standing({ phase: 'closed' });
-    await Promise.all([this.#aside.close(), this.#services.close()]);
+    await this.#stopServers();
     this.#publisher.flush();
+  }
+
+  async #stopServers(): Promise<void> {
+    await Promise.all([this.#aside.close(), this.#services.close()]);
   }
 
   /** Sends the whole view. */

@@ -7,7 +7,8 @@ import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
 import type { Verdict } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
-import type { Endpoint, Observation, Seen } from '../servers/service.ts';
+import { ExternalNode } from '../runtimes/external.ts';
+import type { ClaimedRun, Endpoint, Observation, Seen } from '../servers/service.ts';
 import { Turns } from '../turns.ts';
 import { Cast } from './cast.ts';
 import { emptied } from './emptied.ts';
@@ -32,6 +33,8 @@ export class Run {
   #recorder: Recorder | undefined;
   #faults: Faults | undefined;
   readonly #links = new Map<string, Link>();
+  /** By service, for external servers only. */
+  readonly #claimed = new Map<string, ClaimedRun>();
   readonly #observations = new Map<string, Observation>();
   /** Keys that a service has, by its latest word. */
   readonly #held = new Map<string, Set<string>>();
@@ -125,6 +128,8 @@ export class Run {
       // In one turn: a client that is kept closes its sessions, and no server is to hear of that.
       await Promise.all([cast.dismiss(), ...[...links.values()].map((link) => link.close())]);
       for (const observation of this.#observations.values()) await observation.close().catch(() => {});
+      for (const [id, run] of this.#claimed)
+        await run.end().catch((error) => log(`${id}: could not record the lab's data: ${error}`));
     }
     return this.#judge(failure);
   }
@@ -159,16 +164,23 @@ export class Run {
     const leaders = this.#leaders;
     const served = [...this.#options.services.keys()].filter((id) => !leaders.isFollower(id));
     for (const { name, to, kind } of connectionsOf(this.#options.scene.processes, served)) {
-      const target = kind === 'process' ? () => cast.addressOf(to) : () => leaders.endpoint(to);
+      const target =
+        kind === 'process' ? () => cast.addressOf(to) : () => this.#claimed.get(to)?.address ?? leaders.endpoint(to);
       this.#links.set(name, await Link.open(name, target));
     }
-    await Promise.all([...this.#options.services].map(([id, running]) => this.#prepare(id, running)));
+    const prepared = [...this.#options.services].map(([id, running]) => this.#prepare(id, running));
+    // If one server refuses, the others must finish before the run is cleaned up.
+    await Promise.all(prepared).finally(() => Promise.allSettled(prepared));
   }
 
   /** Has a service hold what the lab begins with, and nothing else. */
   async #prepare(id: string, running: RunningService): Promise<void> {
-    await emptied(running, this.#options.log);
     const { content } = this.#options.lab.services.find((service) => service.id === id) ?? {};
+    if (running.node instanceof ExternalNode) {
+      this.#claimed.set(id, await running.node.beginRun(content));
+      return;
+    }
+    await emptied(running, this.#options.log);
     for (const login of this.#logins.of(id)) await running.service.admit?.(running.node.endpoint, login);
     if (content !== undefined) await running.service.fill?.(running.node.endpoint, content);
   }

@@ -88,6 +88,17 @@ export class Services {
     throw failed.signal.reason;
   }
 
+  /** Clears earlier failures, and releases the external servers that the next lab does not use, since it may need their addresses. */
+  async prepareFor(wanted: readonly Wanted[]): Promise<void> {
+    for (const status of [...this.#status.values()]) {
+      const isWanted = wanted.some(({ id, kind }) => id === status.id && kind === status.kind);
+      const isSpare = status.state === 'ready' && status.runtime === 'external' && !isWanted;
+      if (status.state !== 'failed' && !isSpare) continue;
+      await this.#stop(status.id);
+      this.#set({ ...status, state: 'stopped', address: '' });
+    }
+  }
+
   /** Stops all servers; safe to call at any time, twice too. */
   async close(): Promise<void> {
     const runtime = this.#runtime;
@@ -101,6 +112,7 @@ export class Services {
     this.#running.set(id, { node, service: this.#options.serviceOf(node.kind) });
     this.#set(describe(id, node, this.#runtime));
     node.onDown((reason) => {
+      if (this.#running.get(id)?.node !== node) return;
       this.#options.log(`${id} ended: ${reason}`);
       this.#set({ ...describe(id, node, this.#runtime), state: 'failed' });
     });

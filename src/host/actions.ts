@@ -168,7 +168,9 @@ export class Actions {
   }
 
   async reset(): Promise<void> {
-    if (!this.#parts.session.live) return;
+    const { session, opening } = this.#parts;
+    if (!session.live) return;
+    if (session.open && opening.outdated) await this.#open(this.#current().lab);
     await withProgress(vscode.l10n.t('Resetting the lab'), vscode.ProgressLocation.Window, (options) =>
       this.#parts.process.ask({ method: 'reset' }, options),
     );

@@ -13,17 +13,33 @@ export class Opening {
   readonly #session: Session;
   readonly #process: LabProcess;
   readonly #workspace: WorkspaceLabs;
+  readonly #listener: vscode.Disposable;
+  /** The server settings with which a lab last started. */
+  #applied: string | undefined;
   #current: { readonly lab: string; readonly done: Promise<void> } | undefined;
 
   constructor(session: Session, process: LabProcess, workspace: WorkspaceLabs) {
     this.#session = session;
     this.#process = process;
     this.#workspace = workspace;
+    // A running search must stop when the settings no longer name its servers. The next start reports invalid settings.
+    this.#listener = vscode.workspace.onDidChangeConfiguration((event) => {
+      if (process.running && event.affectsConfiguration(section)) this.configure().catch(() => {});
+    });
+  }
+
+  dispose(): void {
+    this.#listener.dispose();
+  }
+
+  /** Whether the server settings have changed since a lab last started. */
+  get outdated(): boolean {
+    return this.#applied !== serverSettings();
   }
 
   /** Starts what the lab needs and makes it the current one. One at a time; the same lab twice is one opening. */
   async open(lab: LabInfo): Promise<void> {
-    if (this.#isOpen(lab)) return;
+    if (this.#isOpen(lab) && !this.outdated) return;
     if (this.#current?.lab !== lab.id) {
       const before = this.#current?.done.catch(() => undefined);
       const opening = { lab: lab.id, done: Promise.resolve(before).then(() => this.#start(lab)) };
@@ -43,23 +59,34 @@ export class Opening {
 
   /** Gives the lab process the settings as they are now. @throws HumanError 'bad-setting' */
   async configure(): Promise<void> {
-    const configuration = vscode.workspace.getConfiguration(section);
-    const settings = rawSettings((key) => configuration.inspect(key), vscode.workspace.isTrusted);
-    await this.#process.ask({ method: 'configure', settings });
+    await this.#process.ask({ method: 'configure', settings: currentSettings() });
   }
 
   #isOpen(lab: LabInfo): boolean {
     const { phase, services, lab: current } = this.#session.standing;
     const settled = phase === 'ready' || phase === 'running';
-    return settled && current?.id === lab.id && services.every(({ state }) => state === 'ready');
+    const isReady = (id: string): boolean => services.some((service) => service.id === id && service.state === 'ready');
+    return settled && current?.id === lab.id && lab.services.every(({ id }) => isReady(id));
   }
 
   async #start(lab: LabInfo): Promise<void> {
     const title = vscode.l10n.t('Starting {0}', say(lab.title));
     await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
+      const settings = serverSettings();
       await this.configure();
       await this.#workspace.prepare(lab);
       await this.#process.ask({ method: 'open', lab: lab.id, results: [...this.#session.resultsOf(lab.id)] }, options);
+      this.#applied = settings;
     });
   }
+}
+
+function currentSettings(): Record<string, unknown> {
+  const configuration = vscode.workspace.getConfiguration(section);
+  return rawSettings((key) => configuration.inspect(key), vscode.workspace.isTrusted);
+}
+
+function serverSettings(): string {
+  const { runtime, external, images, containers } = currentSettings();
+  return JSON.stringify([runtime, external, images, containers]);
 }

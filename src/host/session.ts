@@ -110,8 +110,10 @@ export class Session {
 
   /** Chooses a scene or a client; or a lab, while none is open: the panel shows it, and Run starts it. */
   choose({ lab, ...choice }: Choice & { lab?: LabInfo }): void {
+    // Servers outlive the lab that started them, but that lab's failures do not.
+    const services = this.#standing.services.filter(({ state }) => state !== 'failed');
     const before = lab
-      ? { ...nothing, ...this.chosenIn(lab), lab, results: [...this.resultsOf(lab.id)] }
+      ? { ...nothing, ...this.chosenIn(lab), lab, services, results: [...this.resultsOf(lab.id)] }
       : this.#standing;
     const { scene = before.scene, client = before.client, mine = before.mine } = choice;
     this.#standing = { ...before, scene, client, mine };

@@ -8,7 +8,7 @@ import { text } from '../protocol/text.ts';
 import { addressOf } from '../servers/claims.ts';
 import { within } from '../servers/limit.ts';
 import { serviceOf } from '../servers/servers.ts';
-import type { Claim, Endpoint } from '../servers/service.ts';
+import type { Claim, ClaimedRun, Endpoint } from '../servers/service.ts';
 import { parseAddresses } from './addresses.ts';
 import { NodeSet } from './node-set.ts';
 import type { Owner } from './owner.ts';
@@ -18,7 +18,7 @@ import type { Runtime, ServerNode, StartOptions } from './runtime.ts';
 /** A server that is there answers in less, ms. */
 const answerLimit = 5000;
 
-class ExternalNode implements ServerNode {
+export class ExternalNode implements ServerNode {
   readonly id: string;
   readonly kind: ServiceKind;
   readonly version: string;
@@ -26,13 +26,14 @@ class ExternalNode implements ServerNode {
   readonly peers = undefined;
   readonly #claim: Claim;
   readonly #onStop: () => void;
+  #queue: Promise<unknown> = Promise.resolve();
   #stopped: Promise<void> | undefined;
 
-  constructor(id: string, kind: ServiceKind, version: string, endpoint: Endpoint, claim: Claim, onStop: () => void) {
+  constructor(id: string, kind: ServiceKind, version: string, claim: Claim, onStop: () => void) {
     this.id = id;
     this.kind = kind;
     this.version = version;
-    this.endpoint = endpoint;
+    this.endpoint = claim.endpoint;
     this.#claim = claim;
     this.#onStop = onStop;
   }
@@ -53,10 +54,27 @@ class ExternalNode implements ServerNode {
     return Promise.reject(notOurs(this.id, this.endpoint));
   }
 
-  /** Empties it and lets it go; a server that is gone has nothing to be emptied. */
+  /** See {@link Claim.reset}. */
+  reset(): Promise<void> {
+    return this.#serially(() => this.#claim.reset());
+  }
+
+  /** See {@link Claim.beginRun}. */
+  beginRun(setup?: string): Promise<ClaimedRun> {
+    return this.#serially(() => this.#claim.beginRun(setup));
+  }
+
+  #serially<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#queue.then(work).catch((error: unknown) => {
+      throw error instanceof HumanError ? error : refused(this.kind, this.endpoint, error);
+    });
+    this.#queue = done.catch(() => {});
+    return done;
+  }
+
+  /** Deletes the lab's data and releases the server. The next claim deals with anything that could not be deleted. */
   stop(): Promise<void> {
-    this.#stopped ??= this.#claim
-      .release()
+    this.#stopped ??= this.#serially(() => this.#claim.release())
       .finally(this.#onStop)
       .catch(() => {});
     return this.#stopped;
@@ -84,7 +102,7 @@ function notOurs(id: string, endpoint: Endpoint): HumanError {
 
 /**
  * Uses the addresses of the settings. A server is taken for one window at a time, has to be empty (or hold what Distributed
- * Lab has left), and is emptied again when it is let go.
+ * Lab has left), and loses only the lab's own data when it is released.
  */
 export class ExternalRuntime implements Runtime {
   readonly kind = 'external';
@@ -113,7 +131,7 @@ export class ExternalRuntime implements Runtime {
         });
         if (signal.aborted) await claim.release();
         signal.throwIfAborted();
-        return new ExternalNode(id, kind, version, endpoint, claim, giveBack);
+        return new ExternalNode(id, kind, version, claim, giveBack);
       } catch (error) {
         giveBack();
         throw error;

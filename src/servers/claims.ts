@@ -3,7 +3,7 @@ import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 import type { Endpoint } from './service.ts';
 
-/** The mark on a server whose data is ours to empty. */
+/** Prefix of the keys, znodes and connection names that Distributed Lab uses for itself. */
 export const claimMark = 'distributed-lab';
 
 /** 'host:port' as a person writes it. */
@@ -11,16 +11,21 @@ export function addressOf(endpoint: Endpoint): string {
   return endpoint.host.includes(':') ? `[${endpoint.host}]:${endpoint.port}` : `${endpoint.host}:${endpoint.port}`;
 }
 
-/** The server holds data that Distributed Lab did not write. */
-export function notEmpty(name: string, endpoint: Endpoint): HumanError {
-  const at = addressOf(endpoint);
+/** The server contains data that the lab is not known to have created. The first few names are listed. */
+export function notEmpty(name: string, endpoint: Endpoint, found: readonly string[]): HumanError {
+  const at = addressOf(endpoint) + (endpoint.database ? `/${endpoint.database}` : '');
+  const shown = found.slice(0, 3).map((item) => `"${item.slice(0, 80).replace(/[\p{C}[\]<>`]/gu, '?')}"`);
+  const list = shown.join(', ') + (found.length > shown.length ? ', …' : '');
   return new HumanError(
     'not-empty',
     text(
-      `The ${name} at ${at} holds data that Distributed Lab did not write, and a lab empties the server it uses.`,
-      `${at} 上的 ${name} 里有不属于 Distributed Lab 的数据，而实验会清空它所使用的服务器。`,
+      `${name} at ${at} contains data that Distributed Lab cannot identify as its own: ${list}. The data was not deleted.`,
+      `${at} 上的 ${name} 中有无法确认属于 Distributed Lab 的数据：${list}。这些数据未被删除。`,
     ),
-    text('Give the address of an empty one.', '请改用一个空的实例。'),
+    text(
+      'Remove the data if you do not need it, use an empty server, or choose another runtime.',
+      '如果不再需要这些数据，请手动删除；也可以改用空的服务器，或换一种运行方式。',
+    ),
   );
 }
 

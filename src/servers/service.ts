@@ -1,4 +1,5 @@
 /** What a kind of server is, apart from where it runs: how ready is known, how it is emptied, read and observed. */
+import type { Address } from '../network/link.ts';
 import type { ServerState, Unrecorded } from '../protocol/history.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 
@@ -27,11 +28,25 @@ export interface Observation {
   close(): Promise<void>;
 }
 
-/** A server that the user gave, taken for one window. */
+/** One run on an external server. */
+export interface ClaimedRun {
+  /** The lab's clients connect here. Only data written through this address belongs to the lab. */
+  readonly address: Address;
+  /** Closes the run's connections and records what they created. */
+  end(): Promise<void>;
+}
+
+/** An external server, reserved for one window. It deletes only data that the lab is known to have created. */
 export interface Claim {
+  /** Where the lab's data is. For Postgres this is a scratch database. */
+  readonly endpoint: Endpoint;
+  /** Deletes the lab's data. @throws HumanError 'not-empty', without deleting anything, if foreign data is mixed with it */
+  reset(): Promise<void>;
+  /** Resets the server, applies the lab's setup SQL, and starts tracking what the lab writes. @throws as `reset` */
+  beginRun(setup?: string): Promise<ClaimedRun>;
   /** Calls the listener once if the claim cannot be kept: the server is gone, or another window has it now. */
   onLost(listener: (reason: string) => void): void;
-  /** Empties the server, takes our mark off it and lets it go. */
+  /** Deletes the lab's data and ends the reservation. */
   release(): Promise<void>;
 }
 
@@ -54,7 +69,7 @@ export interface Service {
    * @throws HumanError 'access-denied' when the server refuses the user or the password: trying again would not help
    */
   ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }>;
-  /** Empties the server of everything a lab can have written. */
+  /** Wipes a server that we started. External servers are reset through their {@link Claim} instead. */
   reset(endpoint: Endpoint): Promise<void>;
   /**
    * Has a server of ours know a login that may do nothing yet; what is filled in grants it something, and `reset` removes it.
@@ -86,7 +101,7 @@ export interface Service {
 /** A kind that a server of the user's own can be of. */
 export interface OwnService extends Service {
   /**
-   * Takes a server that is not ours for `owner`, so that `reset` cannot empty what belongs to somebody else.
+   * Reserves an external server for `owner`.
    * @throws HumanError 'not-empty' when it holds data that is not Distributed Lab's; 'in-use' when another window has it
    */
   claim(endpoint: Endpoint, owner: string): Promise<Claim>;

@@ -7,6 +7,8 @@ import { withPostgres } from './connection.ts';
 
 /** Schemas that are not the system's. */
 export const ownSchemas = `nspname <> 'information_schema' AND nspname NOT LIKE 'pg\\_%'`;
+/** Starts the name of the database that labs create on an external server. */
+export const scratchPrefix = 'distributed_lab_scratch_';
 /** Roles that are not the system's, nor the one we are. */
 const otherRoles = `SELECT rolname AS name FROM pg_roles WHERE rolname NOT LIKE 'pg\\_%' AND rolname <> current_user ORDER BY 1`;
 const otherDatabases = `SELECT datname AS name FROM pg_database WHERE NOT datistemplate AND datname <> current_database() ORDER BY 1`;
@@ -17,7 +19,8 @@ const otherDatabases = `SELECT datname AS name FROM pg_database WHERE NOT datist
  */
 async function isOurs(client: Client): Promise<boolean> {
   const { rows } = await client.query<{ ours: boolean }>(
-    `SELECT coalesce(current_setting('distributed_lab.own', true), '') = 'on' AS ours`,
+    `SELECT coalesce(current_setting('distributed_lab.own', true), '') = 'on'
+       AND NOT starts_with(current_database(), '${scratchPrefix}') AS ours`,
   );
   return rows[0]?.ours ?? false;
 }
@@ -61,37 +64,37 @@ async function dropRole(client: Client, role: string): Promise<void> {
   await client.query(`DROP ROLE ${client.escapeIdentifier(role)}`);
 }
 
-async function emptyDatabase(client: Client): Promise<void> {
-  const mark = await markOf(client);
+export async function emptyDatabase(client: Client): Promise<void> {
   await client.query('BEGIN');
   for (const schema of await names(client, `SELECT nspname AS name FROM pg_namespace WHERE ${ownSchemas}`)) {
     await client.query(`DROP SCHEMA ${client.escapeIdentifier(schema)} CASCADE`);
   }
   await client.query('CREATE SCHEMA public');
   await client.query('GRANT USAGE ON SCHEMA public TO PUBLIC');
-  await setMark(client, mark);
   await client.query('COMMIT');
 }
 
-/** What the public schema's comment is when it is nobody's. */
-export const noMark = 'standard public schema';
-
-/** The comment on the public schema, where a claim leaves its mark. */
-export async function markOf(client: Client): Promise<string> {
-  const { rows } = await client.query<{ mark: string | null }>(
-    `SELECT obj_description(oid, 'pg_namespace') AS mark FROM pg_namespace WHERE nspname = 'public'`,
-  );
-  return rows[0]?.mark ?? noMark;
+export interface ListedObject {
+  /** Changes when an object is dropped and created again under the same name. */
+  readonly id: string;
+  /** 'table', 'function', 'prepared transaction', and so on. */
+  readonly kind: string;
+  readonly name: string;
 }
 
-export async function setMark(client: Client, mark: string): Promise<void> {
-  await client.query(`COMMENT ON SCHEMA public IS ${client.escapeLiteral(mark)}`);
-}
-
-/** Whether a database has no more in it than a new one. */
-export async function isEmpty(client: Client): Promise<boolean> {
-  const { rows } = await client.query<DatabaseObject>(objects);
-  return rows.every(({ kind, schema }) => kind === 'schema' && schema === 'public');
+/** Everything that a new database does not have, except the parts of other objects, such as a table's indexes. */
+export async function listObjects(client: Client): Promise<ListedObject[]> {
+  const { rows } = await client.query<ListedObject>(`
+    SELECT d.classid || '/' || d.objid AS id, a.type AS kind, coalesce(o.name, a.object_names[cardinality(a.object_names)]) AS name
+    FROM pg_depend d JOIN pg_namespace n ON d.refclassid = 'pg_namespace'::regclass AND d.refobjid = n.oid,
+      pg_identify_object(d.classid, d.objid, 0) o, pg_identify_object_as_address(d.classid, d.objid, 0) a
+    WHERE ${ownSchemas} AND NOT EXISTS (
+      SELECT FROM pg_depend part WHERE (part.classid, part.objid, part.objsubid) = (d.classid, d.objid, 0)
+        AND part.deptype IN ('a', 'i', 'e'))
+    UNION ALL SELECT 'schema/' || oid, 'schema', nspname::text FROM pg_namespace WHERE ${ownSchemas} AND nspname <> 'public'
+    UNION ALL SELECT 'lo/' || oid, 'large object', oid::text FROM pg_largeobject_metadata
+    UNION ALL SELECT 'xid/' || transaction, 'prepared transaction', gid FROM pg_prepared_xacts WHERE database = current_database()`);
+  return rows;
 }
 
 /** Relations with their columns, functions with a digest, schemas, and prepared transactions. */

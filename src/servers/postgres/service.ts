@@ -1,13 +1,10 @@
-import { accessDenied, claimMark, inUse, Loss, notEmpty } from '../claims.ts';
+import { accessDenied } from '../claims.ts';
 import { GiveUp, untilAnswered } from '../limit.ts';
-import type { Claim, Endpoint, Login, OwnService } from '../service.ts';
-import { connectPostgres, disconnect, withKeptPostgres, withPostgres } from './connection.ts';
-import { empty, fingerprint, isEmpty, markOf, noMark, setMark } from './content.ts';
+import type { Endpoint, Login, OwnService } from '../service.ts';
+import { claimPostgres } from './claim.ts';
+import { withKeptPostgres, withPostgres } from './connection.ts';
+import { empty, fingerprint } from './content.ts';
 import { observePostgres } from './observer.ts';
-
-const claimName = `${claimMark} claim`;
-/** The advisory lock that a claim holds: 'dlab' in ASCII. */
-const claimLock = 0x646c6162;
 
 async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
   return untilAnswered(signal, 10, async () => {
@@ -26,35 +23,6 @@ async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonl
       throw error;
     }
   });
-}
-
-async function claim(endpoint: Endpoint, owner: string): Promise<Claim> {
-  const client = await connectPostgres(endpoint, claimName);
-  try {
-    const { rows } = await client.query<{ taken: boolean }>('SELECT pg_try_advisory_lock($1) AS taken', [claimLock]);
-    const mark = await markOf(client);
-    if (!rows[0]?.taken) throw inUse('Postgres', endpoint, mark.slice(claimMark.length + 1));
-    if (!mark.startsWith(claimMark) && !(await isEmpty(client))) throw notEmpty('Postgres', endpoint);
-    await setMark(client, `${claimMark} ${owner}`);
-  } catch (error) {
-    await disconnect(client);
-    throw error;
-  }
-
-  const loss = new Loss();
-  client.on('end', () => loss.lose('no answer'));
-  return {
-    onLost: loss.onLost,
-    release: async () => {
-      if (!loss.giveUp()) return;
-      try {
-        await empty(endpoint, client);
-        await setMark(client, noMark);
-      } finally {
-        await disconnect(client);
-      }
-    },
-  };
 }
 
 async function reset(endpoint: Endpoint): Promise<void> {
@@ -91,5 +59,5 @@ export const postgresService: OwnService = {
   fill,
   fingerprint,
   observe: observePostgres,
-  claim,
+  claim: claimPostgres,
 };

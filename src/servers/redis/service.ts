@@ -1,14 +1,11 @@
 import { createHash } from 'node:crypto';
-import { accessDenied, claimMark, inUse, Loss, notEmpty } from '../claims.ts';
+import { accessDenied } from '../claims.ts';
 import { GiveUp, untilAnswered } from '../limit.ts';
-import type { Claim, Endpoint, OwnService } from '../service.ts';
-import { connectRedis, scanKeys, withRedis } from './connection.ts';
+import type { Endpoint, OwnService } from '../service.ts';
+import { claimKey, claimLeaseMs, claimRedis, ledgerKey } from './claim.ts';
+import { scanKeys, withRedis } from './connection.ts';
 import { observeRedis } from './observer.ts';
 import { emptiedWithItsPrimary, promoteRedis, replicationOf } from './replication.ts';
-
-/** Set while a window has the server; renewed, and gone this many milliseconds after the window is. */
-const claimKey = `${claimMark}:claim`;
-const claimLease = 15_000;
 
 async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
   return untilAnswered(signal, 10, async () => {
@@ -33,10 +30,9 @@ async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonl
 async function reset(endpoint: Endpoint): Promise<void> {
   await withRedis(endpoint, async (redis) => {
     if ((await replicationOf(redis)).role === 'replica') return emptiedWithItsPrimary(redis);
-    const [mark, holder] = await redis.mget(claimMark, claimKey);
+    const holder = await redis.get(claimKey);
     const transaction = redis.multi().flushdb();
-    if (mark) transaction.set(claimMark, mark);
-    if (holder) transaction.set(claimKey, holder, 'PX', claimLease);
+    if (holder) transaction.set(claimKey, holder, 'PX', claimLeaseMs);
     await transaction.exec();
   });
 }
@@ -44,7 +40,7 @@ async function reset(endpoint: Endpoint): Promise<void> {
 /** Of every key: its type, whether it has a lease (not how much is left of it), and its content as DUMP gives it. */
 async function fingerprint(endpoint: Endpoint): Promise<string> {
   return withRedis(endpoint, async (redis) => {
-    const keys = (await scanKeys(redis, '*')).filter((key) => key !== claimMark && key !== claimKey).sort();
+    const keys = (await scanKeys(redis, '*')).filter((key) => key !== ledgerKey && key !== claimKey).sort();
     const hash = createHash('sha256');
     for (const key of keys) {
       const [lease, content] = await Promise.all([redis.pttl(key), redis.dumpBuffer(key)]);
@@ -52,46 +48,6 @@ async function fingerprint(endpoint: Endpoint): Promise<string> {
     }
     return hash.digest('hex');
   });
-}
-
-async function claim(endpoint: Endpoint, owner: string): Promise<Claim> {
-  const redis = await connectRedis(endpoint);
-  try {
-    const [size, mark] = await Promise.all([redis.dbsize(), redis.get(claimMark)]);
-    if (size > 0 && mark === null) throw notEmpty('Redis', endpoint);
-    const taken = await redis.set(claimKey, owner, 'PX', claimLease, 'NX');
-    if (taken === null) throw inUse('Redis', endpoint, (await redis.get(claimKey)) ?? '?');
-    await redis.set(claimMark, owner);
-  } catch (error) {
-    redis.disconnect();
-    throw error;
-  }
-
-  const loss = new Loss();
-  const lose = (reason: string): void => {
-    clearInterval(timer);
-    redis.disconnect();
-    loss.lose(reason);
-  };
-  const renew = async (): Promise<void> => {
-    const holder = await redis.get(claimKey);
-    if (holder === owner) await redis.pexpire(claimKey, claimLease);
-    else lose(`taken by ${holder ?? 'nobody'}`);
-  };
-  redis.on('end', () => lose('no answer'));
-  const timer = setInterval(() => renew().catch(() => lose('no answer')), claimLease / 5);
-  return {
-    onLost: loss.onLost,
-    release: async () => {
-      clearInterval(timer);
-      if (!loss.giveUp()) return;
-      try {
-        await redis.flushdb();
-      } finally {
-        redis.disconnect();
-      }
-    },
-  };
 }
 
 /** Redis: database 0 of one server. `reset` and `fingerprint` concern keys; scripts and configuration stay as they are. */
@@ -102,5 +58,5 @@ export const redisService: OwnService = {
   fingerprint,
   observe: observeRedis,
   promote: promoteRedis,
-  claim,
+  claim: claimRedis,
 };

@@ -1,14 +1,12 @@
 import { createHash } from 'node:crypto';
-import { claimMark, inUse, Loss, notEmpty } from '../claims.ts';
 import { untilAnswered } from '../limit.ts';
-import type { Claim, Endpoint, OwnService } from '../service.ts';
-import { errorName, ZooKeeperSession } from './client.ts';
+import type { Endpoint, OwnService } from '../service.ts';
+import { claimZooKeeper } from './claim.ts';
+import { ZooKeeperSession } from './client.ts';
+import { ignoring, walk } from './content.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { observeZooKeeper } from './observer.ts';
 import { standingOf } from './standing.ts';
-
-const markPath = `/${claimMark}`;
-const claimPath = `${markPath}/claim`;
 
 async function withSession<T>(endpoint: Endpoint, use: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
   const session = await ZooKeeperSession.open(endpoint);
@@ -31,27 +29,10 @@ async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonl
   return { version: /^Zookeeper version: ([\d.]+)/m.exec(stat)?.[1] ?? '' };
 }
 
-/** All paths below `/` but ZooKeeper's own and our mark, parents before children. */
 async function paths(session: ZooKeeperSession): Promise<string[]> {
   const found: string[] = [];
-  const descend = async (path: string): Promise<void> => {
-    const names = await session.children(path || '/').catch(ignoring('NO_NODE', [] as string[]));
-    for (const child of names.sort().map((name) => `${path}/${name}`)) {
-      if (child === '/zookeeper' || child === markPath) continue;
-      found.push(child);
-      await descend(child);
-    }
-  };
-  await descend('');
+  for await (const path of walk(session)) found.push(path);
   return found;
-}
-
-/** For `catch`: takes an error of this name for `value`. */
-function ignoring<T>(name: string, value: T): (error: unknown) => T {
-  return (error) => {
-    if (errorName(error) === name) return value;
-    throw error;
-  };
 }
 
 async function empty(session: ZooKeeperSession): Promise<void> {
@@ -71,40 +52,6 @@ async function fingerprint(endpoint: Endpoint): Promise<string> {
   });
 }
 
-async function claim(endpoint: Endpoint, owner: string): Promise<Claim> {
-  const session = await ZooKeeperSession.open(endpoint);
-  try {
-    const ours = await session.data(markPath).catch(ignoring('NO_NODE', undefined));
-    if (!ours && (await paths(session)).length > 0) throw notEmpty('ZooKeeper', endpoint);
-    if (!ours) await session.create(markPath, '', 'persistent');
-    await session.create(claimPath, owner, 'ephemeral');
-  } catch (error) {
-    const holder =
-      errorName(error) === 'NODE_EXISTS' ? await session.data(claimPath).catch(() => undefined) : undefined;
-    await session.close();
-    throw holder ? inUse('ZooKeeper', endpoint, holder.data) : error;
-  }
-
-  const loss = new Loss();
-  session.onBroken(() => {
-    loss.lose('no answer');
-    void session.close();
-  });
-  return {
-    onLost: loss.onLost,
-    release: async () => {
-      if (!loss.giveUp()) return;
-      try {
-        await empty(session);
-        await session.remove(claimPath);
-        await session.remove(markPath);
-      } finally {
-        await session.close();
-      }
-    },
-  };
-}
-
 /** ZooKeeper: the whole tree below `/` but `/zookeeper`. */
 export const zooKeeperService: OwnService = {
   kind: 'zookeeper',
@@ -113,5 +60,5 @@ export const zooKeeperService: OwnService = {
   fingerprint,
   observe: observeZooKeeper,
   standing: standingOf,
-  claim,
+  claim: claimZooKeeper,
 };

@@ -43,6 +43,22 @@ const opened: Change = {
 };
 
 describe('the session', () => {
+  it('keeps running services in view when another lab is chosen after a failed start', () => {
+    const session = new Session();
+    const redis = {
+      id: 'redis',
+      kind: 'redis',
+      state: 'ready',
+      version: '7',
+      runtime: 'external',
+      address: 'a:1',
+    } as const;
+    const services = [redis, { ...redis, id: 'orders', state: 'failed' } as const];
+    session.receive(batch({ type: 'standing', standing: { lab: { ...lab, id: 'other' }, phase: 'closed', services } }));
+    session.choose({ lab });
+    assert.deepEqual(session.standing.services, [redis]);
+  });
+
   let session: Session;
   let changes: number;
 

@@ -1,0 +1,58 @@
+/** An external Postgres. The configured database only holds the claim's advisory lock; labs run in a scratch database. */
+import type { Client } from 'pg';
+import { claimMark, inUse, Loss, notEmpty } from '../claims.ts';
+import type { Claim, Endpoint } from '../service.ts';
+import { connectPostgres, disconnect } from './connection.ts';
+import { listObjects } from './content.ts';
+import { ScratchDatabase } from './scratch-database.ts';
+
+const claimName = `${claimMark} claim`;
+/** 'dlab' in ASCII. */
+const claimLock = 0x646c6162;
+
+async function holderOf(client: Client): Promise<string> {
+  const { rows } = await client.query<{ name: string }>(
+    `SELECT application_name AS name FROM pg_locks JOIN pg_stat_activity USING (pid)
+     WHERE locktype = 'advisory' AND objid = $1 AND granted AND datname = current_database()`,
+    [claimLock],
+  );
+  return rows[0]?.name.slice(claimName.length + 1) || '?';
+}
+
+/** Earlier releases marked the public schema with a comment, and would wipe a database that still has it. */
+async function removeLegacyMark(client: Client): Promise<void> {
+  const { rowCount } = await client.query(
+    `SELECT FROM pg_namespace WHERE nspname = 'public' AND obj_description(oid, 'pg_namespace') LIKE $1`,
+    [`${claimMark} %@%`],
+  );
+  if (rowCount) await client.query(`COMMENT ON SCHEMA public IS 'standard public schema'`);
+}
+
+async function acquire(client: Client, endpoint: Endpoint): Promise<ScratchDatabase> {
+  const { rows } = await client.query<{ taken: boolean }>('SELECT pg_try_advisory_lock($1) AS taken', [claimLock]);
+  if (!rows[0]?.taken) throw inUse('Postgres', endpoint, await holderOf(client));
+  const found = (await listObjects(client)).map(({ kind, name }) => `${kind} ${name}`);
+  if (found.length > 0) throw notEmpty('Postgres', endpoint, found);
+  await removeLegacyMark(client);
+  return ScratchDatabase.open(client, endpoint);
+}
+
+export async function claimPostgres(endpoint: Endpoint, owner: string): Promise<Claim> {
+  const client = await connectPostgres(endpoint, `${claimName} ${owner}`);
+  const scratch = await acquire(client, endpoint).catch(async (error: unknown) => {
+    await disconnect(client);
+    throw error;
+  });
+
+  const loss = new Loss();
+  client.on('end', () => loss.lose('no answer'));
+  return {
+    endpoint: scratch.endpoint,
+    onLost: loss.onLost,
+    reset: () => scratch.reset(),
+    beginRun: (setup = '') => scratch.beginRun(setup),
+    release: async () => {
+      if (loss.giveUp()) await scratch.drop().finally(() => disconnect(client));
+    },
+  };
+}

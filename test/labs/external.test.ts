@@ -1,0 +1,136 @@
+/** Labs on a user's own servers: settings take effect, and the user's data survives. */
+import assert from 'node:assert/strict';
+import { Redis } from 'ioredis';
+import pg from 'pg';
+import type { Laboratory } from '../../src/engine/laboratory.ts';
+import { labs } from '../../src/labs/index.ts';
+import type { Verdict } from '../../src/protocol/history.ts';
+import { commonKinds } from '../../src/protocol/servers.ts';
+import { applyChange, emptyView, type View } from '../../src/protocol/view.ts';
+import { releaseAll } from '../../src/runtimes/leftovers.ts';
+import { hands, postgres, redis } from '../contract/support/hands.ts';
+import { addressFor } from '../contract/support/places.ts';
+import { externalServers } from '../support/external-servers.ts';
+import { testLaboratory } from '../support/laboratory.ts';
+
+const never = new AbortController().signal;
+const used = labs.filter(({ id }) => ['redis-lock', 'zk-lock', 'lease-pause', 'two-phase-commit'].includes(id));
+
+describe('a lab on external servers', function () {
+  this.timeout(180_000);
+  const servers = externalServers();
+  let laboratory: Laboratory;
+  let view: View;
+  let onRun: () => void;
+
+  const settings = (urls: object = {}): object => ({
+    runtime: 'external',
+    external: { ...Object.fromEntries(commonKinds.map((kind) => [kind, addressFor(kind, servers[kind])])), ...urls },
+  });
+  const open = (lab: string): Promise<void> => laboratory.open(lab, never, () => {});
+  const run = async (scene: string): Promise<Verdict> =>
+    (await laboratory.run({ scene, client: 'reference' }, never)).verdict;
+  const services = (): string[] =>
+    view.services
+      .filter(({ state }) => state !== 'stopped')
+      .map(({ id, state, runtime }) => `${id} ${state} ${runtime}`);
+
+  /** Runs a scene for its writes. A busy machine may leave it without a verdict. */
+  async function runToEnd(scene: string): Promise<void> {
+    const { outcome, reason, sentence } = await run(scene);
+    assert.ok(outcome === 'holds' || reason === 'starved', sentence.en);
+  }
+
+  beforeEach(async () => {
+    view = emptyView;
+    onRun = () => {};
+    laboratory = await testLaboratory(used, settings(), (message) => {
+      if (message.type !== 'batch') return;
+      view = message.changes.reduce(applyChange, view);
+      if (message.changes.some(({ type }) => type === 'run')) onRun();
+    });
+  });
+  afterEach(() => laboratory.close());
+  after(() => releaseAll());
+
+  it('returns working URLs and keeps passwords out of the view', async () => {
+    await open('lease-pause');
+    const cache = new Redis(laboratory.url('redis'));
+    assert.equal(await cache.ping().finally(() => cache.disconnect()), 'PONG');
+    const database = new pg.Client(laboratory.url('postgres'));
+    await database.connect();
+    await database.end();
+    for (const { password = '' } of [servers.redis, servers.postgres])
+      assert.ok(!JSON.stringify(view).includes(password));
+    assert.throws(() => laboratory.url('orders'), { code: 'not-ready' });
+  });
+
+  it('switches runtime when the same lab starts again, and keeps data that was added meanwhile', async () => {
+    await open('lease-pause');
+    laboratory.configure({ runtime: 'processes' });
+    for (const kind of ['redis', 'postgres'] as const) await hands[kind].put(servers[kind], 'precious');
+    await open('lease-pause');
+    assert.deepEqual(services(), ['redis ready processes', 'postgres ready processes']);
+    await laboratory.reset();
+    for (const kind of ['redis', 'postgres'] as const) assert.equal(await hands[kind].get(servers[kind]), 'precious');
+
+    const url = laboratory.url('redis');
+    laboratory.configure({ ...settings(), runtime: 'processes', language: 'zh-cn' });
+    await open('lease-pause');
+    assert.equal(laboratory.url('redis'), url, 'unrelated settings restart nothing');
+  });
+
+  it('stops using a server as soon as the settings no longer name it', async () => {
+    await open('redis-lock');
+    onRun = () => laboratory.configure(settings({ redis: '' }));
+    assert.equal((await run('crash')).reason, 'settings-changed');
+    await assert.rejects(run('crash'), { code: 'settings-changed' });
+    await assert.rejects(laboratory.reset(), { code: 'settings-changed' });
+    await assert.rejects(open('redis-lock'), { code: 'no-address' });
+    laboratory.configure(settings());
+    await open('redis-lock');
+    assert.deepEqual(services(), ['redis ready external']);
+  });
+
+  it('clears a failed start when another lab starts', async () => {
+    await open('lease-pause');
+    await assert.rejects(open('two-phase-commit'), { code: 'no-address' });
+    await open('lease-pause');
+    assert.deepEqual(services(), ['redis ready external', 'postgres ready external']);
+  });
+
+  for (const [kind, lab] of [
+    ['redis', 'redis-lock'],
+    ['zookeeper', 'zk-lock'],
+  ] as const) {
+    it(`refuses scenes, searches and resets while ${kind} has foreign data`, async () => {
+      await open(lab);
+      await runToEnd('crash');
+      await laboratory.reset();
+      await hands[kind].put(servers[kind], 'precious');
+      assert.equal((await run('crash')).reason, 'not-empty');
+      await assert.rejects(
+        laboratory.search({ client: 'reference' }, { seconds: 60, seed: 1 }, never, () => {}),
+        { code: 'not-empty' },
+      );
+      await assert.rejects(laboratory.reset(), { code: 'not-empty' });
+      await laboratory.close();
+      assert.equal(await hands[kind].get(servers[kind]), 'precious');
+    });
+  }
+
+  it('keeps foreign tables, prepared transactions and connections, and removes its own data', async () => {
+    await open('lease-pause');
+    await postgres(servers.postgres, async (user) => {
+      await user.query(`CREATE TABLE mine (id int)`);
+      await user.query(`BEGIN; INSERT INTO mine VALUES (1); PREPARE TRANSACTION 'mine'`);
+      await runToEnd('frozen-writer');
+      await laboratory.reset();
+      await laboratory.close();
+      await user.query(`COMMIT PREPARED 'mine'`);
+      assert.deepEqual((await user.query('TABLE mine')).rows, [{ id: 1 }]);
+      assert.equal((await user.query('SELECT FROM pg_database WHERE NOT datistemplate')).rowCount, 1);
+    });
+    assert.deepEqual(await redis(servers.redis, (client) => client.keys('*')), []);
+  });
+});

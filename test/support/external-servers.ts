@@ -1,0 +1,19 @@
+/** Servers that play the role of a user's own, for tests of the `external` runtime. */
+import { type CommonKind, commonKinds } from '../../src/protocol/servers.ts';
+import { ProcessRuntime } from '../../src/runtimes/processes.ts';
+import { serviceOf } from '../../src/servers/servers.ts';
+import type { Endpoint } from '../../src/servers/service.ts';
+import { startOptions, uniqueId } from '../contract/support/places.ts';
+
+/** Starts one server of each kind for the enclosing suite, and wipes them before each test. */
+export function externalServers(): Readonly<Record<CommonKind, Endpoint>> {
+  const runtime = new ProcessRuntime();
+  const endpoints = {} as Record<CommonKind, Endpoint>;
+  before(async () => {
+    for (const kind of commonKinds)
+      endpoints[kind] = (await runtime.start(uniqueId(kind), kind, startOptions())).endpoint;
+  });
+  beforeEach(() => Promise.all(commonKinds.map((kind) => serviceOf(kind).reset(endpoints[kind]))));
+  after(() => runtime.close());
+  return endpoints;
+}

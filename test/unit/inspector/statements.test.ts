@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { advisoryCallsOf, gidOf, shapeOf, writtenTableOf } from '../../../src/inspector/sql/statements.ts';
+
+const literal = (value: string) => `'${value.replaceAll("'", "''")}'`;
+const seeded = { seed: 43, numRuns: 200 };
+const texts = fc.string({ unit: fc.constantFrom("'", ' ', '--', '/*', 'update t ', '7', '\n', '锁') });
+
+describe('statement recognition', () => {
+  it('finds the table that a statement writes', () => {
+    assert.equal(writtenTableOf('UPDATE "public"."Stock" SET n = 1'), 'Stock');
+    assert.equal(writtenTableOf('WITH x AS (SELECT 1) insert into Orders(id) SELECT 1'), 'orders');
+    assert.equal(writtenTableOf('SELECT * FROM stock FOR UPDATE SKIP LOCKED'), undefined);
+  });
+
+  it('ignores the contents of literals, and reads any global ID', () => {
+    fc.assert(
+      fc.property(texts, (value) => {
+        assert.equal(shapeOf(`SELECT ${literal(value)} FROM t`), 'SELECT ? FROM t');
+        assert.equal(writtenTableOf(`SELECT ${literal(value)}`), undefined);
+        assert.equal(gidOf(`commit  prepared ${literal(value)};`, 'COMMIT PREPARED'), value);
+      }),
+      seeded,
+    );
+  });
+
+  it('reads advisory lock keys from literals and parameters', () => {
+    fc.assert(
+      fc.property(fc.integer(), fc.integer(), (a, b) => {
+        assert.deepEqual(advisoryCallsOf(`BEGIN; SELECT pg_try_advisory_xact_lock_shared(${a}, $1::int)`, [b]), [
+          { action: 'try', key: `${a},${b}`, shared: true, scope: 'transaction' },
+        ]);
+      }),
+      seeded,
+    );
+  });
+
+  it('leaves conditional and quoted advisory calls to the samples', () => {
+    assert.deepEqual(advisoryCallsOf('SELECT pg_advisory_lock(id) FROM jobs', []), []);
+    assert.deepEqual(advisoryCallsOf("SELECT 'select pg_advisory_lock(1)'", []), []);
+  });
+});

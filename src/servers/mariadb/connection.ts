@@ -1,15 +1,32 @@
 /** One connection to a MariaDB, for the lab's own use: every wait is limited. */
-import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { connect, type Socket } from 'node:net';
+import type { Connection, ConnectionOptions, RowDataPacket } from 'mysql2/promise';
 import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
+import type { SecureEndpoint, TlsSettings } from '../socket.ts';
 
 const limit = 5000;
+
+function sslOptions(host: string, port: number, { verify, ...certificates }: TlsSettings): ConnectionOptions {
+  return {
+    ssl: { ...certificates, rejectUnauthorized: verify !== 'nothing', verifyIdentity: verify === 'issuer-and-host' },
+    // mysql2 does not pass an IP address on to TLS. Node then checks the certificate against `_host`, or else 'localhost'.
+    stream: () => Object.assign(connect({ host, port, noDelay: true }), { _host: host }),
+  };
+}
 
 /**
  * Connects once. The caller ends it with {@link disconnect}.
  * @throws the socket's or the server's error
  */
-export async function connectMariaDb({ host, port, user, password, database }: Endpoint): Promise<Connection> {
+export async function connectMariaDb({
+  host,
+  port,
+  user,
+  password,
+  database,
+  tls,
+}: SecureEndpoint): Promise<Connection> {
   const { createConnection } = (await import('mysql2/promise')).default;
   const client = await createConnection({
     ...{
@@ -21,6 +38,7 @@ export async function connectMariaDb({ host, port, user, password, database }: E
       dateStrings: true,
       jsonStrings: true,
     },
+    ...(tls ? sslOptions(host, port, tls) : {}),
     ...(user === undefined ? {} : { user }),
     ...(password === undefined ? {} : { password }),
     ...(database === undefined ? {} : { database }),
@@ -54,4 +72,6 @@ export async function withMariaDb<T>(endpoint: Endpoint, use: (client: Connectio
 /** Says goodbye, but does not wait for a server that is frozen. */
 export async function disconnect(client: Connection): Promise<void> {
   await within(500, client.end(), () => new NoAnswer()).catch(() => client.destroy());
+  // mysql2 only half-closes the socket, which stays open for as long as a frozen server does not close its side.
+  (client as unknown as { connection: { stream: Socket } }).connection.stream.destroySoon();
 }

@@ -5,12 +5,15 @@ import type { Seen } from '../service.ts';
 import type { Branch } from './branches.ts';
 import { rowsOf } from './connection.ts';
 
-interface Waiting {
+export interface Waiting {
   readonly pid: number;
   readonly table: string;
   /** Of the row, as the lock names it: "'ann'". */
   readonly row: string | null;
+  readonly type: 'RECORD' | 'TABLE';
+  /** 0 for a prepared branch whose session has ended. */
   readonly blocker: number;
+  readonly blockingTransaction: string;
 }
 
 interface Running {
@@ -20,17 +23,27 @@ interface Running {
   readonly since: number;
 }
 
-/** Source: https://mariadb.com/kb/en/information-schema-innodb_lock_waits-table/ */
-const waitsQuery = `
-SELECT r.trx_mysql_thread_id AS pid, l.lock_table AS \`table\`, l.lock_data AS \`row\`, b.trx_mysql_thread_id AS blocker
+/**
+ * All transactions that have not written yet have the ID 0, so the ID alone does not identify them.
+ * Source: https://mariadb.com/kb/en/information-schema-innodb_lock_waits-table/
+ */
+export const waitsQuery = `
+SELECT DISTINCT r.trx_mysql_thread_id AS pid, l.lock_table AS \`table\`, l.lock_data AS \`row\`, b.trx_mysql_thread_id AS blocker,
+  l.lock_type AS type, CAST(b.trx_id AS CHAR) AS blockingTransaction
 FROM information_schema.innodb_lock_waits w
-JOIN information_schema.innodb_trx r ON r.trx_id = w.requesting_trx_id
-JOIN information_schema.innodb_trx b ON b.trx_id = w.blocking_trx_id
+JOIN information_schema.innodb_trx r ON r.trx_id = w.requesting_trx_id AND r.trx_requested_lock_id = w.requested_lock_id
+JOIN information_schema.innodb_trx b ON b.trx_id = w.blocking_trx_id AND b.trx_lock_structs > 0
+  AND b.trx_mysql_thread_id <> r.trx_mysql_thread_id
 JOIN information_schema.innodb_locks l ON l.lock_id = w.requested_lock_id
 ORDER BY pid`;
 
 /** InnoDB answers anew about waits only when nobody has asked for so long, ms. */
-const renewal = 105;
+export const renewal = 105;
+
+/** Removes the database and the quotes from InnoDB's name for a table. */
+export function tableName(qualified: string): string {
+  return qualified.slice(qualified.lastIndexOf('.') + 1).replaceAll('`', '');
+}
 
 const runningQuery = `
 SELECT id AS pid, LEFT(info, 200) AS statement, time_ms AS since FROM information_schema.processlist
@@ -72,7 +85,7 @@ export class Waits {
     return Array.from(byClient, ([name, own]): Seen => {
       const value = own.map(({ pid, statement, table, row, blocker }) => ({
         pid,
-        for: [table.split('.').at(-1)?.replaceAll('`', ''), row?.replaceAll("'", '')].filter(Boolean).join('/'),
+        for: [tableName(table), row?.replaceAll("'", '')].filter(Boolean).join('/'),
         blockedBy: [only && !another ? { prepared: only.id } : { pid: blocker, name: '' }],
         statement: statement.replace(signed, ''),
       }));

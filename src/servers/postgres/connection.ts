@@ -3,6 +3,7 @@ import type { Client, ClientConfig, Pool, PoolClient } from 'pg';
 import { claimMark } from '../claims.ts';
 import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
+import { type SecureEndpoint, tlsOptions } from '../socket.ts';
 
 const limit = 5000;
 /** A connection is kept so long for the next run, ms. */
@@ -10,21 +11,25 @@ const kept = 10_000;
 /** A server that does not answer for so long when we leave is taken to be frozen, ms. */
 const goodbye = 500;
 
-function settingsOf({ host, port, user, password, database }: Endpoint, name: string): ClientConfig {
+function settingsOf({ host, port, user, password, database, tls }: SecureEndpoint, name: string): ClientConfig {
   const limits = { connectionTimeoutMillis: limit, query_timeout: limit };
-  return { host, port, user, password, database, application_name: name, ...limits };
+  return { host, port, user, password, database, application_name: name, ssl: tls && tlsOptions(host, tls), ...limits };
 }
 
 /**
  * Connects once. The caller ends it with {@link disconnect}.
  * @throws the socket's or the server's error
  */
-export async function connectPostgres(endpoint: Endpoint, name = claimMark): Promise<Client> {
+export async function connectPostgres(endpoint: SecureEndpoint, name = claimMark): Promise<Client> {
   const { Client } = (await import('pg')).default;
   const client = new Client(settingsOf(endpoint, name));
   // A broken connection shows in the query that is under way, or in the next one.
   client.on('error', () => {});
-  await client.connect();
+  await client.connect().catch((error: unknown) => {
+    // The driver leaves the socket open when it has no password to offer.
+    client.connection.stream.destroy();
+    throw error;
+  });
   return client;
 }
 

@@ -16,7 +16,7 @@ interface Prepared {
 }
 
 /** A session that waits for a lock. */
-interface Waiter {
+export interface Waiter {
   readonly pid: number;
   readonly name: string;
   readonly statement: string;
@@ -31,15 +31,13 @@ interface Waiter {
 }
 
 /**
- * All in one query. Prepared transactions have no process: `pg_blocking_pids` tells of one as 0, and which one it is, is
+ * The common table expression `waiters`, over `locks`, `sessions` and `gids` of {@link lockViews}.
+ * Prepared transactions have no process: `pg_blocking_pids` tells of one as 0, and which one it is, is
  * found by its locks, which are those of the virtual transaction that has locked its own number. Whoever waits for a row waits for the transaction that has changed it, and keeps a lock on the row's
  * place meanwhile, so that others wait behind.
  * Sources: https://www.postgresql.org/docs/current/view-pg-locks.html, src/backend/access/heap/README.tuplock
  */
-const query = `
-WITH locks AS MATERIALIZED (SELECT *, to_jsonb(l)->>'waitstart' AS since FROM pg_locks l),
-sessions AS MATERIALIZED (SELECT * FROM pg_stat_activity WHERE datname = current_database()),
-gids AS MATERIALIZED (SELECT * FROM pg_prepared_xacts WHERE database = current_database()),
+export const waitersView = `
 waiters AS (
   SELECT w.pid, s.application_name AS name, left(s.query, 200) AS statement, w.locktype AS kind, w.mode,
     1e9 * extract(epoch FROM clock_timestamp() - coalesce(w.since::timestamptz, s.query_start)) AS age,
@@ -65,12 +63,24 @@ waiters AS (
       AND relation IN (SELECT c.oid FROM pg_class c WHERE c.relkind IN ('r', 'p') AND c.relnamespace <> 'pg_catalog'::regnamespace)
     HAVING count(*) = 1
   ) changed ON w.locktype = 'transactionid'
-  WHERE NOT w.granted AND s.application_name NOT LIKE $2
-)
+  WHERE NOT w.granted
+)`;
+
+/** Common table expressions that read each system view once. `waitstart` is read through JSON because Postgres 13 lacks it. */
+export function lockViews(databases: 'current' | 'all'): string {
+  const filter = databases === 'current' ? '= current_database()' : 'IS NOT NULL';
+  return `
+locks AS MATERIALIZED (SELECT *, CASE WHEN NOT granted THEN to_jsonb(l)->>'waitstart' END AS since FROM pg_locks l),
+sessions AS MATERIALIZED (SELECT * FROM pg_stat_activity WHERE datname ${filter}),
+gids AS MATERIALIZED (SELECT * FROM pg_prepared_xacts WHERE database ${filter})`;
+}
+
+const query = `
+WITH ${lockViews('current')}, ${waitersView}
 SELECT pg_snapshot_xmax(pg_current_snapshot())::text AS next,
   (SELECT coalesce(jsonb_agg(jsonb_build_object('gid', gid, 'transaction', transaction::text,
      'age', 1e9 * extract(epoch FROM clock_timestamp() - prepared)) ORDER BY gid), '[]') FROM gids) AS prepared,
-  (SELECT coalesce(jsonb_agg(w ORDER BY pid), '[]') FROM waiters w) AS waiters,
+  (SELECT coalesce(jsonb_agg(w ORDER BY pid), '[]') FROM waiters w WHERE name NOT LIKE $2) AS waiters,
   (SELECT coalesce(jsonb_object_agg(x, pg_xact_status(x::xid8)), '{}') FROM unnest($1::text[]) x) AS ended`;
 
 interface Answer {

@@ -2,6 +2,7 @@
 import type { Redis } from 'ioredis';
 import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
+import { type SecureEndpoint, tlsOptions } from '../socket.ts';
 
 /** How long one command of ours may take before it counts as not answered, ms. */
 const commandLimit = 2000;
@@ -12,7 +13,7 @@ const commandLimit = 2000;
  * @param patient commands wait for as long as the connection is there: for an observer, which outlasts a frozen server
  * @throws the socket's or the server's error ('ECONNREFUSED', 'WRONGPASS …')
  */
-export async function connectRedis(endpoint: Endpoint, patient = false): Promise<Redis> {
+export async function connectRedis(endpoint: SecureEndpoint, patient = false): Promise<Redis> {
   // From 'default': a bundled CommonJS package has no other export.
   const { Redis } = (await import('ioredis')).default as unknown as typeof import('ioredis');
   const redis = new Redis({
@@ -20,6 +21,7 @@ export async function connectRedis(endpoint: Endpoint, patient = false): Promise
     port: endpoint.port,
     username: endpoint.user,
     password: endpoint.password,
+    ...(endpoint.tls ? { tls: tlsOptions(endpoint.host, endpoint.tls) } : {}),
     lazyConnect: true,
     protocol: 2,
     retryStrategy: null,
@@ -30,6 +32,8 @@ export async function connectRedis(endpoint: Endpoint, patient = false): Promise
     enableReadyCheck: false,
     maxRetriesPerRequest: 0,
     disableClientInfo: true,
+    // The default keeps the process alive for two seconds after a failed connection.
+    disconnectTimeout: 200,
   });
   let failed: Error | undefined;
   // Without a listener ioredis prints; the error itself is more telling than 'Connection is closed.'
@@ -41,6 +45,8 @@ export async function connectRedis(endpoint: Endpoint, patient = false): Promise
     await within(2 * commandLimit, answered, () => new NoAnswer());
     return redis;
   } catch (error) {
+    // A restricted account is logged in even though it may not PING.
+    if (!failed && error instanceof Error && error.message.startsWith('NOPERM')) return redis;
     redis.disconnect();
     throw failed ?? error;
   }

@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
+import { openSocket, type SecureEndpoint } from '../socket.ts';
 
 export interface NodeStat {
   /** Session that an ephemeral node belongs to; zeros for a persistent one. */
@@ -12,6 +13,13 @@ export interface NodeStat {
   /** Transaction that created the node: the order in which nodes came. */
   readonly czxid: Buffer;
   readonly version: number;
+}
+
+export interface FullNodeStat extends NodeStat {
+  /** Creation time in milliseconds since the epoch. */
+  readonly ctime: Buffer;
+  readonly dataLength: number;
+  readonly numChildren: number;
 }
 
 /** What a watch that was set by `children` or `data` tells, once. */
@@ -31,7 +39,27 @@ interface RawClient {
   setData(path: string, data: Buffer, version: number, done: Done<[NodeStat]>): void;
   getChildren(path: string, watcher: Watcher | undefined, done: Done<[string[]]>): void;
   getData(path: string, watcher: Watcher | undefined, done: Done<[Buffer | undefined, NodeStat]>): void;
-  readonly connectionManager: { socket?: Socket; connect(): void; connectTimeoutHandler?: NodeJS.Timeout };
+  exists(path: string, done: Done<[FullNodeStat | null]>): void;
+  addAuthInfo(scheme: string, auth: Buffer): void;
+  readonly connectionManager: ConnectionManager;
+}
+
+interface ConnectionManager {
+  socket?: Socket;
+  connectTimeoutHandler?: NodeJS.Timeout;
+  connect(): void;
+  setState(state: number): void;
+  onSocketConnected(): void;
+  onSocketData(chunk: Buffer): void;
+  onSocketDrain(): void;
+  onSocketClosed(): void;
+}
+
+const connectingState = 1;
+const clientOptions = { sessionTimeout: 10_000, spinDelay: 50, retries: 0 };
+
+async function loadModule(): Promise<RawModule> {
+  return ((await import('node-zookeeper-client' as string)) as { default: RawModule }).default;
 }
 
 interface RawModule {
@@ -44,6 +72,8 @@ export class ZooKeeperSession {
   readonly #client: RawClient;
   readonly #module: RawModule;
   readonly #limit: number;
+  /** Why the connection of {@link openOnce} ended. */
+  #failure: Error | undefined;
 
   private constructor(module: RawModule, client: RawClient, limit: number) {
     this.#module = module;
@@ -53,13 +83,9 @@ export class ZooKeeperSession {
 
   /** Connects within `limit` ms, or ends all it has begun and throws. */
   static async open(endpoint: Endpoint, limit = 4000): Promise<ZooKeeperSession> {
-    const module = ((await import('node-zookeeper-client' as string)) as { default: RawModule }).default;
+    const module = await loadModule();
     const host = endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host;
-    const client = module.createClient(`${host}:${endpoint.port}`, {
-      sessionTimeout: 10_000,
-      spinDelay: 50,
-      retries: 0,
-    });
+    const client = module.createClient(`${host}:${endpoint.port}`, clientOptions);
     const session = new ZooKeeperSession(module, client, limit);
     const connected = new Promise<void>((resolve) => client.once('connected', resolve));
     client.connect();
@@ -70,6 +96,54 @@ export class ZooKeeperSession {
       session.#destroy();
       throw error;
     }
+  }
+
+  /**
+   * Opens a session that never reconnects, with digest authentication and `database` as its chroot. The socket is opened
+   * here because the library supports neither TLS nor IPv6, and discards socket errors.
+   * @throws the socket's error
+   */
+  static async openOnce(endpoint: SecureEndpoint, limit = 4000): Promise<ZooKeeperSession> {
+    const module = await loadModule();
+    const client = module.createClient(`unused${endpoint.database ?? ''}`, clientOptions);
+    const session = new ZooKeeperSession(module, client, limit);
+    if (endpoint.user) client.addAuthInfo('digest', Buffer.from(`${endpoint.user}:${endpoint.password ?? ''}`));
+    const { promise: connected, resolve, reject } = Promise.withResolvers<void>();
+    client.once('connected', resolve);
+    const manager = client.connectionManager;
+    manager.connect = () => {};
+    manager.setState(connectingState);
+    const socket = openSocket(endpoint, () => manager.onSocketConnected());
+    manager.socket = socket;
+    socket.on('drain', () => manager.onSocketDrain());
+    socket.on('data', (chunk: Buffer) => {
+      try {
+        manager.onSocketData(chunk);
+      } catch (error) {
+        // The library throws on other protocols and on error codes that it does not know.
+        socket.destroy(error as Error);
+      }
+    });
+    socket.on('error', (error: Error) => {
+      session.#failure ??= error;
+    });
+    socket.on('close', () => {
+      session.#failure ??= new Error('Connection closed');
+      reject(session.#failure);
+      manager.onSocketClosed();
+    });
+    try {
+      await within(limit, connected, () => new NoAnswer());
+      return session;
+    } catch (error) {
+      session.#destroy();
+      throw error;
+    }
+  }
+
+  /** Null when the node does not exist. */
+  stat(path: string): Promise<FullNodeStat | null> {
+    return this.#ask((done: Done<[FullNodeStat | null]>) => this.#client.exists(path, done));
   }
 
   /** Calls the listener once when the connection breaks, whether or not the session lives on. */
@@ -87,8 +161,8 @@ export class ZooKeeperSession {
     await this.#ask((done: Done<[NodeStat]>) => this.#client.setData(path, Buffer.from(data), -1, done));
   }
 
-  remove(path: string): Promise<void> {
-    return this.#ask((done: Done<[]>) => this.#client.remove(path, -1, done)) as Promise<never>;
+  remove(path: string, version = -1): Promise<void> {
+    return this.#ask((done: Done<[]>) => this.#client.remove(path, version, done)) as Promise<never>;
   }
 
   /** @throws an error named 'NO_NODE' where there is none, as does `data` */
@@ -106,6 +180,7 @@ export class ZooKeeperSession {
 
   /** Ends the session at the server, within 500 ms; whatever happens, nothing of it remains here. */
   async close(): Promise<void> {
+    if (this.#failure) return;
     const closed = new Promise<void>((resolve) => this.#client.once('disconnected', resolve));
     this.#client.close();
     await within(500, closed, () => new NoAnswer()).catch(() => {});
@@ -121,9 +196,10 @@ export class ZooKeeperSession {
   }
 
   #ask<T>(call: (done: (error: Exception | null, result?: T) => void) => void): Promise<T> {
+    if (this.#failure) return Promise.reject(this.#failure);
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     call((error, result) => (error ? reject(error) : resolve(result as T)));
-    return within(this.#limit, promise, () => new NoAnswer());
+    return within(this.#limit, promise, () => this.#failure ?? new NoAnswer());
   }
 }
 

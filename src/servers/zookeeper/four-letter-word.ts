@@ -1,8 +1,7 @@
 /** ZooKeeper's four-letter words: one question, one answer, one connection. Source: ZooKeeper Administrator's Guide. */
 
-import { createConnection } from 'node:net';
 import { NoAnswer } from '../limit.ts';
-import type { Endpoint } from '../service.ts';
+import { openSocket, type SecureEndpoint } from '../socket.ts';
 
 /**
  * Asks with a four-letter word. ZooKeeper accepts connections before it serves, and a session begun then can hang, so
@@ -10,13 +9,12 @@ import type { Endpoint } from '../service.ts';
  * @param limit ms
  * @throws when nothing is answered within the limit
  */
-export function fourLetterWord(endpoint: Endpoint, word: string, limit = 500): Promise<string> {
+export function fourLetterWord(endpoint: SecureEndpoint, word: string, limit = 500): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
-  const socket = createConnection({ host: endpoint.host, port: endpoint.port });
+  const socket = openSocket(endpoint, () => socket.write(word));
   const timer = setTimeout(() => socket.destroy(new NoAnswer()), limit);
   let answer = '';
   socket.setEncoding('utf8');
-  socket.on('connect', () => socket.write(word));
   socket.on('data', (chunk: string) => {
     answer += chunk;
   });

@@ -1,0 +1,103 @@
+/** Opens a sampler on the first of a server's hosts that accepts it. */
+import type { HumanError } from '../../protocol/errors.ts';
+import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import { factsOf } from '../../protocol/servers.ts';
+import { openMariaDbSampler } from '../../servers/mariadb/sampler.ts';
+import { openPostgresSampler } from '../../servers/postgres/sampler.ts';
+import { openRedisSampler } from '../../servers/redis/sampler.ts';
+import type { OpenSampler, Sampler, SamplerOptions } from '../../servers/sampler.ts';
+import { openSocket, type SecureEndpoint } from '../../servers/socket.ts';
+import { openZooKeeperSampler } from '../../servers/zookeeper/sampler.ts';
+import { explain, type Failure, failureOf } from './errors.ts';
+
+const openers: Record<InspectedKind, OpenSampler> = {
+  redis: openRedisSampler,
+  zookeeper: openZooKeeperSampler,
+  postgres: openPostgresSampler,
+  mariadb: openMariaDbSampler,
+};
+const probeMs = 2000;
+
+export interface Target {
+  readonly kind: InspectedKind;
+  /** Called before each connection attempt, because a restarted server may have moved. */
+  endpoints(): readonly SecureEndpoint[];
+  /** Connect without TLS if the server does not offer it. */
+  readonly tlsOptional?: boolean;
+}
+
+export interface Connected {
+  readonly sampler: Sampler;
+  readonly endpoint: SecureEndpoint;
+}
+
+/** Finds out whether a port speaks TLS. It sends nothing but a handshake. */
+function probe({ host, port }: SecureEndpoint): Promise<'unreachable' | 'plain' | 'tls'> {
+  return new Promise((resolve) => {
+    let result: 'unreachable' | 'plain' | 'tls' = 'unreachable';
+    const socket = openSocket({ host, port, tls: { verify: 'nothing' } }, () => {
+      result = 'tls';
+      socket.destroy();
+    });
+    const timer = setTimeout(() => socket.destroy(), probeMs);
+    socket.on('connect', () => {
+      result = 'plain';
+    });
+    socket.on('error', (error: Error) => {
+      if (/ alert /.test(error.message)) result = 'tls';
+    });
+    socket.on('close', () => {
+      clearTimeout(timer);
+      resolve(result);
+    });
+  });
+}
+
+/** Redis and ZooKeeper do not negotiate TLS, so a mismatch shows only as a closed or silent connection. */
+async function diagnose(kind: InspectedKind, endpoint: SecureEndpoint, error: unknown): Promise<Failure> {
+  const failure = failureOf(error);
+  if (factsOf[kind].database || !['closed', 'silent', 'other'].includes(failure)) return failure;
+  const port = await probe(endpoint);
+  if (!endpoint.tls) return port === 'tls' ? 'tlsRequired' : failure;
+  if (port === 'plain') return 'tlsUnavailable';
+  return port === 'tls' && failure === 'closed' ? 'clientCertificate' : failure;
+}
+
+async function openAt(
+  { kind, tlsOptional }: Target,
+  endpoint: SecureEndpoint,
+  options: SamplerOptions,
+): Promise<Connected> {
+  try {
+    return { sampler: await openers[kind](endpoint, options), endpoint };
+  } catch (error) {
+    if (!tlsOptional || !['tlsUnavailable', 'hostRule'].includes(failureOf(error))) throw error;
+    const plain: SecureEndpoint = { ...endpoint, tls: false };
+    return { sampler: await openers[kind](plain, options), endpoint: plain };
+  }
+}
+
+/**
+ * @param unproven the settings have never worked, so a failure is examined for a TLS mismatch
+ * @throws HumanError for the most informative failure
+ */
+export async function connectSampler(
+  target: Target,
+  options: SamplerOptions,
+  unproven: boolean,
+  signal: AbortSignal,
+): Promise<Connected> {
+  const errors: HumanError[] = [];
+  for (const endpoint of target.endpoints()) {
+    try {
+      const connected = await openAt(target, endpoint, options);
+      if (!signal.aborted) return connected;
+      await connected.sampler.close();
+    } catch (error) {
+      const failure = unproven && !signal.aborted ? await diagnose(target.kind, endpoint, error) : failureOf(error);
+      errors.push(explain(target.kind, endpoint, error, failure));
+    }
+    signal.throwIfAborted();
+  }
+  throw errors.find(({ code }) => code !== 'unreachable') ?? errors[0];
+}

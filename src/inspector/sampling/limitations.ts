@@ -1,0 +1,84 @@
+/** What sampling cannot reveal about an attached server, whatever the account's privileges. */
+import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import { text } from '../../protocol/text.ts';
+import type { Limitation } from '../../servers/sampler.ts';
+
+const byKind: Record<InspectedKind, readonly Limitation[]> = {
+  redis: [
+    {
+      code: 'token-only',
+      text: text(
+        "Redis stores only a holder's token, not which client took the lock or when.",
+        'Redis 只保存持有者的令牌，不记录加锁的客户端和时间。',
+      ),
+    },
+    {
+      code: 'no-waiters',
+      text: text(
+        'Clients that retry a Redis lock are invisible. Only Redisson waiters can be inferred, from their subscriptions.',
+        '看不到正在重试加锁的 Redis 客户端，只能根据订阅推断 Redisson 的等待者。',
+      ),
+    },
+    {
+      code: 'by-name',
+      text: text(
+        'Except for Redisson locks, a key is examined only if its name suggests a lock. Add a lock key pattern for other names.',
+        '除 Redisson 锁外，只检查名称像锁的键。其他名称请添加锁键匹配模式。',
+      ),
+    },
+  ],
+  zookeeper: [
+    {
+      code: 'token-only',
+      text: text(
+        'Holders and waiters are known only by their session ID and node.',
+        '只能通过会话 ID 和节点识别持有者与等待者。',
+      ),
+    },
+  ],
+  postgres: [
+    {
+      code: 'latest-statement',
+      text: text(
+        'Each sample shows only the latest statement of a transaction.',
+        '每次采样只能看到事务最近的一条语句。',
+      ),
+    },
+  ],
+  mariadb: [
+    {
+      code: 'latest-statement',
+      text: text(
+        'MariaDB shows a statement only while it runs, and names blockers only for InnoDB locks.',
+        'MariaDB 只显示正在执行的语句，并且只报告 InnoDB 锁的阻塞者。',
+      ),
+    },
+  ],
+};
+
+export function attachLimitations(kind: InspectedKind, intervalMs: number): Limitation[] {
+  const sampling = text(
+    `The server is sampled at most every ${intervalMs} ms. Locks and transactions that begin and end between samples are missed.`,
+    `最快每 ${intervalMs} 毫秒采样一次，在两次采样之间开始并结束的锁和事务不会显示。`,
+  );
+  return [{ code: 'sampling', text: sampling }, ...byKind[kind]];
+}
+
+export function incompleteScan(limitMs: number): Limitation {
+  const seconds = limitMs / 1000;
+  return {
+    code: 'incomplete-scan',
+    text: text(
+      `The scan did not finish within ${seconds} s, so locks may be missing. Run without --once to scan the whole server.`,
+      `扫描未能在 ${seconds} 秒内完成，可能遗漏部分锁。去掉 --once 可扫描整台服务器。`,
+    ),
+  };
+}
+
+export const unverifiedServer: Limitation = {
+  code: 'tls-unverified',
+  text: text(
+    "The server's identity is not verified. Set sslmode=verify-full in the URL to require TLS with a trusted certificate.",
+    '未验证服务器身份。在 URL 中设置 sslmode=verify-full 可强制使用 TLS 并校验证书。',
+  ),
+};

@@ -1,0 +1,37 @@
+/** Matches XA branches with InnoDB transactions. MariaDB lists both, but does not say which belongs to which. */
+
+/** The IDs of the prepared transactions in the output of SHOW ENGINE INNODB STATUS. */
+export function preparedTransactionIds(status: string): string[] {
+  return Array.from(status.matchAll(/^---TRANSACTION (\d+), ACTIVE \(PREPARED\)/gm), ([, id = '']) => id);
+}
+
+export class BranchMatcher {
+  /** Branch IDs by transaction ID. */
+  readonly #matched = new Map<string, string>();
+  #unmatchedBranches: readonly string[] = [];
+  #transactions: readonly string[] = [];
+
+  /** A branch and a transaction are matched when each is the only one without a match. */
+  update(branches: readonly string[], transactions: readonly string[]): void {
+    for (const [transaction, branch] of this.#matched) {
+      if (!branches.includes(branch) || !transactions.includes(transaction)) this.#matched.delete(transaction);
+    }
+    const taken = new Set(this.#matched.values());
+    this.#transactions = transactions;
+    this.#unmatchedBranches = branches.filter((branch) => !taken.has(branch));
+    const [branch, otherBranch] = this.#unmatchedBranches;
+    const [transaction, otherTransaction] = transactions.filter((id) => !this.#matched.has(id));
+    if (branch && transaction && !otherBranch && !otherTransaction) this.#matched.set(transaction, branch);
+  }
+
+  branchOf(transaction: string): string | undefined {
+    return this.#matched.get(transaction);
+  }
+
+  /** The branches that a transaction may belong to; none if it is not prepared. */
+  candidates(transaction: string): readonly string[] {
+    const branch = this.branchOf(transaction);
+    if (branch) return [branch];
+    return this.#transactions.includes(transaction) ? this.#unmatchedBranches : [];
+  }
+}

@@ -1,0 +1,191 @@
+/** Samples the InnoDB transactions, lock waits and prepared XA branches of a MariaDB. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Connection } from 'mysql2/promise';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import type { SampledPrepared, SampledSession, SqlSample } from '../sample.ts';
+import { type Limitation, maxStatementLength, type Sampler } from '../sampler.ts';
+import type { SecureEndpoint } from '../socket.ts';
+import { preparedBranches } from './branches.ts';
+import { connectMariaDb, disconnect, rowsOf } from './connection.ts';
+import { BranchMatcher, preparedTransactionIds } from './sampler-xa.ts';
+import { renewal, tableName, type Waiting, waitsQuery } from './waits.ts';
+
+interface Thread {
+  readonly pid: number;
+  readonly user: string;
+  readonly command: string;
+  readonly state: string | null;
+  readonly statement: string | null;
+  readonly age: number;
+}
+
+interface Transaction {
+  readonly id: string;
+  readonly pid: number;
+  readonly state: string;
+  readonly age: number;
+}
+
+const threadsQuery = `
+SELECT id AS pid, user, command, state, LEFT(info, ${maxStatementLength}) AS statement, time_ms * 1e6 AS age
+FROM information_schema.processlist WHERE id <> CONNECTION_ID() ORDER BY id`;
+
+/** InnoDB reports whole seconds in the system's time zone, whatever the session's is. */
+const transactionsQuery = `
+SELECT CAST(trx_id AS CHAR) AS id, trx_mysql_thread_id AS pid, trx_state AS state,
+  GREATEST(0, TIMESTAMPDIFF(MICROSECOND, trx_started, CONVERT_TZ(UTC_TIMESTAMP(6), '+00:00', 'SYSTEM'))) * 1e3 AS age
+FROM information_schema.innodb_trx`;
+
+function isRunning({ command }: Thread): boolean {
+  return ['Query', 'Execute', 'Bulk_execute'].includes(command);
+}
+
+/** InnoDB lists only the locks that something waits for. */
+function contendedTables(waits: readonly Waiting[], holder: Transaction | undefined): string[] {
+  const blocked = waits.filter((wait) => wait.blockingTransaction === holder?.id && wait.blocker === holder.pid);
+  return [...new Set(blocked.map(({ table }) => tableName(table)))];
+}
+
+class MariaDbSampler implements Sampler {
+  version = '';
+  readonly #client: Connection;
+  readonly #matcher = new BranchMatcher();
+  #account = '';
+  #privileged = true;
+  /** Starts at the time of connection, since a previous sampler may have read InnoDB's cache just before. */
+  #innoDbReadAt = performance.now();
+
+  constructor(client: Connection) {
+    this.#client = client;
+  }
+
+  async prepare(): Promise<void> {
+    if (!this.version) await this.#identify();
+    // Reading sooner would keep InnoDB from ever refreshing its cache.
+    const left = this.#innoDbReadAt + renewal - performance.now();
+    if (left > 0) await delay(left);
+  }
+
+  async read(): Promise<SqlSample> {
+    const client = this.#client;
+    const transactions = await this.#transactions();
+    const waits = transactions.some(({ state }) => state === 'LOCK WAIT')
+      ? await rowsOf<Waiting>(client, waitsQuery)
+      : [];
+    this.#innoDbReadAt = performance.now();
+    const threads = await rowsOf<Thread>(client, threadsQuery);
+    const branches = (await preparedBranches(client)).map(({ id }) => id);
+    const [engine] =
+      branches.length > 0 && this.#privileged
+        ? await rowsOf<{ Status: string }>(client, 'SHOW ENGINE INNODB STATUS')
+        : [];
+    this.#matcher.update(branches, preparedTransactionIds(engine?.Status ?? ''));
+
+    const byThread = new Map(transactions.map((transaction) => [transaction.pid, transaction]));
+    const sessions = threads.flatMap((thread): SampledSession[] => {
+      const transaction = byThread.get(thread.pid);
+      const running = isRunning(thread);
+      // A session whose transaction is prepared is reported as that branch instead.
+      if (transaction ? this.#matcher.candidates(transaction.id).length > 0 : !running) return [];
+      const wait = running && this.#waitOf(thread, waits, branches.length > 1);
+      const session: SampledSession = {
+        id: String(thread.pid),
+        name: thread.user,
+        state: thread.command === 'Sleep' ? 'idle-in-transaction' : 'active',
+        statement: thread.statement ?? '',
+        transactionAge: transaction?.age,
+        stateAge: thread.age,
+        tables: contendedTables(waits, transaction),
+      };
+      return [wait ? { ...session, wait } : session];
+    });
+    const prepared = branches.map((gid): SampledPrepared => {
+      const transaction = transactions.find(({ id }) => this.#matcher.branchOf(id) === gid);
+      const thread = threads.find(({ pid }) => pid === transaction?.pid);
+      const tables = contendedTables(waits, transaction);
+      // The server does not record when a branch was prepared; its session's idle time is the closest measure.
+      return thread
+        ? { gid, tables, age: thread.age, session: String(thread.pid) }
+        : { gid, tables, age: transaction?.age };
+    });
+    return { kind: 'sql', sessions, prepared, advisoryLocks: [] };
+  }
+
+  limitations(): Limitation[] {
+    if (this.#privileged) return [];
+    const grant = `GRANT PROCESS ON *.* TO ${this.#account};`;
+    const message = text(
+      `This account cannot see open transactions or lock waits. Attach again after an administrator has run: ${grant}`,
+      `该账号看不到进行中的事务和锁等待。请让管理员执行以下语句，然后重新连接：${grant}`,
+    );
+    return [{ code: 'partial-privileges', text: message }];
+  }
+
+  close(): Promise<void> {
+    return disconnect(this.#client);
+  }
+
+  async #identify(): Promise<void> {
+    const [row] = await rowsOf<{ version: string; account: string }>(
+      this.#client,
+      'SELECT VERSION() AS version, CURRENT_USER() AS account',
+    );
+    const { version = '', account = '' } = row ?? {};
+    this.version = version.split('-')[0] ?? '';
+    this.#account = account
+      .split(/@(?=[^@]*$)/)
+      .map((part) => this.#client.escape(part))
+      .join('@');
+    if (/mariadb/i.test(version)) return;
+    throw new HumanError(
+      'unsupported-server',
+      text(
+        `This server is MySQL ${this.version}, whose lock tables the Inspector cannot read.`,
+        `该服务器是 MySQL ${this.version}，检查器无法读取它的锁信息表。`,
+      ),
+      text(
+        'Attach to a MariaDB server, or query sys.innodb_lock_waits on this one.',
+        '请连接 MariaDB 服务器，或直接在该服务器上查询 sys.innodb_lock_waits。',
+      ),
+    );
+  }
+
+  async #transactions(): Promise<Transaction[]> {
+    // A new global privilege applies only to later connections, so retrying on this one is pointless.
+    if (!this.#privileged) return [];
+    try {
+      return await rowsOf<Transaction>(this.#client, transactionsQuery);
+    } catch (error) {
+      if ((error as { code?: string }).code !== 'ER_SPECIFIC_ACCESS_DENIED_ERROR') throw error;
+      this.#privileged = false;
+      return [];
+    }
+  }
+
+  #waitOf({ pid, state, age }: Thread, waits: readonly Waiting[], inferred: boolean): SampledSession['wait'] {
+    const own = waits.filter((wait) => wait.pid === pid);
+    const [first] = own;
+    if (!first) {
+      const name = /^(?:Waiting for (?=.* lock$)|(?=User lock$))(.*)/.exec(state ?? '')?.[1];
+      return name ? { type: 'other', name, age, blockers: [] } : undefined;
+    }
+    const gids = new Set<string>();
+    const sessions = new Set<string>();
+    for (const { blocker, blockingTransaction } of own) {
+      const branches = this.#matcher.candidates(blockingTransaction);
+      for (const gid of branches) gids.add(gid);
+      if (branches.length === 0 && blocker !== 0) sessions.add(String(blocker));
+    }
+    return {
+      type: first.type === 'TABLE' ? 'table' : 'row',
+      name: tableName(first.table),
+      age,
+      blockers: [...[...sessions].map((session) => ({ session })), ...[...gids].map((gid) => ({ gid, inferred }))],
+    };
+  }
+}
+
+export async function openMariaDbSampler(endpoint: SecureEndpoint): Promise<Sampler> {
+  return new MariaDbSampler(await connectMariaDb(endpoint));
+}

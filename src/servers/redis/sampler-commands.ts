@@ -1,0 +1,89 @@
+/** The only commands that the Redis sampler sends, and a record of those that the server refuses. */
+import type { Redis } from 'ioredis';
+
+/** Named as in ACL rules. */
+const readCommands = [
+  'select',
+  'info',
+  'dbsize',
+  'scan',
+  'type',
+  'pttl',
+  'getrange',
+  'hlen',
+  'hkeys',
+  'hstrlen',
+  'hgetall',
+  'zcard',
+  'zrange',
+  'memory|usage',
+  'pubsub|numsub',
+] as const;
+type Command = (typeof readCommands)[number];
+type Argument = string | number | Buffer;
+
+/** The ACL rules that the sampler needs. */
+export const samplerAcl: readonly string[] = ['~*', '+ping', ...readCommands.map((command) => `+${command}`)];
+
+/** The command with which an administrator grants these rules. */
+export function aclCommand(user = 'default', rules: readonly string[] = samplerAcl): string {
+  return `ACL SETUSER ${user} ${rules.join(' ')}`;
+}
+
+/** A refused command is not sent again for this long, so that it does not flood the server's ACL log. */
+const retryRefusedMs = 5000;
+/** Refusals older than this are no longer reported. */
+const forgetRefusedMs = 300_000;
+
+export class ReadCommands {
+  readonly #redis: Redis;
+  /** When the lack of each ACL rule was last noticed. */
+  readonly #refused = new Map<string, number>();
+  #database = 0;
+
+  constructor(redis: Redis) {
+    this.#redis = redis;
+  }
+
+  get missingRules(): string[] {
+    return samplerAcl.filter((rule) => this.#refusedWithin(rule, forgetRefusedMs));
+  }
+
+  async select(database: number): Promise<void> {
+    if (database !== this.#database) await this.send('select', database);
+    this.#database = database;
+  }
+
+  /** Commands of the same tick leave in one write. Strings in the reply are Buffers. */
+  send<Reply>(command: Command, ...args: Argument[]): Promise<Reply> {
+    const { stream } = this.#redis;
+    if (!stream.writableCorked) {
+      stream.cork();
+      process.nextTick(() => stream.uncork());
+    }
+    const [name = '', ...subcommand] = command.split('|');
+    return this.#redis.callBuffer(name, ...subcommand, ...args) as Promise<Reply>;
+  }
+
+  /** Like `send`, but undefined if the command is refused, or the key has changed its type or moved to another node. */
+  async attempt<Reply>(command: Command, ...args: Argument[]): Promise<Reply | undefined> {
+    const rule = `+${command}`;
+    if (this.#refusedWithin(rule, retryRefusedMs)) return undefined;
+    try {
+      const reply = await this.send<Reply>(command, ...args);
+      this.#refused.delete(rule);
+      return reply;
+    } catch (error) {
+      const message = error instanceof Error ? error.message : '';
+      if (/^NOPERM.* to access /.test(message)) this.#refused.set('~*', performance.now());
+      else if (/^(NOPERM|ERR unknown)/i.test(message)) this.#refused.set(rule, performance.now());
+      else if (!/^(WRONGTYPE|MOVED|ASK)/.test(message)) throw error;
+      return undefined;
+    }
+  }
+
+  #refusedWithin(rule: string, ms: number): boolean {
+    const at = this.#refused.get(rule);
+    return at !== undefined && performance.now() - at < ms;
+  }
+}

@@ -1,0 +1,60 @@
+/** Reads one Redis key without ever transferring a large value. */
+import type { RedisEntry } from '../sample.ts';
+import type { ReadCommands } from './sampler-commands.ts';
+
+const maxValueBytes = 256;
+const maxFields = 256;
+
+type Content = Omit<RedisEntry, 'database' | 'key'>;
+const absent: Content = { type: 'none', ttlMs: null };
+
+/** Redisson puts the name in a cluster hash tag, unless it already has one. */
+function unlockChannel(key: string): string {
+  return `redisson_lock__channel:${key.includes('{') ? key : `{${key}}`}`;
+}
+
+/** The approximate size of a hash or sorted set in bytes: 0 if it is gone, undefined if it has too many fields to measure. */
+async function sizeOf(commands: ReadCommands, key: Buffer, type: string): Promise<number | undefined> {
+  const length = await commands.attempt<number>(type === 'hash' ? 'hlen' : 'zcard', key);
+  if (length === undefined || length > maxFields) return undefined;
+  const bytes = await commands.attempt<number | null>('memory|usage', key, 'SAMPLES', maxFields);
+  if (bytes !== undefined) return bytes ?? 0;
+  // Some hosted services disable MEMORY.
+  const fields = type === 'hash' ? await commands.attempt<Buffer[]>('hkeys', key) : undefined;
+  if (!fields) return undefined;
+  const sizes = await Promise.all(fields.map((field) => commands.attempt<number>('hstrlen', key, field)));
+  return sizes.reduce<number>((sum, size) => sum + (size ?? Number.POSITIVE_INFINITY), 0);
+}
+
+async function readFields(commands: ReadCommands, key: Buffer, type: string): Promise<RedisEntry['fields']> {
+  const reply = await (type === 'hash'
+    ? commands.attempt<Record<string, Buffer>>('hgetall', key).then((hash) => hash && Object.entries(hash).flat())
+    : commands.attempt<Buffer[]>('zrange', key, 0, maxFields - 1, 'WITHSCORES'));
+  const pairs = reply?.flatMap((name, i) => (i % 2 === 0 ? [[String(name), String(reply[i + 1])] as const] : []));
+  return pairs && Object.fromEntries(pairs);
+}
+
+/** @param maxBytes the fields of a larger hash or sorted set are left out */
+export async function readEntry(commands: ReadCommands, key: Buffer, maxBytes: number): Promise<Content> {
+  const type = String((await commands.attempt<Buffer>('type', key)) ?? 'none');
+  const size = type === 'hash' || type === 'zset' ? await sizeOf(commands, key, type) : undefined;
+  if (type === 'none' || size === 0) return absent;
+  const small = size !== undefined && size <= maxBytes;
+  // Sent together, so that the expiry belongs to the same holder as the content.
+  const [value, fields, ttl, channel] = await Promise.all([
+    type === 'string' ? commands.attempt<Buffer>('getrange', key, 0, maxValueBytes - 1) : undefined,
+    small ? readFields(commands, key, type) : undefined,
+    commands.attempt<number>('pttl', key),
+    small && type === 'hash'
+      ? commands.attempt<[Buffer, number]>('pubsub|numsub', unlockChannel(String(key)))
+      : undefined,
+  ]);
+  if (ttl === undefined || ttl === -2) return absent;
+  return {
+    type,
+    ttlMs: ttl < 0 ? null : ttl,
+    ...(value ? { value: String(value) } : {}),
+    ...(fields ? { fields } : {}),
+    ...(channel ? { subscribers: channel[1] } : {}),
+  };
+}

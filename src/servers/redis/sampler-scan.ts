@@ -1,0 +1,67 @@
+/** An endless SCAN of one database that advances by a limited amount in each sample. */
+import type { ReadCommands } from './sampler-commands.ts';
+
+const keysPerSecond = 10_000;
+/** One SCAN of this size occupies the server for well under a millisecond. */
+const pageSize = 250;
+/** Each match costs several more commands, so a step ends early once it has this many. */
+const maxMatches = 200;
+
+export class KeyScan {
+  readonly #filter: readonly string[];
+  readonly #wanted: (key: string) => boolean;
+  readonly #intervalMs: number;
+  #cursor = '0';
+  #pass = { started: 0, visited: 0, steps: 0 };
+  #previous: { readonly ms: number; readonly steps: number } | undefined;
+
+  /** @param filter further arguments of SCAN */
+  constructor(filter: readonly string[], wanted: (key: string) => boolean, intervalMs: number) {
+    this.#filter = filter;
+    this.#wanted = wanted;
+    this.#intervalMs = intervalMs;
+  }
+
+  get inFirstPass(): boolean {
+    return this.#previous === undefined;
+  }
+
+  async step(commands: ReadCommands): Promise<Buffer[]> {
+    if (this.#cursor === '0') this.#pass = { started: performance.now(), visited: 0, steps: 0 };
+    const pass = this.#pass;
+    pass.steps += 1;
+    const until = pass.visited + (keysPerSecond * this.#intervalMs) / 1000;
+    // On a slow network the round trips must not delay the tracked keys.
+    const deadline = performance.now() + this.#intervalMs / 2;
+    const matches: Buffer[] = [];
+    do {
+      const [cursor, keys] = await commands.send<[Buffer, Buffer[]]>(
+        'scan',
+        this.#cursor,
+        'COUNT',
+        pageSize,
+        ...this.#filter,
+      );
+      this.#cursor = String(cursor);
+      pass.visited += pageSize;
+      matches.push(...keys.filter((key) => this.#wanted(key.toString())));
+    } while (
+      this.#cursor !== '0' &&
+      pass.visited < until &&
+      matches.length < maxMatches &&
+      performance.now() < deadline
+    );
+    if (this.#cursor === '0') this.#previous = { ms: this.#elapsedMs(), steps: pass.steps };
+    return matches;
+  }
+
+  /** How long a pass over `size` keys takes at the current pace; 0 if it fits into one sample. */
+  passMs(size: number): number {
+    if (this.#cursor === '0') return this.#previous && this.#previous.steps > 1 ? this.#previous.ms : 0;
+    return this.#elapsedMs() * Math.max(1, size / this.#pass.visited);
+  }
+
+  #elapsedMs(): number {
+    return performance.now() - this.#pass.started + this.#intervalMs;
+  }
+}

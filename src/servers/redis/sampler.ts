@@ -1,0 +1,165 @@
+/**
+ * Samples the tracked keys of a Redis, and looks for more with two scans: one for names that suggest a lock, and one for
+ * hashes, because a Redisson lock can have any name. They advance separately so that many hashes do not slow the first.
+ */
+import { isUtf8 } from 'node:buffer';
+import type { Redis } from 'ioredis';
+import { text } from '../../protocol/text.ts';
+import type { RedisEntry, RedisSample } from '../sample.ts';
+import { inBatches, type Limitation, type Sampler, type SamplerOptions } from '../sampler.ts';
+import type { SecureEndpoint } from '../socket.ts';
+import { isOlder } from '../versions.ts';
+import { connectRedis } from './connection.ts';
+import { aclCommand, ReadCommands } from './sampler-commands.ts';
+import { readEntry } from './sampler-entry.ts';
+import { KeyScan } from './sampler-scan.ts';
+
+/** Size limits for reading the fields of a probable lock, and of any other hash. */
+const maxLockBytes = 32_768;
+const maxOtherBytes = 2048;
+
+interface Database {
+  readonly byName: KeyScan;
+  readonly byType: KeyScan;
+  /** The bytes of names that are not UTF-8, such as those of Java's serializer. */
+  readonly binaryNames: Map<string, Buffer>;
+  found: readonly Buffer[];
+}
+
+class RedisSampler implements Sampler {
+  version = '';
+  readonly #redis: Redis;
+  readonly #commands: ReadCommands;
+  readonly #endpoint: SecureEndpoint;
+  readonly #options: SamplerOptions;
+  readonly #databases = new Map<number, Database>();
+  /** The number of keys in each database. */
+  #sizes = new Map<number, number>();
+  #isCluster = false;
+
+  constructor(redis: Redis, endpoint: SecureEndpoint, options: SamplerOptions) {
+    this.#redis = redis;
+    this.#commands = new ReadCommands(redis);
+    this.#endpoint = endpoint;
+    this.#options = options;
+  }
+
+  get inFirstPass(): boolean {
+    return [...this.#databases.values()].some(({ byName, byType }) => byName.inFirstPass || byType.inFirstPass);
+  }
+
+  async prepare(): Promise<void> {
+    const commands = this.#commands;
+    if (!this.version) {
+      const server = String((await commands.attempt('info', 'server')) ?? '');
+      this.version = /^redis_version:(\S+)/m.exec(server)?.[1] ?? '';
+      this.#isCluster = /^(redis|server)_mode:cluster/m.test(server);
+    }
+    const keyspace = await commands.attempt<Buffer>('info', 'keyspace');
+    const lines = [...String(keyspace ?? '').matchAll(/^db(\d+):keys=(\d+)/gm)];
+    this.#sizes = new Map(lines.map(([, index, keys]) => [Number(index), Number(keys)]));
+    const indexes = this.#options.mode === 'sandbox' ? [...this.#sizes.keys()] : [Number(this.#endpoint.database ?? 0)];
+    for (const index of this.#databases.keys()) if (!indexes.includes(index)) this.#databases.delete(index);
+    for (const index of indexes) {
+      await commands.select(index);
+      if (!keyspace) this.#sizes.set(index, (await commands.attempt<number>('dbsize')) ?? 0);
+      const database = this.#databases.get(index) ?? this.#newDatabase();
+      this.#databases.set(index, database);
+      database.found = (await Promise.all([database.byName.step(commands), database.byType.step(commands)])).flat();
+    }
+  }
+
+  async read(): Promise<RedisSample> {
+    const tracked = Map.groupBy(this.#options.scope.tracked(), ({ database }) => database);
+    const known: RedisEntry[] = [];
+    const candidates: RedisEntry[] = [];
+    for (const index of new Set([...tracked.keys(), ...this.#databases.keys()])) {
+      const names = new Set(tracked.get(index)?.map(({ key }) => key));
+      for (const entry of await this.#readDatabase(index, names)) {
+        if (names.has(entry.key)) known.push(entry);
+        else if (entry.type !== 'none') candidates.push(entry);
+      }
+    }
+    return { kind: 'redis', entries: [...known, ...candidates] };
+  }
+
+  limitations(): Limitation[] {
+    const limitations: Limitation[] = [];
+    const add = (code: string, en: string, zhCn: string): void => void limitations.push({ code, text: text(en, zhCn) });
+    const missing = this.#commands.missingRules;
+    if (missing.length > 0) {
+      const grant = aclCommand(this.#endpoint.user, missing);
+      add(
+        'partial-privileges',
+        `Redis refused some reads, so locks or their details may be missing. Ask an administrator to run: ${grant}`,
+        `Redis 拒绝了部分读取，锁或其详情可能不完整。请让管理员执行：${grant}`,
+      );
+    }
+    // In the sandbox, the proxy reports new locks without waiting for a scan.
+    if (this.#options.mode === 'sandbox') return limitations;
+    for (const [index, { byName, byType }] of this.#databases) {
+      const size = this.#sizes.get(index) ?? 0;
+      // One significant digit keeps the text from changing with every sample.
+      const [names = 0, hashes = 0] = [byName, byType].map((scan) =>
+        Math.max(1, Math.ceil(Number((scan.passMs(size) / 1000).toPrecision(1)))),
+      );
+      if (Math.max(names, hashes) > 2) {
+        add(
+          'slow-scan',
+          `This database is scanned gradually to keep the load low. One pass takes about ${names} s for keys named like locks and ${hashes} s for other Redisson locks. A lock held for less time may be missed.`,
+          `为降低负载，该数据库采用渐进式扫描：名称像锁的键扫描一轮约需 ${names} 秒，其他 Redisson 锁约需 ${hashes} 秒。持有时间更短的锁可能被漏掉。`,
+        );
+      }
+      const others = [...this.#sizes.keys()].filter((other) => other !== index);
+      if (others.length > 0) {
+        add(
+          'other-databases',
+          `Only database ${index} is inspected. Other databases with keys: ${others.join(', ')}. To inspect one, end the URL with its number, such as /${others[0]}.`,
+          `当前只检查 ${index} 号数据库。其他含有键的数据库：${others.join('、')}。如需检查，请在 URL 末尾写上编号，例如 /${others[0]}。`,
+        );
+      }
+    }
+    if (this.#isCluster) {
+      add(
+        'cluster-node',
+        'This Redis Cluster node shows only the keys that it owns. Attach to every primary to see all locks.',
+        '该 Redis Cluster 节点只显示自己负责的键。要查看全部锁，请连接每个主节点。',
+      );
+    }
+    return limitations;
+  }
+
+  async close(): Promise<void> {
+    this.#redis.disconnect();
+  }
+
+  #newDatabase(): Database {
+    const { scope, intervalMs } = this.#options;
+    const hashes = isOlder(this.version, '6') ? [] : ['TYPE', 'hash'];
+    return {
+      byName: new KeyScan([], (key) => ['declared', 'likely'].includes(scope.priority(key)), intervalMs),
+      byType: new KeyScan(hashes, (key) => scope.priority(key) === 'possible', intervalMs),
+      binaryNames: new Map(),
+      found: [],
+    };
+  }
+
+  async #readDatabase(database: number, tracked: ReadonlySet<string>): Promise<RedisEntry[]> {
+    const { found = [], binaryNames = new Map<string, Buffer>() } = this.#databases.get(database) ?? {};
+    for (const name of binaryNames.keys()) if (!tracked.has(name)) binaryNames.delete(name);
+    for (const bytes of found) if (!isUtf8(bytes)) binaryNames.set(String(bytes), Buffer.from(bytes));
+    // A binary name cannot be read until the scan has supplied its bytes. Reading its text would report it as absent.
+    const readable = [...tracked].filter((key) => !key.includes('\ufffd') || binaryNames.has(key));
+    const keys = [...new Set([...readable, ...found.map(String)])];
+    if (keys.length > 0) await this.#commands.select(database);
+    return inBatches(keys, async (key) => {
+      const probable = tracked.has(key) || this.#options.scope.priority(key) !== 'possible';
+      const bytes = binaryNames.get(key) ?? Buffer.from(key);
+      return { database, key, ...(await readEntry(this.#commands, bytes, probable ? maxLockBytes : maxOtherBytes)) };
+    });
+  }
+}
+
+export async function openRedisSampler(endpoint: SecureEndpoint, options: SamplerOptions): Promise<Sampler> {
+  return new RedisSampler(await connectRedis(endpoint), endpoint, options);
+}

@@ -142,7 +142,7 @@ export function placeText(line: SourceLine): string {
 
 /** A path's last part. */
 export function fileName(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1);
+  return path.slice(Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1);
 }
 
 function argument(value: unknown): string {

@@ -1,8 +1,10 @@
 /** A history inside of an HTML page: how a run is given away, and how it is read again. */
 import type { History } from '../protocol/history.ts';
+import { type SharedInspection, sharedInspectionId } from '../protocol/inspector/shared.ts';
 import { sharedIds } from '../protocol/shared-run.ts';
 
 const begin = `<script type="application/jsonl" id="${sharedIds.history}">\n`;
+const inspectionBegin = `<script type="application/json" id="${sharedInspectionId}">`;
 const end = '</script>';
 
 /** The history as an element, line by line as in its own file. */
@@ -24,4 +26,12 @@ export function historyIn(page: string): string | undefined {
   const from = page.indexOf(begin);
   if (from === -1) return undefined;
   return page.slice(from + begin.length, page.indexOf(end, from));
+}
+
+export function inspectionElement(shared: SharedInspection): string {
+  return `${inspectionBegin}${jsonInPage(shared)}${end}`;
+}
+
+export function isInspectionPage(page: string): boolean {
+  return page.includes(inspectionBegin);
 }

@@ -7,7 +7,7 @@ import { text } from '../protocol/text.ts';
 import { encodingOf } from '../saved-text.ts';
 import { DamagedHistory } from './damaged.ts';
 import { HistoryLines } from './lines.ts';
-import { historyIn } from './page.ts';
+import { historyIn, isInspectionPage } from './page.ts';
 
 export interface ReadHistory {
   /** Events sorted by time. */
@@ -42,6 +42,16 @@ export async function readHistory(path: string): Promise<ReadHistory> {
 function linesIn(path: string, page: string): string {
   const lines = historyIn(page);
   if (lines !== undefined) return lines;
+  if (isInspectionPage(page)) {
+    throw new HumanError(
+      'no-history',
+      text(
+        `${path} is a shared Inspector timeline. Only lab runs can be checked or replayed.`,
+        `${path} 是检查器分享的时间线，只有实验的运行记录才能检查或回放。`,
+      ),
+      text('Open the file in a web browser.', '请用浏览器打开这个文件。'),
+    );
+  }
   throw new HumanError(
     'no-history',
     text(`There is no run in the page ${path}.`, `网页 ${path} 里没有运行记录。`),

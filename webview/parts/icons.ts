@@ -35,6 +35,9 @@ export const icons = {
   fold: stroke('M6 4l4 4-4 4'),
   check: stroke('M3.5 8.6l3 3 6-7'),
   cross: stroke('M4.2 4.2l7.6 7.6M11.8 4.2l-7.6 7.6'),
+  plus: stroke('M4 8h8M8 4v8'),
+  fit: stroke('M2 3.5v9M14 3.5v9M4.5 8h7M6.3 6l-2 2 2 2M9.7 6l2 2-2 2'),
+  warning: stroke('M8 2.2 14.4 13.4H1.6zM8 6.4v3.2M8 11.4v.2'),
   dash: stroke('M4 8h8'),
   question: stroke('M5.6 6a2.4 2.4 0 1 1 3.6 2.1c-.8.5-1.2.9-1.2 1.8M8 12.2v.2'),
 } as const;

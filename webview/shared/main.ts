@@ -9,6 +9,7 @@ import { Folds } from '../folds.ts';
 import { registerToolkit } from '../toolkit.ts';
 import { CodePane } from './code.ts';
 import { sharedPage } from './page.ts';
+import { followTheme } from './reader.ts';
 import './shared.css';
 
 function dataIn(id: string): string {
@@ -22,16 +23,6 @@ function viewOf({ lab }: SharedRun, header: RunHeader, events: HistoryEvent[]): 
     return { id, kind, version, runtime, state: 'ready', address: '' } as const;
   });
   return { ...emptyView, lab, services, scene, client, run: { header, events } };
-}
-
-/** The panel's sheet tells light from dark by a class, as VS Code sets it. */
-function followTheme(): void {
-  const light = matchMedia('(prefers-color-scheme: light)');
-  const dress = (): void => {
-    document.body.className = light.matches ? 'vscode-light' : 'vscode-dark';
-  };
-  light.addEventListener('change', dress);
-  dress();
 }
 
 /** Arrow keys step through the story wherever the reader is on the page. */

@@ -9,6 +9,7 @@ import { factsLine } from '../parts/head.ts';
 import { prose } from '../parts/scene.ts';
 import { tooltip } from '../parts/tooltip.ts';
 import type { CodePane } from './code.ts';
+import { languageChoice } from './reader.ts';
 import { words } from './words.ts';
 
 /** With so much room the code stands beside the picture, px; and so wide it is then, with the gap between them: see shared.css. */
@@ -30,10 +31,7 @@ export function sharedPage(whole: Frame, code: CodePane, speak: (language: Langu
     <article>
       <header class="title-line">
         <h1><span class="dim">${t.tracks[view.lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${say(frame, view.lab.title)}</h1>
-        <div class="choice" role="group">${(['en', 'zh-cn'] as const).map(
-          (one) =>
-            html`<button aria-pressed=${one === language} lang=${one} @click=${() => speak(one)}>${words.name[one]}</button>`,
-        )}</div>
+        ${languageChoice(language, speak)}
       </header>
       <h2>${say(frame, scene.title)} <span class="dim">· ${client ? say(frame, client.title) : fileName(model.header.client)}</span></h2>
       ${prose(frame, scene, true)}

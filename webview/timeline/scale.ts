@@ -1,7 +1,8 @@
 /** The time axis: where a time is on the screen, and which times are written on it. */
 
 export interface Scale {
-  /** Time at the right edge, ns; the left edge is 0. */
+  /** Times at the left and right edges, ns. */
+  readonly start: number;
   readonly end: number;
   /** Left and right edge, px. */
   readonly left: number;
@@ -12,15 +13,16 @@ export interface Scale {
   time(x: number): number;
 }
 
-/** @param end ns, above 0 */
-export function scaleOf(end: number, left: number, right: number): Scale {
+/** @param end ns, greater than `start` */
+export function scaleOf(end: number, left: number, right: number, start = 0): Scale {
   const width = right - left;
   return {
+    start,
     end,
     left,
     right,
-    x: (time) => left + (Math.min(Math.max(time, 0), end) / end) * width,
-    time: (x) => Math.min(Math.max((x - left) / width, 0), 1) * end,
+    x: (time) => left + ((Math.min(Math.max(time, start), end) - start) / (end - start)) * width,
+    time: (x) => start + Math.min(Math.max((x - left) / width, 0), 1) * (end - start),
   };
 }
 
@@ -39,11 +41,16 @@ export interface Tick {
   readonly label: string;
 }
 
+/** The shortest round interval that is at least `gap` px wide, ns. */
+export function tickStep({ start, end, left, right }: Scale, gap: number): number {
+  const least = ((end - start) / (right - left)) * gap;
+  const power = 10 ** Math.floor(Math.log10(least));
+  return [1, 2, 5, 10].map((n) => n * power).find((n) => n >= least) ?? 10 * power;
+}
+
 /** The times to write: round numbers, at least `gap` px apart. */
 export function ticksOf(scale: Scale, gap = 58): Tick[] {
-  const least = (scale.end / (scale.right - scale.left)) * gap;
-  const power = 10 ** Math.floor(Math.log10(least));
-  const step = [1, 2, 5, 10].map((n) => n * power).find((n) => n >= least) ?? 10 * power;
+  const step = tickStep(scale, gap);
   const unit = scale.end >= 1e9 ? { name: 's', ns: 1e9 } : { name: 'ms', ns: 1e6 };
   const decimals = Math.max(0, -Math.floor(Math.log10(step / unit.ns) + 1e-9));
   const ticks: Tick[] = [];

@@ -3,9 +3,11 @@ import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 
 import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { serviceName } from '../../src/protocol/servers.ts';
 import { factsOf, refs } from '../facts.ts';
+import { formatTime } from '../format.ts';
 import { type Frame, say } from '../frame.ts';
 import { RunModel } from '../model.ts';
 import { lastIndex } from '../sorted.ts';
+import { playhead, timeAxis } from './axis.ts';
 import { calls } from './calls.ts';
 import { clientLane } from './client-lane.ts';
 import { keyRow } from './key-row.ts';
@@ -16,7 +18,8 @@ import { pageFonts } from './measure.ts';
 import { shownLanes } from './more-lanes.ts';
 import { guiltyOps, type Picture } from './picture.ts';
 import { scaleOf, ticksOf } from './scale.ts';
-import { playhead, scrubber } from './scrubber.ts';
+import { scrubber } from './scrubber.ts';
+import { drag } from './track.ts';
 
 /** How near the pointer has to come to a command, px. */
 const reach = 6;
@@ -39,7 +42,7 @@ export function timeline(frame: Frame, model: RunModel, parts?: number): Templat
     <g aria-hidden="true">
       ${violationBand(picture)} ${threads(picture)} ${calls(picture)} ${captions(picture)} ${lanes(picture)} ${violationLabel(picture)}
       ${parts === undefined ? nothing : svg`<path class="parts" d="M${picture.scale.x(parts)} ${layout.axis + 6}V${layout.track}"></path>`}
-      ${playhead(picture)}
+      ${playhead(picture.scale, layout, frame.at, formatTime(frame.clock), frame.live)}
     </g>
     ${scrubber(picture)}
   </svg>`;
@@ -63,17 +66,11 @@ function axis({ scale, layout, frame }: Picture): SVGTemplateResult {
   const between = scale.x(ticks[1]?.time ?? scale.end) - layout.left;
   // There the playhead writes its own time.
   const taken = Math.min(Math.max(scale.x(frame.at), layout.left + 30), layout.right - 30);
-  const lines = ticks
-    .map(({ time }) => `M${scale.x(time).toFixed(1)} ${layout.axis + 6}V${layout.plotBottom}`)
-    .join('');
-  return svg`<g aria-hidden="true"><path class="grid" d=${lines}></path>
-    ${ticks.map(({ time, label }) => {
-      const x = scale.x(time);
-      const anchor = time === 0 ? 'start' : x > layout.right - 14 ? 'end' : 'middle';
-      // At the right edge a time ends where the others have their middle, and needs more room.
-      if (Math.abs(x - taken) < 50 || (anchor === 'end' && between < 72)) return nothing;
-      return svg`<text class="tick" text-anchor=${anchor} x=${x} y=${layout.axis}>${label}</text>`;
-    })}</g>`;
+  return timeAxis(scale, layout, ticks, ({ time }, x) => {
+    const anchor = time === 0 ? 'start' : x > layout.right - 14 ? 'end' : 'middle';
+    // At the right edge a time ends where the others have their middle, and needs more room.
+    return Math.abs(x - taken) < 50 || (anchor === 'end' && between < 72) ? undefined : anchor;
+  });
 }
 
 function captions({ layout, frame }: Picture): SVGTemplateResult[] {
@@ -112,7 +109,6 @@ function pointerMoved(e: PointerEvent, picture: Picture): void {
 function pointerDown(e: PointerEvent, picture: Picture): void {
   const { frame, model } = picture;
   if (e.button !== 0) return;
-  const surface = e.currentTarget as SVGSVGElement;
   const track = (e.target as Element).closest('.scrubber');
   const ref = track ? undefined : refUnder(e, picture);
   const line = ref === undefined ? undefined : factsOf(model, frame.t, ref)?.line;
@@ -121,19 +117,7 @@ function pointerDown(e: PointerEvent, picture: Picture): void {
     return;
   }
   if (frame.live) return;
-  const seek = (x: number): void =>
-    frame.act.seek(Math.min(picture.scale.time(x - surface.getBoundingClientRect().left), model.end));
-  const move = (moved: PointerEvent): void => seek(moved.clientX);
-  const end = (): void => {
-    surface.removeEventListener('pointermove', move);
-    surface.removeEventListener('pointerup', end);
-    surface.removeEventListener('pointercancel', end);
-  };
-  surface.setPointerCapture(e.pointerId);
-  surface.addEventListener('pointermove', move);
-  surface.addEventListener('pointerup', end);
-  surface.addEventListener('pointercancel', end);
-  seek(e.clientX);
+  drag(e, (x) => frame.act.seek(Math.min(picture.scale.time(x), model.end)));
 }
 
 /** The thing under the pointer: what has a name of its own, else what stands there at that time. */

@@ -1,0 +1,59 @@
+/** Messages between the Inspector webview and the extension host. No message contains a password. */
+import * as v from 'valibot';
+import { historyEvent, sourceLine } from '../history.ts';
+import { sandboxFault } from './controls.ts';
+import { warningNames } from './records.ts';
+import { inspection } from './state.ts';
+
+const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
+
+export const inspectorStatus = v.object({
+  mode: v.picklist(['sandbox', 'attach']),
+  phase: v.picklist(['stopped', 'starting', 'live', 'stopping', 'failed']),
+  /** The current step while starting. */
+  progress: v.optional(bilingual),
+  /** Why the session failed. */
+  error: v.optional(v.object({ code: v.string(), text: bilingual, next: v.optional(bilingual) })),
+});
+export type InspectorStatus = v.InferOutput<typeof inspectorStatus>;
+
+export const toInspectorPanel = v.variant('type', [
+  v.object({ type: v.literal('hello'), language: v.picklist(['en', 'zh-cn']) }),
+  v.object({ type: v.literal('status'), status: inspectorStatus }),
+  /** Replaces all events. Sent when a session begins and in response to `ready`. */
+  v.object({ type: v.literal('inspection'), inspection }),
+  /** The events since the previous message. `now` is the inspection's clock, which the panel advances between messages. */
+  v.object({ type: v.literal('events'), now: v.number(), events: v.array(historyEvent) }),
+]);
+export type ToInspectorPanel = v.InferOutput<typeof toInspectorPanel>;
+
+export const inspectorActions = [
+  'start',
+  'attach',
+  /** Cancels a start that is in progress. */
+  'cancel',
+  /** Stops the sandbox, or detaches from the servers. */
+  'stop',
+  'terminal',
+  'copy-urls',
+  'edit-patterns',
+  'show-log',
+] as const;
+export type InspectorAction = (typeof inspectorActions)[number];
+
+export const fromInspectorPanel = v.variant('type', [
+  /** The page has loaded and needs `hello`, `status` and, if there is one, the `inspection`. */
+  v.object({ type: v.literal('ready') }),
+  v.object({ type: v.literal('action'), action: v.picklist(inspectorActions) }),
+  /** A paused panel sends the events that it shows, because the host may have discarded them. */
+  v.object({ type: v.literal('share'), inspection: v.optional(inspection) }),
+  v.object({ type: v.literal('fault'), fault: sandboxFault }),
+  v.object({ type: v.literal('goto'), line: sourceLine }),
+  /** Opens the lab that explains a warning. */
+  v.object({ type: v.literal('learn'), warning: v.picklist(warningNames) }),
+  /** The panel hides this warning until its count increases. */
+  v.object({ type: v.literal('dismiss'), warning: v.string(), count: v.number() }),
+  /** `name` is a literal key or path, not a pattern. */
+  v.object({ type: v.literal('not-a-lock'), name: v.string() }),
+]);
+export type FromInspectorPanel = v.InferOutput<typeof fromInspectorPanel>;

@@ -1,0 +1,60 @@
+/** An inspection as one HTML file that opens offline. */
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { inspectionElement } from '../history/page.ts';
+import type { HistoryEvent } from '../protocol/history.ts';
+import type { SharedInspection } from '../protocol/inspector/shared.ts';
+import type { Inspection } from '../protocol/inspector/state.ts';
+import { type Language, text } from '../protocol/text.ts';
+import { offlinePage } from './document.ts';
+import { pathFilter } from './path-filter.ts';
+import { ValueFilter } from './value-filter.ts';
+
+export interface InspectionSharing {
+  readonly inspection: Inspection;
+  /** Keeps arguments, replies, tokens and SQL literals in the file. */
+  readonly includeValues: boolean;
+  /** Absolute workspace folders. Their paths and the home folder's path are always removed. */
+  readonly folders: readonly string[];
+}
+
+/** Returns the page's HTML. `dist` is the build output folder. `language` affects only the title. */
+export async function inspectionPage(
+  options: InspectionSharing & { readonly dist: string; readonly language: Language },
+): Promise<string> {
+  const { dist, language } = options;
+  return offlinePage({
+    assets: join(dist, 'webview'),
+    bundle: 'inspector-shared',
+    language,
+    title: `${text('Locks and transactions', '锁与事务')[language]} · Distributed Lab`,
+    fallback: text('Enable JavaScript to view this timeline.', '请启用 JavaScript 以查看这条时间线。'),
+    data: inspectionElement(await sharedInspection(options)),
+  });
+}
+
+/** The data that goes into the page. */
+export async function sharedInspection({
+  inspection,
+  includeValues,
+  folders,
+}: InspectionSharing): Promise<SharedInspection> {
+  const values = new ValueFilter();
+  const withoutPaths = pathFilter(folders, homedir());
+  const events: HistoryEvent[] = [];
+  if (!includeValues) await forEachEvent(inspection, (event) => values.learn(event));
+  await forEachEvent(inspection, (event) => {
+    const kept = includeValues ? event : values.filter(event);
+    if (kept) events.push(withoutPaths(kept));
+  });
+  return { inspection: { ...inspection, events }, includesValues: includeValues };
+}
+
+/** Yields regularly, because this runs in the extension host. */
+async function forEachEvent({ events }: Inspection, visit: (event: HistoryEvent) => void): Promise<void> {
+  for (const [i, event] of events.entries()) {
+    if (i % 250 === 0) await nextTurn();
+    visit(event);
+  }
+}

@@ -1,0 +1,143 @@
+/** Holds the Inspector's state and redraws it at a bounded rate. An idle view sets no timer. */
+import { render } from 'lit';
+import type { InspectorStatus, ToInspectorPanel } from '../../src/protocol/inspector/panel.ts';
+import type { Inspection } from '../../src/protocol/inspector/state.ts';
+import type { Language } from '../../src/protocol/text.ts';
+import type { SessionView, View } from './context.ts';
+import { Playback } from './model/playback.ts';
+import { StableRows } from './model/stable-rows.ts';
+import { Preferences } from './preferences.ts';
+import { SteadyLayout, settleTime } from './steady-layout.ts';
+
+/** Time between frames while events arrive, shortly after an event, and when only clocks change, ms. */
+const intervals = { busy: 25, recent: 200, quiet: 1000 } as const;
+/** Durations show tenths of a second for this long, ms. */
+const recentTime = 10_000;
+/** The horizontal padding and borders of the page and a card, px. */
+const insets = 50;
+
+export type Page = (view: View, session: SessionView | undefined) => unknown;
+
+export class InspectorApp {
+  readonly #root = document.body.appendChild(document.createElement('main'));
+  readonly #layout = new SteadyLayout(this.#root, () => this.#schedule());
+  readonly #lists = new Map<string, StableRows<{ readonly id: string }>>();
+  readonly #page: Page;
+  readonly #post: View['post'];
+  #language: Language = 'en';
+  #status: InspectorStatus | undefined;
+  #playback: Playback | undefined;
+  #preferences = new Preferences();
+  /** The inspection's time in the last message, ns, and when that message arrived, ms. */
+  #clock = { now: 0, receivedAt: 0 };
+  #drawnAt = 0;
+  #isScheduled = false;
+  #changedByUser = false;
+  #tick: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(page: Page, post?: View['post']) {
+    this.#page = page;
+    this.#post = post;
+    let width = 0;
+    new ResizeObserver(() => {
+      if (width !== this.#root.clientWidth) this.#change(() => (width = this.#root.clientWidth));
+    }).observe(this.#root);
+  }
+
+  receive(message: ToInspectorPanel): void {
+    if (message.type === 'events') {
+      this.#clock = { now: message.now, receivedAt: performance.now() };
+      this.#playback?.source.add(message.events);
+      // A paused view shows nothing new except the state of the servers.
+      const changesServer = message.events.some((event) => event.type === 'state' && event.key.startsWith('server/'));
+      if (!this.#playback?.isPaused || changesServer) this.#schedule();
+      return;
+    }
+    this.#change(() => {
+      if (message.type === 'hello') this.#language = message.language;
+      else if (message.type === 'status') this.#status = message.status;
+      else this.#load(message.inspection);
+    });
+  }
+
+  #load(inspection: Inspection): void {
+    if (this.#playback?.source.header.startedAt !== inspection.header.startedAt) this.#preferences = new Preferences();
+    this.#lists.clear();
+    this.#clock = { now: inspection.now, receivedAt: performance.now() };
+    this.#playback = new Playback(inspection);
+    if (this.#post) return;
+    this.#playback.pause();
+    this.#playback.fit();
+  }
+
+  #change(apply: () => void): void {
+    apply();
+    this.#changedByUser = true;
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    const onFrame = (time: number): void => {
+      if (!this.#changedByUser && time - this.#drawnAt < intervals.busy) requestAnimationFrame(onFrame);
+      else {
+        this.#isScheduled = false;
+        this.#drawnAt = time;
+        if (this.#status) this.#draw(this.#status);
+      }
+    };
+    requestAnimationFrame(onFrame);
+  }
+
+  #draw(status: InspectorStatus): void {
+    const [language, playback, root] = [this.#language, this.#playback, this.#root];
+    const silence = performance.now() - this.#clock.receivedAt;
+    if (status.phase === 'live') playback?.advance(this.#clock.now + Math.round(silence * 1e6));
+    const view: View = { language, status, post: this.#post, say: (text) => text[language] };
+    const session = playback && this.#sessionView(view, playback);
+    if (this.#changedByUser) {
+      document.documentElement.lang = language;
+      Object.assign(root.dataset, { phase: status.phase, mode: status.mode });
+    }
+    this.#layout.update(() => render(this.#page(view, session), root), this.#changedByUser || !session?.isLive);
+    this.#changedByUser = false;
+    clearTimeout(this.#tick);
+    // Ended rows disappear after one settle time, and their space after another.
+    if (session?.isLive && (playback?.isMoving || silence < 2.5 * settleTime)) {
+      const isExpiring = session.moment.locks.some(
+        ({ lease }) =>
+          lease && lease.until > session.playback.at && lease.until - session.playback.at < recentTime * 1e6,
+      );
+      this.#tick = setTimeout(
+        () => this.#schedule(),
+        silence < recentTime || isExpiring ? intervals.recent : intervals.quiet,
+      );
+    }
+  }
+
+  #sessionView(view: View, playback: Playback): SessionView {
+    const preferences = this.#preferences;
+    const isLive = view.status.phase === 'live' && !playback.isPaused;
+    const keepsRows = isLive && !this.#changedByUser;
+    const policy = {
+      now: performance.now(),
+      linger: keepsRows ? settleTime : 0,
+      inUse: isLive ? this.#layout.rowsInUse() : new Set<string>(),
+    };
+    return {
+      ...view,
+      playback,
+      preferences,
+      isLive,
+      moment: playback.recording.at(playback.at),
+      width: this.#root.clientWidth - insets,
+      change: (apply) => this.#change(apply),
+      rows: <T extends { readonly id: string }>(list: string, items: readonly T[]) => {
+        const rows = (this.#lists.get(list) ?? new StableRows()) as StableRows<T>;
+        this.#lists.set(list, rows);
+        return rows.update(items, { ...policy, limit: preferences.limitOf(list) });
+      },
+    };
+  }
+}

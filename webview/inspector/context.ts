@@ -1,0 +1,30 @@
+/** What the Inspector's templates receive. */
+import type { FromInspectorPanel, InspectorStatus } from '../../src/protocol/inspector/panel.ts';
+import type { Language, Text } from '../../src/protocol/text.ts';
+import type { Playback } from './model/playback.ts';
+import type { Moment } from './model/recording.ts';
+import type { Row } from './model/stable-rows.ts';
+import type { Preferences } from './preferences.ts';
+
+export interface View {
+  readonly language: Language;
+  readonly status: InspectorStatus;
+  say(text: Text): string;
+  /** Undefined on a shared page, which has no editor. */
+  readonly post: ((message: FromInspectorPanel) => void) | undefined;
+}
+
+export interface SessionView extends View {
+  readonly playback: Playback;
+  readonly preferences: Preferences;
+  /** The records at the playhead. */
+  readonly moment: Moment;
+  /** The session is running and the view is not paused. */
+  readonly isLive: boolean;
+  /** The width inside a card, px. */
+  readonly width: number;
+  /** Applies a change that the user asked for, and redraws. */
+  change(apply: () => void): void;
+  /** The rows of a list. `items` are ordered by importance. */
+  rows<T extends { readonly id: string }>(list: string, items: readonly T[]): readonly (Row<T> | undefined)[];
+}

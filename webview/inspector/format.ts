@@ -1,0 +1,35 @@
+/** Formats times and commands for the Inspector. */
+import { isStatement } from '../../src/protocol/commands.ts';
+import { formatDuration } from '../../src/protocol/duration.ts';
+import type { Invoke } from '../../src/protocol/history.ts';
+import type { InspectionHeader } from '../../src/protocol/inspector/state.ts';
+import { commandName } from '../format.ts';
+
+const pad = (value: number, digits = 2): string => String(value).padStart(digits, '0');
+
+/** Local time of day: '14:03:27.125'. */
+export function clockTime({ startedAt }: InspectionHeader, time: number, withMilliseconds = true): string {
+  const date = new Date(Date.parse(startedAt) + time / 1e6);
+  const seconds = `${pad(date.getHours())}:${pad(date.getMinutes())}:${pad(date.getSeconds())}`;
+  return withMilliseconds ? `${seconds}.${pad(date.getMilliseconds(), 3)}` : seconds;
+}
+
+/** A duration that is still changing, without digits that change too fast to read. */
+export function tickingDuration(ns: number): string {
+  return ns >= 59.5e9 ? formatDuration(ns) : `${(ns / 1e9).toFixed(ns < 9.95e9 ? 1 : 0)} s`;
+}
+
+/** A value on one line of at most `limit` characters. */
+export function valueText(value: unknown, limit = 300): string {
+  const whole = typeof value === 'string' ? value : value === null ? 'nil' : (JSON.stringify(value) ?? '');
+  const line = whole.replace(/\s+/g, ' ').trim();
+  return line.length > limit ? `${line.slice(0, limit - 1)}…` : line;
+}
+
+export function commandLine({ operation, key, value }: Invoke): string {
+  const args: readonly unknown[] = Array.isArray(value) ? value.slice(0, 20) : [key];
+  if (isStatement(operation)) return args.map((arg) => valueText(arg)).join(' ');
+  // A script is shortened so that the keys after it stay visible.
+  const limitAt = (i: number): number => (i === 0 && operation.startsWith('redis.eval') ? 12 : 80);
+  return [commandName(operation), ...args.map((arg, i) => valueText(arg, limitAt(i)))].join(' ');
+}

@@ -1,0 +1,18 @@
+/** The entry point of the Inspector webview. Messages that do not match the protocol are ignored. */
+import * as v from 'valibot';
+import { type FromInspectorPanel, toInspectorPanel } from '../../src/protocol/inspector/panel.ts';
+import { registerToolkit } from '../toolkit.ts';
+import { InspectorApp } from './app.ts';
+import { panelPage } from './panel-page.ts';
+import './inspector.css';
+
+declare function acquireVsCodeApi(): { postMessage(message: FromInspectorPanel): void };
+
+registerToolkit();
+const vscode = acquireVsCodeApi();
+const app = new InspectorApp(panelPage, (message) => vscode.postMessage(message));
+window.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
+  const message = v.safeParse(toInspectorPanel, data);
+  if (message.success) app.receive(message.output);
+});
+vscode.postMessage({ type: 'ready' });

@@ -1,0 +1,146 @@
+/** Decides which moment and time range are shown. A paused view works on a copy, which new events cannot evict. */
+import type { WarningRecord } from '../../../src/protocol/inspector/records.ts';
+import type { Inspection } from '../../../src/protocol/inspector/state.ts';
+import type { Filter } from './filter.ts';
+import { Recording } from './recording.ts';
+import type { Span } from './spans.ts';
+
+/** Lengths of the visible range, ns. */
+const lengths = { initial: 30e9, shortest: 10e6 } as const;
+
+interface Pause {
+  readonly recording: Recording;
+  readonly end: number;
+  at: number;
+  start: number;
+  length: number;
+  selected: Span | undefined;
+}
+
+const clamp = (value: number, low: number, high: number): number => Math.max(low, Math.min(value, high));
+
+export class Playback {
+  readonly source: Recording;
+  #now: number;
+  #length: number = lengths.initial;
+  #pause: Pause | undefined;
+
+  constructor(inspection: Inspection) {
+    this.source = new Recording(inspection);
+    this.#now = inspection.now;
+  }
+
+  get isPaused(): boolean {
+    return this.#pause !== undefined;
+  }
+
+  get recording(): Recording {
+    return this.#pause?.recording ?? this.source;
+  }
+
+  get selected(): Span | undefined {
+    return this.#pause?.selected;
+  }
+
+  /** The end of the timeline. It stops when nothing is open, so the last activity stays in view. */
+  get end(): number {
+    const { lastTime, spans } = this.source;
+    return this.#pause?.end ?? clamp(this.#now, lastTime, spans.hasOpen ? Infinity : lastTime + this.#length / 30);
+  }
+
+  /** Whether the view changes with time alone. */
+  get isMoving(): boolean {
+    return !this.#pause && this.end >= this.#now;
+  }
+
+  get at(): number {
+    return this.#pause?.at ?? this.end;
+  }
+
+  get range(): { readonly start: number; readonly length: number } {
+    return this.#pause ?? { start: Math.max(0, this.end - this.#length), length: this.#length };
+  }
+
+  advance(now: number): void {
+    this.#now = now;
+  }
+
+  pause(): Pause {
+    const { end, source, range } = this;
+    this.#pause ??= {
+      recording: new Recording(source.toInspection(end), source.colours),
+      end,
+      at: end,
+      ...range,
+      selected: undefined,
+    };
+    return this.#pause;
+  }
+
+  resume(): void {
+    this.#pause = undefined;
+  }
+
+  seek(time: number, selected?: Span): void {
+    const pause = this.pause();
+    pause.at = clamp(time, pause.recording.from, pause.end);
+    pause.selected = selected;
+    if (pause.at < pause.start || pause.at > pause.start + pause.length) this.#scrollTo(pause.at - pause.length / 2);
+  }
+
+  /** Moves to the time nearest to `near` at which the tables show the span. */
+  select(span: Span, near: number): void {
+    this.seek(clamp(near, span.seenAt, span.to - 1), span);
+  }
+
+  showWarning({ id, time }: WarningRecord): void {
+    const spans = this.pause().recording.spans.all;
+    const mark = spans.findLast(({ subject }) => subject.group === 'warning' && subject.record.id === id);
+    this.seek(mark?.from ?? time, mark);
+  }
+
+  /** Moves to the next or previous beginning or end of a matching span. */
+  step(direction: 1 | -1, matches: Filter): void {
+    const { recording, at } = this.pause();
+    let nearest = direction * Infinity;
+    let selected: Span | undefined;
+    for (const span of recording.spans.all) {
+      for (const time of [span.seenAt, span.to]) {
+        const isNearer = (time - at) * direction > 0 && (nearest - time) * direction >= 0;
+        if (isNearer && matches(span.subject.record)) [nearest, selected] = [time, span];
+      }
+    }
+    this.seek(nearest, selected);
+  }
+
+  /** A factor below 1 zooms in. The time `around` keeps its position. */
+  zoom(factor: number, around = this.at): void {
+    const { start, length } = this.range;
+    const zoomed = clamp(length * factor, lengths.shortest, Math.max(lengths.initial, this.end - this.recording.from));
+    if (this.#pause) {
+      this.#pause.length = zoomed;
+      this.#scrollTo(around - ((around - start) / length) * zoomed);
+      this.pan(0);
+    } else this.#length = zoomed;
+  }
+
+  /** Scrolls by a length of time, and keeps the playhead in view. */
+  pan(by: number): void {
+    const pause = this.pause();
+    this.#scrollTo(pause.start + by);
+    pause.at = clamp(pause.at, pause.start, pause.start + pause.length);
+  }
+
+  /** Shows all retained activity. */
+  fit(): void {
+    const { end, recording } = this;
+    const first = Math.max(recording.from, recording.spans.all[0]?.from ?? 0);
+    this.zoom(((end - first) * 1.05) / this.range.length);
+    if (this.#pause) this.pan(Infinity);
+  }
+
+  #scrollTo(start: number): void {
+    const pause = this.pause();
+    pause.start = clamp(start, pause.recording.from, pause.end - pause.length);
+  }
+}

@@ -1,0 +1,74 @@
+/** The retained events of an inspection, with indexes that are updated as events arrive. */
+import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import type { Snapshot } from '../../../src/protocol/inspector/records.ts';
+import type { Inspection, InspectionHeader } from '../../../src/protocol/inspector/state.ts';
+import { type WaitNode, waitTrees } from '../../../src/protocol/inspector/wait-graph.ts';
+import { EventWindow } from '../../../src/protocol/inspector/window.ts';
+import { ClientColours } from './client-colours.ts';
+import { CommandLog } from './command-log.ts';
+import { SpanIndex } from './spans.ts';
+
+export interface Moment extends Omit<Snapshot, 'time'> {
+  readonly trees: readonly WaitNode[];
+}
+
+const momentOf = (snapshot: Snapshot): Moment => ({ ...snapshot, trees: waitTrees(snapshot) });
+
+export class Recording {
+  readonly header: InspectionHeader;
+  readonly spans = new SpanIndex();
+  readonly commands = new CommandLog();
+  readonly colours: ClientColours;
+  readonly #window: EventWindow;
+  #lastTime: number;
+  #latest: Moment | undefined;
+  #earlier: { readonly time: number; readonly moment: Moment } | undefined;
+
+  constructor({ header, from, events }: Inspection, colours = new ClientColours()) {
+    this.header = header;
+    this.colours = colours;
+    this.#window = new EventWindow(from);
+    this.#lastTime = from;
+    this.add(events);
+  }
+
+  get from(): number {
+    return this.#window.from;
+  }
+
+  /** The time of the latest event. */
+  get lastTime(): number {
+    return this.#lastTime;
+  }
+
+  get latest(): Moment {
+    this.#latest ??= momentOf(this.#window.current(this.#lastTime));
+    return this.#latest;
+  }
+
+  add(events: readonly HistoryEvent[]): void {
+    const { from } = this;
+    this.#window.add(events);
+    for (const event of events) {
+      this.#lastTime = Math.max(this.#lastTime, event.time);
+      if ('op' in event) this.commands.apply(event);
+      else {
+        this.spans.apply(event);
+        this.colours.apply(event);
+        this.#latest = undefined;
+        this.#earlier = undefined;
+      }
+    }
+    if (this.from > from) this.spans.discardBefore(this.from);
+  }
+
+  at(time: number): Moment {
+    if (time >= this.#lastTime) return this.latest;
+    if (this.#earlier?.time !== time) this.#earlier = { time, moment: momentOf(this.#window.at(time)) };
+    return this.#earlier.moment;
+  }
+
+  toInspection(now: number): Inspection {
+    return { header: this.header, from: this.from, now, events: this.#window.events() };
+  }
+}

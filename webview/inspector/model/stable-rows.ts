@@ -1,0 +1,46 @@
+/** Keeps each item of a changing list in the same row, so that rows neither flicker nor lose focus. */
+
+export interface Row<T> {
+  readonly item: T;
+  /** The item has ended, and its row is about to be removed. */
+  readonly gone: boolean;
+}
+
+export interface RowPolicy {
+  readonly limit: number;
+  /** ms */
+  readonly now: number;
+  /** How long the row of an ended item remains, ms. */
+  readonly linger: number;
+  /** Items under the pointer or with the focus. Their rows are never removed or reused. */
+  readonly inUse: ReadonlySet<string>;
+}
+
+export class StableRows<T extends { readonly id: string }> {
+  #rows: ((Row<T> & { readonly seenAt: number }) | undefined)[] = [];
+
+  /**
+   * Returns the rows by position, with undefined for vacant positions.
+   * @param items most important first
+   */
+  update(items: readonly T[], { limit, now, linger, inUse }: RowPolicy): readonly (Row<T> | undefined)[] {
+    const wanted = new Map(items.slice(0, limit).map((item) => [item.id, item]));
+    const rows = this.#rows.map((row) => {
+      if (!row) return undefined;
+      const { id } = row.item;
+      const isWanted = wanted.has(id);
+      const item = wanted.get(id) ?? items.find((one) => one.id === id);
+      wanted.delete(id);
+      if (item) return isWanted || inUse.has(id) ? { item, gone: false, seenAt: now } : undefined;
+      return inUse.has(id) || now - row.seenAt < linger ? { ...row, gone: true } : undefined;
+    });
+    while (rows.length > 0 && rows.at(-1) === undefined) rows.pop();
+    for (const item of wanted.values()) {
+      const position =
+        rows.length < limit ? rows.length : rows.findIndex((row) => !row || (row.gone && !inUse.has(row.item.id)));
+      if (position !== -1) rows[position] = { item, gone: false, seenAt: now };
+    }
+    this.#rows = rows;
+    return rows;
+  }
+}

@@ -1,0 +1,87 @@
+/** The Inspector panel in each phase of a session. */
+import { html, nothing, type TemplateResult } from 'lit';
+import type { InspectorAction } from '../../src/protocol/inspector/panel.ts';
+import { labels } from '../../src/protocol/inspector/words.ts';
+import type { Text } from '../../src/protocol/text.ts';
+import type { SessionView, View } from './context.ts';
+import { serverList } from './parts/servers.ts';
+import { sessionBody } from './parts/session.ts';
+import { strings } from './strings.ts';
+
+function action({ post, say }: View, name: InspectorAction, label: Text, appearance = 'secondary'): TemplateResult {
+  return html`<vscode-button appearance=${appearance} data-action=${name} @click=${() => post?.({ type: 'action', action: name })}>${say(label)}</vscode-button>`;
+}
+
+export function panelPage(view: View, session: SessionView | undefined): TemplateResult {
+  const { phase } = view.status;
+  const shown = phase === 'starting' ? undefined : session;
+  return html`${phase === 'live' ? liveHeader(view, shown) : inactiveHeader(view, shown !== undefined)}
+    ${shown ? sessionBody(shown, connectHelp(shown)) : nothing}`;
+}
+
+function liveHeader(view: View, session: SessionView | undefined): TemplateResult {
+  const { say } = view;
+  const isSandbox = view.status.mode === 'sandbox';
+  const actions = isSandbox
+    ? [
+        action(view, 'terminal', strings.openTerminal, 'primary'),
+        action(view, 'copy-urls', strings.copyUrls),
+        action(view, 'stop', strings.stop),
+      ]
+    : [action(view, 'attach', strings.inspectServer), action(view, 'stop', strings.detach)];
+  return html`<header>
+    <div class="title-line">
+      <h1 tabindex="-1">${say(strings.title)} <span class="tag ${isSandbox ? '' : 'read-only'}">${say(isSandbox ? strings.sandbox : labels.readOnly)}</span></h1>
+      <div class="controls">${actions}</div>
+    </div>
+    <p class="note">${say(isSandbox ? strings.stopDiscards : strings.neverWrites)}</p>
+    ${session ? serverList(session) : nothing}
+  </header>`;
+}
+
+function inactiveHeader(view: View, hasTimeline: boolean): TemplateResult {
+  const { say, status } = view;
+  const isBusy = status.phase === 'starting' || status.phase === 'stopping';
+  return html`<header class=${hasTimeline ? '' : 'empty'}>
+    <h1 tabindex="-1">${say(strings.title)}</h1>
+    ${isBusy ? progress(view) : invitation(view, hasTimeline)}
+  </header>`;
+}
+
+function progress(view: View): TemplateResult {
+  const { say, status } = view;
+  const isStarting = status.phase === 'starting';
+  const step = status.progress ?? (status.mode === 'sandbox' ? strings.starting : strings.connecting);
+  return html`<p class="progress" role="status"><vscode-progress-ring aria-hidden="true"></vscode-progress-ring>${say(isStarting ? step : strings.stopping)}</p>
+    ${isStarting ? action(view, 'cancel', strings.cancel) : nothing}`;
+}
+
+function invitation(view: View, hasTimeline: boolean): TemplateResult {
+  const { say } = view;
+  const { error, mode, phase } = view.status;
+  const message =
+    phase === 'failed' && error
+      ? html`<div class="notice severe" role="alert"><b>${say(error.text)}</b><br>${error.next ? say(error.next) : nothing}</div>`
+      : html`<p role="status">${say(hasTimeline ? strings.ended : strings.purpose)}</p>`;
+  return html`${message}
+    <div class="actions">
+      ${action(view, 'start', strings.startServices, mode === 'sandbox' ? 'primary' : 'secondary')}
+      ${action(view, 'attach', strings.inspectServer, mode === 'attach' ? 'primary' : 'secondary')}
+      ${phase === 'failed' ? action(view, 'show-log', strings.showLog) : nothing}
+    </div>
+    ${hasTimeline || phase === 'failed' ? nothing : html`<p class="note">${say(strings.choices)}</p>`}`;
+}
+
+/** Replaces the tables until the first program has connected to the sandbox. */
+function connectHelp({ say, status, playback }: SessionView): TemplateResult | undefined {
+  const { latest, commands, spans } = playback.recording;
+  const isUnused = latest.clients.length + commands.size + spans.all.length === 0;
+  if (status.mode !== 'sandbox' || status.phase !== 'live' || !isUnused) return undefined;
+  const hasRedis = latest.servers.some(({ kind }) => kind === 'redis');
+  return html`<div class="card connect-help">
+    <h2>${say(strings.connectTitle)}</h2>
+    <p>${say(strings.connectByTerminal)}</p>
+    <p>${say(strings.connectByUrl)}</p>
+    ${hasRedis ? html`<p>${say(strings.connectExample)}</p><code>redis-cli -u "$REDIS_URL" SET lock:demo me NX PX 30000</code>` : nothing}
+  </div>`;
+}

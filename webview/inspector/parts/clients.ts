@@ -1,0 +1,62 @@
+/** The clients at the playhead and, in the sandbox, the controls that inject faults into their connections. */
+import { html, nothing, type TemplateResult } from 'lit';
+import { maxDelayMs } from '../../../src/protocol/inspector/controls.ts';
+import type { ClientRecord } from '../../../src/protocol/inspector/records.ts';
+import { labels } from '../../../src/protocol/inspector/words.ts';
+import type { SessionView } from '../context.ts';
+import type { Row } from '../model/stable-rows.ts';
+import { strings } from '../strings.ts';
+import { actorName, faultButton, offersFaults, tag } from './elements.ts';
+import { list, section } from './section.ts';
+
+const delays = [0, 100, 500, 2000, 5000, 10_000, 30_000, maxDelayMs];
+const hasFault = ({ faults }: ClientRecord): boolean => faults.cut || faults.dropNextReply || faults.delayMs > 0;
+
+export function clientsSection(view: SessionView): TemplateResult {
+  // A disconnected client stays listed while it has a fault that the user may want to remove.
+  const clients = view.moment.clients
+    .filter((client) => (client.connections > 0 || hasFault(client)) && view.preferences.matches({ client: client.id }))
+    .sort((a, b) => Number(hasFault(b)) - Number(hasFault(a)));
+  return section(view, {
+    id: 'clients',
+    title: labels.clients,
+    count: clients.length,
+    empty: view.status.mode === 'sandbox' ? strings.noClients : strings.noKnownClients,
+    body: () => list(view, 'clients', clients, (row) => clientRow(view, row)),
+  });
+}
+
+function clientRow(view: SessionView, { item, gone }: Row<ClientRecord>): TemplateResult {
+  const { id, pid, connections } = item;
+  const state = gone || connections === 0 ? labels.disconnected : strings.connections(connections);
+  const faults = gone ? { cut: false, delayMs: 0, dropNextReply: false } : item.faults;
+  return html`<li class="client-row ${gone ? 'gone' : ''}" data-row=${id} data-client=${gone ? nothing : id}>
+    <p>${actorName(view, { client: id })} <span class="note">${view.say(state)}${pid === undefined ? '' : ` · PID ${pid}`}</span></p>
+    <div class="controls" role="group" aria-label=${id}>${offersFaults(view) ? faultControls(view, { ...item, faults }, gone) : faultTags(view, item)}</div>
+  </li>`;
+}
+
+function faultTags(view: SessionView, { faults }: ClientRecord): TemplateResult[] {
+  const active = [
+    faults.cut && strings.cut,
+    faults.delayMs > 0 && strings.delay(faults.delayMs),
+    faults.dropNextReply && strings.dropReply,
+  ];
+  return active.flatMap((label) => (label ? tag(view, label, 'warn') : []));
+}
+
+function faultControls(view: SessionView, { id: client, faults }: ClientRecord, disabled: boolean): TemplateResult {
+  const { say, post, isLive } = view;
+  const { cut, delayMs, dropNextReply } = faults;
+  const setDelay = ({ target }: Event): void => {
+    const select = target as HTMLSelectElement;
+    if (!disabled) post?.({ type: 'fault', fault: { kind: 'delay', client, ms: Number(select.value) } });
+    // The control shows a delay only after the sandbox has applied it.
+    select.value = String(delayMs);
+  };
+  return html`${faultButton(view, { kind: 'cut', client, on: !cut }, { label: strings.cut, hint: strings.cutHint, pressed: cut, disabled })}
+    <select class="control ${delayMs > 0 ? 'active' : ''}" data-action="delay" aria-label=${say(strings.delayLabel)} aria-disabled=${disabled || !isLive} ?disabled=${!isLive} @change=${setDelay}>
+      ${[...new Set([...delays, delayMs])].map((ms) => html`<option value=${ms} .selected=${ms === delayMs}>${say(ms === 0 ? strings.noDelay : strings.delay(ms))}</option>`)}
+    </select>
+    ${faultButton(view, { kind: 'drop-reply', client, on: !dropNextReply }, { label: strings.dropReply, hint: strings.dropReplyHint, pressed: dropNextReply, disabled })}`;
+}

@@ -1,0 +1,106 @@
+/** Small elements that several sections use. */
+import { html, nothing, type TemplateResult } from 'lit';
+import { formatDuration } from '../../../src/protocol/duration.ts';
+import type { SourceLine } from '../../../src/protocol/history.ts';
+import type { SandboxFault } from '../../../src/protocol/inspector/controls.ts';
+import type { Holder } from '../../../src/protocol/inspector/records.ts';
+import { labels } from '../../../src/protocol/inspector/words.ts';
+import type { Text } from '../../../src/protocol/text.ts';
+import { placeText, shorten } from '../../format.ts';
+import type { SessionView, View } from '../context.ts';
+import { tickingDuration } from '../format.ts';
+import { toggle } from '../preferences.ts';
+import { strings } from '../strings.ts';
+
+export type Content = TemplateResult | typeof nothing;
+
+interface Button {
+  readonly action: string;
+  readonly label: Text;
+  /** Shown instead of the label. */
+  readonly icon?: TemplateResult;
+  readonly hint?: Text | undefined;
+  readonly isLink?: boolean;
+  readonly pressed?: boolean;
+  readonly expanded?: boolean;
+  readonly disabled?: boolean;
+  run(): void;
+}
+
+/** Uses aria-disabled, because a natively disabled button loses the focus. */
+export function button(
+  { say }: View,
+  { action, label, icon, hint, isLink, pressed, expanded, disabled, run }: Button,
+): TemplateResult {
+  const name = icon ? say(label) : nothing;
+  return html`<button class=${icon ? 'icon-button' : isLink ? 'link' : 'control'} data-action=${action} aria-label=${name}
+    title=${hint ? say(hint) : name} aria-pressed=${pressed ?? nothing} aria-expanded=${expanded ?? nothing}
+    aria-disabled=${disabled || nothing} @click=${disabled ? nothing : run}>${icon ?? say(label)}</button>`;
+}
+
+export function offersFaults({ status }: View): boolean {
+  return status.mode === 'sandbox' && status.phase === 'live';
+}
+
+/** Disabled in a paused view, where the fault would affect a different state from the one shown. */
+export function faultButton(view: SessionView, fault: SandboxFault, options: Omit<Button, 'run' | 'action'>): Content {
+  if (!offersFaults(view)) return nothing;
+  return button(view, {
+    ...options,
+    ...(!view.isLive && { disabled: true, hint: strings.resumeForFaults }),
+    action: fault.kind,
+    run: () => view.post?.({ type: 'fault', fault }),
+  });
+}
+
+export function detailsButton(view: SessionView, id: string, label: Text): TemplateResult {
+  const { expanded } = view.preferences;
+  return button(view, {
+    action: 'details',
+    label,
+    isLink: true,
+    expanded: expanded.has(id),
+    run: () => view.change(() => toggle(expanded, id)),
+  });
+}
+
+export function sourceLink({ post }: View, line: SourceLine | undefined): Content {
+  if (!line) return nothing;
+  return post
+    ? html`<button class="link source" title=${line.file} @click=${() => post({ type: 'goto', line })}>${placeText(line)}</button>`
+    : html`<span class="dim source" title=${line.file}>${placeText(line)}</span>`;
+}
+
+export function tag({ say }: View, label: Text, style = '', hint?: Text): TemplateResult {
+  return html`<span class="tag ${style}" title=${hint ? say(hint) : nothing}>${say(label)}</span>`;
+}
+
+export function inferredTag(view: View, isInferred: boolean | undefined): Content {
+  return isInferred ? tag(view, labels.inferred, 'inferred', strings.inferredHint) : nothing;
+}
+
+export function staleTag(view: SessionView, server: string): Content {
+  const isStale = view.moment.servers.some(({ id, state }) => id === server && state !== 'connected');
+  return isStale ? tag(view, strings.stale, 'warn stale', strings.staleHint) : nothing;
+}
+
+/** Names a client or, if the server does not reveal it, its token or session. */
+export function actorName(
+  { say, playback }: SessionView,
+  { client, task, token, session }: Partial<Holder>,
+): TemplateResult {
+  if (client !== undefined) {
+    return html`<span class="client-chip ${playback.recording.colours.classOf(client)}" title=${[client, task, token].filter(Boolean).join(' · ')}>${client}</span>`;
+  }
+  const id = token || session;
+  if (!id) return html`<span class="dim">${say(labels.unknownClient)}</span>`;
+  return html`<span class="dim">${say(token ? strings.token : strings.session)}</span> <code title=${id}>${shorten(id, 48)}</code>`;
+}
+
+export function durationFormat({ isLive }: SessionView): (ns: number) => string {
+  return isLive ? tickingDuration : formatDuration;
+}
+
+export function elapsed(view: SessionView, since: number): string {
+  return durationFormat(view)(Math.max(0, view.playback.at - since));
+}

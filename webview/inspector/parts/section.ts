@@ -1,0 +1,57 @@
+/** Collapsible sections and their capped lists. */
+import { html, nothing, type TemplateResult } from 'lit';
+import type { Text } from '../../../src/protocol/text.ts';
+import { icons } from '../../parts/icons.ts';
+import type { SessionView } from '../context.ts';
+import type { Row } from '../model/stable-rows.ts';
+import { maximumRows, toggle } from '../preferences.ts';
+import { strings } from '../strings.ts';
+import { button, type Content } from './elements.ts';
+
+interface Section {
+  readonly id: string;
+  readonly title: Text;
+  readonly count?: number;
+  /** Shown beside the title when the count is 0. */
+  readonly empty?: Text;
+  readonly tools?: unknown;
+  body(): unknown;
+}
+
+export function section(
+  { preferences, say, change }: SessionView,
+  { id, title, count, empty, tools, body }: Section,
+): TemplateResult {
+  const isOpen = !preferences.collapsed.has(id);
+  const summary = count === 0 && empty ? say(preferences.query ? strings.noMatches : empty) : count;
+  return html`<section class="card" data-section=${id}><div>
+    <div class="section-head">
+      <h2><button class="fold" aria-expanded=${isOpen} @click=${() => change(() => toggle(preferences.collapsed, id))}>${icons.fold}<span
+        class="card-title">${say(title)}</span> <span class="card-now">${summary}</span></button></h2>
+      ${isOpen ? tools : nothing}
+    </div>
+    ${isOpen ? body() : nothing}
+  </div></section>`;
+}
+
+/** Rows are rendered by position, so lit never moves an element that has the focus. */
+export function list<T extends { readonly id: string }>(
+  view: SessionView,
+  id: string,
+  items: readonly T[],
+  draw: (row: Row<T>) => Content,
+  wrap = (rows: Content[]): TemplateResult => html`<ul class="rows">${rows}</ul>`,
+): Content {
+  const rows = view.rows(id, items);
+  if (rows.length === 0) return nothing;
+  const shown = rows.filter((row) => row && !row.gone).length;
+  return html`${wrap(rows.map((row) => (row ? draw(row) : nothing)))}${overflow(view, id, shown, items.length)}`;
+}
+
+export function overflow(view: SessionView, id: string, shown: number, total: number): Content {
+  if (shown >= total) return nothing;
+  const { preferences, say, change } = view;
+  const run = (): void => change(() => preferences.showMore(id));
+  return html`<p class="note overflow">${say(strings.shownOf(shown, total))}
+    ${preferences.limitOf(id) < maximumRows ? button(view, { action: 'more', label: strings.showMore, isLink: true, run }) : say(strings.useFilter)}</p>`;
+}

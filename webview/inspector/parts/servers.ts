@@ -1,0 +1,54 @@
+/** The servers, their errors, and what the Inspector cannot see on them. */
+import { html, nothing, type TemplateResult } from 'lit';
+import type { ServerRecord } from '../../../src/protocol/inspector/records.ts';
+import { serverStates } from '../../../src/protocol/inspector/words.ts';
+import { serviceName } from '../../../src/protocol/servers.ts';
+import { icons } from '../../parts/icons.ts';
+import type { SessionView } from '../context.ts';
+import { strings } from '../strings.ts';
+import { faultButton, offersFaults } from './elements.ts';
+
+const dotStyles = { connected: 'ready', connecting: 'starting', reconnecting: 'failed' } as const;
+
+export function serverList(view: SessionView): TemplateResult {
+  const { say } = view;
+  return html`<ul class="servers">${view.playback.source.latest.servers.map(({ id, state, version, address }) => {
+    const restart = faultButton(
+      view,
+      { kind: 'restart', server: id },
+      { label: strings.restart(serviceName(id)), icon: icons.restart },
+    );
+    return html`<li class=${dotStyles[state]} data-server=${id} data-state=${state} title=${address}>
+      <i class="state-dot" role="img" aria-label=${say(serverStates[state])}></i><b>${serviceName(id)}</b>
+      <span class="dim">${state === 'connected' ? version : say(serverStates[state])} ${view.status.mode === 'attach' ? address : ''}</span>
+      ${offersFaults(view) ? html`<span data-restart=${id}>${restart}</span>` : nothing}
+    </li>`;
+  })}</ul>`;
+}
+
+/** Limitations that the user would not expect from the mode alone. */
+const isUrgent = ({ code }: ServerRecord['limitations'][number]): boolean =>
+  /overload|detail|unreadable|privilege|tls-unverified/.test(code);
+
+export function serverNotices({ say, moment }: SessionView): TemplateResult {
+  const limitations = moment.servers.flatMap(({ id, limitations: all }) =>
+    all.map((one) => ({ ...one, server: serviceName(id) })),
+  );
+  const routine = limitations.filter((one) => !isUrgent(one));
+  return html`<section><div>
+    <div role="alert">
+      ${moment.servers.map(({ id, error }) =>
+        error
+          ? html`<p class="notice severe"><b>${serviceName(id)}</b> · ${say(error.text)} ${error.next ? say(error.next) : nothing}</p>`
+          : nothing,
+      )}
+      ${limitations.filter(isUrgent).map(({ server, code, text }) => html`<p class="notice caution" data-limitation=${code}><b>${server}</b> · ${say(text)}</p>`)}
+    </div>
+    ${
+      routine.length === 0
+        ? nothing
+        : html`<details class="note" open><summary>${say(strings.limitations)}</summary>
+      ${routine.map(({ server, code, text }) => html`<p data-limitation=${code}><b>${server}</b> · ${say(text)}</p>`)}</details>`
+    }
+  </div></section>`;
+}

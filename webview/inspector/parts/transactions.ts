@@ -1,0 +1,55 @@
+/** The open transactions at the playhead, with their statements. */
+import { html, nothing, type TemplateResult } from 'lit';
+import type { TransactionRecord } from '../../../src/protocol/inspector/records.ts';
+import { labels, transactionText } from '../../../src/protocol/inspector/words.ts';
+import { serviceName } from '../../../src/protocol/servers.ts';
+import type { SessionView } from '../context.ts';
+import { clockTime } from '../format.ts';
+import type { Row } from '../model/stable-rows.ts';
+import { strings } from '../strings.ts';
+import { actorName, detailsButton, elapsed, sourceLink, staleTag } from './elements.ts';
+import { list, section } from './section.ts';
+
+export function transactionsSection(view: SessionView): TemplateResult {
+  const transactions = view.moment.transactions.filter(view.preferences.matches).sort((a, b) => a.since - b.since);
+  return section(view, {
+    id: 'transactions',
+    title: labels.transactions,
+    count: transactions.length,
+    empty: labels.noTransactions,
+    body: () => list(view, 'transactions', transactions, (row) => transactionRow(view, row)),
+  });
+}
+
+/** A prepared transaction outlives its client, and is known by its global ID. */
+export function transactionOwner(view: SessionView, transaction: TransactionRecord): TemplateResult {
+  const { gid, client } = transaction;
+  return html`${gid === undefined || client ? actorName(view, transaction) : nothing} ${gid === undefined ? nothing : html`<code>${gid}</code>`}`;
+}
+
+export function statementText(sql: string): TemplateResult {
+  return html`<p class="mono clamped statement" title=${sql}>${sql}</p>`;
+}
+
+function transactionRow(view: SessionView, { item, gone }: Row<TransactionRecord>): TemplateResult {
+  const { say, playback, preferences } = view;
+  const { id, state, server, session, tables, statements } = item;
+  const last = statements.at(-1);
+  const facts = [
+    serviceName(server),
+    session && `${say(strings.session)} ${session}`,
+    tables.length > 0 && say(strings.locksOn(tables)),
+  ];
+  const all = (): TemplateResult =>
+    html`<ol class="steps">${statements.map(
+      ({ sql, time, line }) =>
+        html`<li><span class="clock">${clockTime(playback.recording.header, time)}</span><span><span class="mono">${sql}</span> ${sourceLink(view, line)}</span></li>`,
+    )}</ol>`;
+  return html`<li class="timed ${gone ? 'gone' : ''}" data-row=${id} data-transaction=${gone ? nothing : id} data-state=${gone ? nothing : state}>
+    <div><p>${transactionOwner(view, item)} <b class="state">${say(gone ? strings.finished : transactionText(item))}</b> ${staleTag(view, server)}</p>
+      <p class="link-row">${last ? detailsButton(view, id, strings.statements(statements.length)) : nothing} ${sourceLink(view, last?.line ?? item.line)}
+        <span class="dim">${facts.filter(Boolean).join(' · ')}</span></p>
+      ${preferences.expanded.has(id) ? all() : last ? statementText(last.sql) : nothing}</div>
+    <span class="quantity">${gone ? '' : say(strings.openFor(elapsed(view, item.since)))}</span>
+  </li>`;
+}

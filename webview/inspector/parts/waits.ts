@@ -1,0 +1,62 @@
+/** The wait-for trees of all servers, each with its root blocker on top. */
+import { html, nothing, type TemplateResult } from 'lit';
+import { type Party, serverOf, stateSince, type WaitNode } from '../../../src/protocol/inspector/wait-graph.ts';
+import { labels, partyText } from '../../../src/protocol/inspector/words.ts';
+import type { SessionView } from '../context.ts';
+import { strings } from '../strings.ts';
+import { actorName, elapsed, inferredTag, sourceLink, staleTag, tag } from './elements.ts';
+import { overflow, section } from './section.ts';
+import { statementText, transactionOwner } from './transactions.ts';
+
+interface Entry {
+  readonly node: WaitNode;
+  readonly depth: number;
+}
+
+function flatten(root: WaitNode): Entry[] {
+  const entries: Entry[] = [];
+  const stack: Entry[] = [{ node: root, depth: 0 }];
+  for (let entry = stack.pop(); entry; entry = stack.pop()) {
+    entries.push(entry);
+    for (const node of entry.node.children.toReversed()) stack.push({ node, depth: entry.depth + 1 });
+  }
+  return entries;
+}
+
+const recordOf = (party: Party): object =>
+  party.role === 'transaction' ? party.actor : party.lock;
+
+export function waitsSection(view: SessionView): TemplateResult {
+  const { preferences, moment } = view;
+  // A match shows its whole tree, because the root explains the wait.
+  const entries = moment.trees
+    .map(flatten)
+    .filter((tree) => tree.some(({ node }) => preferences.matches(recordOf(node.party))))
+    .flat();
+  const shown = entries.slice(0, preferences.limitOf('waits'));
+  return section(view, {
+    id: 'waits',
+    title: labels.waits,
+    count: entries.filter(({ node }) => node.edge).length,
+    empty: labels.noWaits,
+    body: () => html`<ul class="waits">${shown.map((entry) => partyRow(view, entry))}</ul>
+      ${overflow(view, 'waits', shown.length, entries.length)}`,
+  });
+}
+
+function ownerOf(view: SessionView, party: Party): TemplateResult {
+  return party.role === 'transaction' ? transactionOwner(view, party.actor) : actorName(view, party.actor);
+}
+
+function partyRow(view: SessionView, { node, depth }: Entry): TemplateResult {
+  const { party, edge, inCycle } = node;
+  const statement = party.role === 'transaction' ? party.actor.statements.at(-1) : undefined;
+  return html`<li class="timed depth-${Math.min(depth, 4)}" data-party=${party.id} data-depth=${depth} aria-level=${depth + 1}>
+    <div><p>${ownerOf(view, party)} ${view.say(partyText(party))}
+        ${inCycle ? tag(view, labels.cycle, 'bad-words') : depth === 0 ? tag(view, labels.rootBlocker, 'bad-words') : nothing}
+        ${inferredTag(view, edge?.inferred)} ${staleTag(view, serverOf(party))} ${sourceLink(view, statement?.line ?? party.actor.line)}</p>
+      ${statement ? statementText(statement.sql) : nothing}
+      ${edge && (depth === 0 || depth > 4) ? html`<p class="note">${view.say(strings.blockedBy)} ${ownerOf(view, edge.to)}</p>` : nothing}</div>
+    <span class="quantity">${elapsed(view, stateSince(party))}</span>
+  </li>`;
+}

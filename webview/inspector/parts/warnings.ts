@@ -1,0 +1,68 @@
+/** Warnings with their evidence. They stay listed wherever the playhead is. */
+import { html, nothing, type TemplateResult } from 'lit';
+import type { Evidence, WarningRecord } from '../../../src/protocol/inspector/records.ts';
+import { labels, warningTitles } from '../../../src/protocol/inspector/words.ts';
+import { icons } from '../../parts/icons.ts';
+import type { SessionView } from '../context.ts';
+import { clockTime } from '../format.ts';
+import { strings } from '../strings.ts';
+import { button, detailsButton, inferredTag, sourceLink, tag } from './elements.ts';
+import { list, section } from './section.ts';
+
+export function warningsSection(view: SessionView): TemplateResult {
+  const { dismissed, matches } = view.preferences;
+  const all = view.playback.recording.latest.warnings.filter(matches).reverse();
+  const warnings = all.filter(({ id, count }) => count > (dismissed.get(id) ?? 0));
+  const hidden = all.length - warnings.length;
+  const restore = (): void => view.change(() => dismissed.clear());
+  return section(view, {
+    id: 'warnings',
+    title: labels.warnings,
+    count: warnings.length,
+    empty: strings.noWarnings,
+    tools:
+      hidden > 0
+        ? button(view, { action: 'restore', label: strings.showDismissed(hidden), isLink: true, run: restore })
+        : nothing,
+    body: () => list(view, 'warnings', warnings, ({ item, gone }) => (gone ? nothing : warningRow(view, item))),
+  });
+}
+
+function warningRow(view: SessionView, warning: WarningRecord): TemplateResult {
+  const { say, post, playback, preferences, change } = view;
+  const { id, name, count, time } = warning;
+  const isDiscarded = time < playback.recording.from;
+  const dismiss = (): void => {
+    change(() => preferences.dismissed.set(id, count));
+    post?.({ type: 'dismiss', warning: id, count });
+  };
+  return html`<li class="notice caution warning" data-row=${id} data-warning=${name}>
+    <div class="warning-head">${icons.warning}
+      <p><b>${say(warningTitles[name])}</b> ${count > 1 ? tag(view, strings.times(count)) : nothing} ${inferredTag(view, warning.inferred)}
+        <span class="note quantity">${clockTime(playback.recording.header, time, false)}</span></p>
+      ${button(view, { action: 'dismiss', label: strings.dismiss, icon: icons.cross, run: dismiss })}
+    </div>
+    <p>${say(warning.message)}</p>
+    <p class="link-row">${sourceLink(view, warning.line)} ${detailsButton(view, id, strings.evidence)}
+      ${button(view, { action: 'show', label: strings.showOnTimeline, isLink: true, disabled: isDiscarded, hint: isDiscarded ? strings.discardedHint : undefined, run: () => showOnTimeline(view, warning) })}
+      ${post ? button(view, { action: 'learn', label: strings.learn, isLink: true, run: () => post({ type: 'learn', warning: name }) }) : nothing}</p>
+    ${preferences.expanded.has(id) ? html`<ol class="steps evidence">${warning.evidence.map((fact) => evidenceRow(view, fact))}</ol>` : nothing}
+  </li>`;
+}
+
+function evidenceRow(view: SessionView, { time, text, detail, line }: Evidence): TemplateResult {
+  return html`<li><span class="clock">${clockTime(view.playback.recording.header, time)}</span>
+    <span>${view.say(text)} ${detail ? html`<code>${detail}</code>` : nothing} ${sourceLink(view, line)}</span></li>`;
+}
+
+function showOnTimeline({ change, playback, preferences }: SessionView, warning: WarningRecord): void {
+  change(() => {
+    preferences.collapsed.delete('timeline');
+    playback.showWarning(warning);
+  });
+  // This runs after the redraw that the change has scheduled.
+  requestAnimationFrame(() => {
+    document.querySelector('[data-section=timeline]')?.scrollIntoView({ block: 'nearest' });
+    document.querySelector<SVGElement>('.scrubber')?.focus({ preventScroll: true });
+  });
+}

@@ -1,0 +1,33 @@
+/** The entry point of a shared Inspector page, which reads its data from the page itself. */
+import { html } from 'lit';
+import { type SharedInspection, sharedInspectionId } from '../../src/protocol/inspector/shared.ts';
+import { type Language, languageOf } from '../../src/protocol/text.ts';
+import { followTheme, languageChoice } from '../shared/reader.ts';
+import { InspectorApp } from './app.ts';
+import { serverList } from './parts/servers.ts';
+import { sessionBody } from './parts/session.ts';
+import { strings } from './strings.ts';
+import './inspector.css';
+import '../shared/palette.css';
+
+const { inspection, includesValues } = JSON.parse(
+  document.getElementById(sharedInspectionId)?.textContent ?? '',
+) as SharedInspection;
+const recordedAt = new Date(Date.parse(inspection.header.startedAt) + inspection.now / 1e6);
+const setLanguage = (language: Language): void => app.receive({ type: 'hello', language });
+
+const app: InspectorApp = new InspectorApp(
+  ({ say, language }, session) =>
+    session &&
+    html`<header>
+      <div class="title-line"><h1 tabindex="-1">${say(strings.sharedTitle)}</h1>${languageChoice(language, setLanguage)}</div>
+      <p class="note">${say(strings.recorded(recordedAt.toLocaleString(language, { dateStyle: 'long', timeStyle: 'short' })))}</p>
+      ${serverList(session)}
+      <p class="notice privacy">${say(includesValues ? strings.valuesIncluded : strings.valuesOmitted)}</p>
+    </header>
+    ${sessionBody(session)}`,
+);
+followTheme();
+setLanguage(languageOf(navigator.language));
+app.receive({ type: 'status', status: { mode: inspection.header.mode, phase: 'stopped' } });
+app.receive({ type: 'inspection', inspection });

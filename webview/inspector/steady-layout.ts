@@ -1,0 +1,80 @@
+/** Keeps what the user is pointing at in place while live content above it grows and shrinks. */
+
+/** A section keeps its height this long after its content has shrunk, ms. */
+export const settleTime = 1500;
+
+export class SteadyLayout {
+  readonly #root: HTMLElement;
+  readonly #heights = new WeakMap<Element, { readonly height: number; readonly at: number }>();
+  #pointed: Element | undefined;
+  #spaceAbove = 0;
+
+  /** @param redraw called when rows or space that were kept for the user can be released */
+  constructor(root: HTMLElement, redraw: () => void) {
+    this.#root = root;
+    root.addEventListener('pointermove', ({ target }) => {
+      const row = this.#pointed?.closest('[data-row]');
+      this.#pointed = (target as Element).closest('button, select, .timeline, [data-row], section') ?? undefined;
+      if (row && !row.contains(target as Element)) redraw();
+    });
+    root.addEventListener('pointerleave', () => {
+      this.#pointed = undefined;
+      this.#setSpaceAbove(0);
+      document.body.style.minHeight = '';
+      redraw();
+    });
+    root.addEventListener('focusout', redraw);
+  }
+
+  /** The IDs of the rows that have the pointer or the keyboard focus. */
+  rowsInUse(): Set<string> {
+    const elements = [this.#pointed, this.#root.querySelector(':focus-visible')];
+    return new Set(elements.flatMap((element) => element?.closest('[data-row]')?.getAttribute('data-row') ?? []));
+  }
+
+  /** @param settle lets sections shrink at once, as they should after the user's own action */
+  update(render: () => void, settle: boolean): void {
+    const anchors = [this.#pointed, this.#pointed?.closest('[data-row]'), this.#pointed?.closest('section')]
+      .filter((element): element is Element => Boolean(element?.isConnected))
+      .map((element) => ({ element, top: element.getBoundingClientRect().top }));
+    const focused = document.activeElement;
+    const heading = focused?.closest('section')?.querySelector('.fold');
+    render();
+    this.#holdHeights(settle);
+    const anchor = anchors.find(({ element }) => element.isConnected);
+    if (anchor) this.#scrollBy(anchor.element.getBoundingClientRect().top - anchor.top);
+    if (focused !== document.activeElement && document.hasFocus()) {
+      const next = [focused, heading, this.#root.querySelector('h1')].find((element) => element?.isConnected);
+      (next as HTMLElement | undefined)?.focus({ preventScroll: true });
+    }
+  }
+
+  #holdHeights(settle: boolean): void {
+    const now = performance.now();
+    const sections = [...this.#root.querySelectorAll<HTMLElement>('section')].map((section) => ({
+      section,
+      height: section.firstElementChild?.getBoundingClientRect().height ?? 0,
+    }));
+    const pointed = sections.findIndex(({ section }) => section.contains(this.#pointed ?? null));
+    for (const [i, { section, height }] of sections.entries()) {
+      const held = this.#heights.get(section);
+      if (held && height < held.height && (i < pointed || (!settle && now - held.at < settleTime))) continue;
+      this.#heights.set(section, { height, at: now });
+      if (height !== held?.height) section.style.minHeight = `${height}px`;
+    }
+  }
+
+  /** Adds space at either end of the page if it cannot scroll far enough. */
+  #scrollBy(distance: number): void {
+    if (Math.abs(distance) < 1) return;
+    const target = scrollY - this.#spaceAbove + distance;
+    this.#setSpaceAbove(Math.max(0, -target));
+    document.body.style.minHeight = target > 0 ? `${Math.ceil(target) + innerHeight}px` : '';
+    scrollTo(scrollX, Math.max(0, target));
+  }
+
+  #setSpaceAbove(height: number): void {
+    this.#spaceAbove = height;
+    this.#root.style.paddingTop = `${height}px`;
+  }
+}

@@ -1,0 +1,46 @@
+/** The timeline's lanes and spans in words. */
+import { formatDuration } from '../../../src/protocol/duration.ts';
+import type { ChangeCause } from '../../../src/protocol/inspector/state.ts';
+import { changeCauses, labels, warningTitles } from '../../../src/protocol/inspector/words.ts';
+import { serviceName } from '../../../src/protocol/servers.ts';
+import type { SessionView } from '../context.ts';
+import type { Span } from '../model/spans.ts';
+import { faultNames, strings } from '../strings.ts';
+import type { Lane } from './lanes.ts';
+
+export function laneText({ say }: SessionView, { group, members, spans }: Lane): string {
+  if (members > 1) return say(group === 'lock' ? strings.otherLocks(members) : strings.otherSessions(members));
+  const subject = spans.at(-1)?.subject;
+  if (subject?.group === 'lock') return subject.record.name;
+  if (subject?.group !== 'transaction') return say(group === 'fault' ? strings.faults : labels.warnings);
+  const { gid, server, session = '' } = subject.record;
+  return gid ?? `${serviceName(server)} ${session}`;
+}
+
+export function barText({ say }: SessionView, { subject, client }: Span): string {
+  if (subject.group !== 'fault') return client ?? '';
+  const { fault, target } = subject.record;
+  // The target of a forced expiry is a lock ID, which begins with the server and the database.
+  const name = fault === 'kill' ? target.split('/').slice(2).join('/') : target;
+  return `${say(faultNames[fault] ?? strings.fault)} · ${name}`;
+}
+
+export function spanText(view: SessionView, span: Span): string {
+  const { say, playback } = view;
+  const { kind, subject, cause } = span;
+  if (subject.group === 'warning') return `${say(warningTitles[subject.record.name])} · ${subject.record.subject}`;
+  const length = formatDuration(Math.min(span.to, playback.end) - span.from);
+  if (subject.group === 'fault')
+    return span.to > span.from ? `${barText(view, span)} · ${length}` : barText(view, span);
+  const client = span.client ?? say(labels.unknownClient);
+  const name =
+    subject.group === 'lock'
+      ? subject.record.name
+      : subject.record.waitingFor?.name || serviceName(subject.record.server);
+  if (kind === 'renewal') return say(strings.renewedBy(client, name));
+  if (kind === 'wait') return say(strings.waitedBy(client, name, length));
+  const summary = say(kind === 'hold' ? strings.heldBy(client, name, length) : strings.transactionOf(client, length));
+  // A hold that ends when the next client acquires the lock has no known cause of its own.
+  const isKnown = Object.hasOwn(changeCauses, cause) && cause !== 'seen' && cause !== 'acquired';
+  return isKnown ? `${summary} · ${say(changeCauses[cause as ChangeCause])}` : summary;
+}

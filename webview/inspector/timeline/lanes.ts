@@ -1,0 +1,83 @@
+/** Assigns spans to a bounded number of lanes, and reduces each lane to at most one bar per pixel. */
+import type { Scale } from '../../timeline/scale.ts';
+import type { Group, Span } from '../model/spans.ts';
+
+export interface Lane {
+  readonly id: string;
+  readonly group: Group;
+  /** How many locks or sessions share the lane. */
+  readonly members: number;
+  readonly spans: readonly Span[];
+}
+
+/** Each group has one more lane, for everything beyond its limit. */
+const limits: readonly (readonly [Group, number])[] = [
+  ['lock', 7],
+  ['transaction', 3],
+  ['fault', 1],
+  ['warning', 1],
+];
+
+/** Even the shortest span is this wide, px. */
+export const minimumWidth = 3;
+
+/** @param previous the lanes drawn last, which keep their order while they have visible spans */
+export function lanesOf(visible: readonly Span[], previous: readonly string[]): Lane[] {
+  const groups = Map.groupBy(visible, ({ subject }) => subject.group);
+  return limits.flatMap(([group, limit]) => {
+    const all = groups.get(group) ?? [];
+    const byLane = Map.groupBy(all, ({ lane }) => lane);
+    const own = new Set(previous.filter((id) => byLane.has(id)));
+    const ids = [...byLane.keys()];
+    // The newest lanes stay in view the longest.
+    for (const id of ids.length > limit ? ids.reverse() : ids) {
+      if (own.size >= limit) break;
+      own.add(id);
+    }
+    const lanes = [...own].map((id) => ({ id, group, members: 1, spans: byLane.get(id) ?? [] }));
+    const members = byLane.size - own.size;
+    if (members > 0)
+      lanes.push({ id: `${group}-others`, group, members, spans: all.filter(({ lane }) => !own.has(lane)) });
+    return lanes;
+  });
+}
+
+export interface Bar {
+  readonly span: Span;
+  readonly left: number;
+  right: number;
+}
+
+export function barOf(span: Span, scale: Scale, end: number): Bar {
+  const left = Math.min(Math.floor(scale.x(span.from)), scale.right - minimumWidth);
+  // The missing pixel separates consecutive spans.
+  return { span, left, right: Math.max(Math.floor(scale.x(Math.min(span.to, end))) - 1, left + minimumWidth) };
+}
+
+/** The visible pieces of overlapping spans. Short spans cover long ones, so a long neighbour cannot hide them. */
+export function barsOf(spans: readonly Span[], scale: Scale, end: number): Bar[] {
+  if (spans.length === 0) return [];
+  const pixels = new Int32Array(scale.right).fill(-1);
+  const short = pixels.slice();
+  spans.forEach((span, i) => {
+    const { left, right } = barOf(span, scale, end);
+    if (right - left > minimumWidth) pixels.fill(i, left, right);
+    else for (let x = left; x < right; x++) short[x] = i;
+  });
+  const bars: Bar[] = [];
+  for (let x = scale.left; x < scale.right; x++) {
+    const index = (short[x] === -1 ? pixels[x] : short[x]) ?? -1;
+    const span = index === -1 ? undefined : spans[index];
+    if (!span) continue;
+    const last = bars.at(-1);
+    if (last?.span === span) last.right = x + 1;
+    else bars.push({ span, left: x, right: x + 1 });
+  }
+  return bars;
+}
+
+/** The span drawn at `x`, or within a few pixels of it. */
+export function spanNear(bars: readonly Bar[], x: number): Span | undefined {
+  const distance = ({ left, right }: Bar): number => Math.max(left - x, x - right, 0);
+  return bars.filter((bar) => distance(bar) <= 6).sort((a, b) => distance(a) - distance(b))[0]?.span;
+}

@@ -1,0 +1,40 @@
+/** The scrubber's track, with its pointer and keyboard handling, shared by the lab and Inspector timelines. */
+import { type SVGTemplateResult, svg } from 'lit';
+import type { Scale } from './scale.ts';
+
+export function track({ left, right }: Scale, y: number, playheadX: number): SVGTemplateResult {
+  return svg`<rect class="hit" x=${left - 8} y=${y - 10} width=${right - left + 16} height="20"></rect>
+    <path class="track" d="M${left} ${y}H${right}"></path>
+    <path class="played" d="M${left} ${y}H${playheadX}"></path>`;
+}
+
+export interface Transport {
+  step(direction: 1 | -1, far: boolean): void;
+  seek(time: number): void;
+  togglePlay(): void;
+}
+
+/** Handles a key pressed on the scrubber. Returns false if the key has no meaning there. */
+export function transportKey({ key, shiftKey }: KeyboardEvent, transport: Transport, end: number): boolean {
+  if (key === 'ArrowRight' || key === 'ArrowUp') transport.step(1, shiftKey);
+  else if (key === 'ArrowLeft' || key === 'ArrowDown') transport.step(-1, shiftKey);
+  else if (key === 'PageDown') transport.step(1, true);
+  else if (key === 'PageUp') transport.step(-1, true);
+  else if (key === 'Home') transport.seek(0);
+  else if (key === 'End') transport.seek(end);
+  else if (key === ' ') transport.togglePlay();
+  else return false;
+  return true;
+}
+
+/** Reports the pointer's x within the timeline, at once and until the pointer is released. */
+export function drag(down: PointerEvent, moveTo: (x: number) => void): void {
+  const surface = down.currentTarget as SVGSVGElement;
+  const move = ({ clientX }: PointerEvent): void => moveTo(clientX - surface.getBoundingClientRect().left);
+  const released = new AbortController();
+  const { signal } = released;
+  surface.setPointerCapture(down.pointerId);
+  surface.addEventListener('pointermove', move, { signal });
+  for (const type of ['pointerup', 'pointercancel']) surface.addEventListener(type, () => released.abort(), { signal });
+  move(down);
+}

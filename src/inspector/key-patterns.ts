@@ -1,0 +1,70 @@
+/** Judges Redis keys and ZooKeeper paths by name: the user's patterns, and the words that a name contains. */
+import type { KeyPatterns } from '../protocol/inspector/controls.ts';
+
+const anyText = 0;
+const anyCharacter = 1;
+type Glob = readonly (string | typeof anyText | typeof anyCharacter)[];
+
+function parseGlob(pattern: string): Glob {
+  return [...pattern.matchAll(/\\(.)|./gsu)].map(
+    ([part, escaped]) => escaped ?? (part === '*' ? anyText : part === '?' ? anyCharacter : part),
+  );
+}
+
+/** Backtracks only to the last `*`. A regular expression could take exponential time on a user's pattern. */
+function matches(glob: Glob, key: string): boolean {
+  let next = 0;
+  let star = -1;
+  let resume = 0;
+  for (let at = 0; at < key.length; ) {
+    const part = glob[next++];
+    if (part === anyText) {
+      star = next;
+      resume = at;
+    } else if (part === anyCharacter) at += (key.codePointAt(at) ?? 0) > 0xffff ? 2 : 1;
+    else if (part !== undefined && key.startsWith(part, at)) at += part.length;
+    else if (star < 0) return false;
+    else {
+      next = star;
+      at = ++resume;
+    }
+  }
+  while (glob[next] === anyText) next++;
+  return next === glob.length;
+}
+
+const parsed = new WeakMap<readonly string[], Glob[]>();
+
+function matchesAny(patterns: readonly string[], key: string): boolean {
+  if (patterns.length === 0) return false;
+  if (!parsed.has(patterns)) parsed.set(patterns, patterns.map(parseGlob));
+  return parsed.get(patterns)?.some((glob) => matches(glob, key)) ?? false;
+}
+
+/** Undefined when no pattern matches the key. */
+export function overrideFor({ lockKeys, ignoreKeys }: KeyPatterns, key: string): 'declared' | 'ignored' | undefined {
+  if (matchesAny(ignoreKeys, key)) return 'ignored';
+  return matchesAny(lockKeys, key) ? 'declared' : undefined;
+}
+
+/** 'orderLock:42' becomes 'order lock', so that `\b` finds each word. */
+export function wordsOf(name: string): string {
+  return name
+    .replace(/([a-z])(?=[A-Z])/g, '$1 ')
+    .toLowerCase()
+    .replace(/[^a-z]+/g, ' ')
+    .trim();
+}
+
+const lockHint = /lock|mutex|semaphore|lease|leader|锁/i;
+const lockWord =
+  /(?<!b|c|un|sher|war|dead)(locks?|lockkey)\b|\b(job|db|sync)lock\b|mutex|semaphore|\b(lease|leader)\b(?! board)/;
+
+export function hasLockWord(name: string): boolean {
+  return lockHint.test(name) && (name.includes('锁') || lockWord.test(wordsOf(name)));
+}
+
+/** Whether the name describes work that one process at a time should do. */
+export function hasJobWord(name: string): boolean {
+  return /\b(jobs?|tasks?|cron|scheduler?|migrations?|running|processing|busy|guard|master)\b/.test(wordsOf(name));
+}

@@ -1,0 +1,45 @@
+/** Clients, time units and limits that the Redis and ZooKeeper trackers share. */
+import type { Waiter } from '../../protocol/inspector/records.ts';
+import type { Command, Connection } from '../traffic.ts';
+
+export const millisecond = 1e6;
+export const second = 1e9;
+
+/** Limits per server. A lock beyond the limit replaces those that have been unchanged for longest. */
+export const lockLimits = { locks: 2000, partiesPerLock: 200, nameLength: 1024 } as const;
+
+export type Actor = Pick<Waiter, 'client' | 'task' | 'session' | 'line'>;
+
+export function actorOf({ connection, origin }: Command): Actor {
+  return { client: connection.client.id, task: origin?.task, session: connection.session, line: origin?.line };
+}
+
+/** Knows which clients are connected, and for which period all their traffic was reported. */
+export class Coverage {
+  readonly #connections = new Map<string | undefined, Set<Connection>>();
+  #incompleteUntil = Number.NEGATIVE_INFINITY;
+
+  opened(connection: Connection): void {
+    const { id } = connection.client;
+    this.#connections.set(id, (this.#connections.get(id) ?? new Set<Connection>()).add(connection));
+  }
+
+  closed(connection: Connection): void {
+    const open = this.#connections.get(connection.client.id);
+    open?.delete(connection);
+    if (open?.size === 0) this.#connections.delete(connection.client.id);
+  }
+
+  isConnected(client: string | undefined): boolean {
+    return this.#connections.has(client);
+  }
+
+  /** The proxy repeats a gap every second, so one report also covers the second that follows. */
+  gap(now: number): void {
+    this.#incompleteUntil = now + 1.5 * second;
+  }
+
+  isCompleteSince(time: number): boolean {
+    return time > this.#incompleteUntil;
+  }
+}

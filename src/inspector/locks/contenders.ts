@@ -1,0 +1,82 @@
+/** Infers the waiters of one lock from failed attempts to acquire it. */
+import type { Waiter } from '../../protocol/inspector/records.ts';
+import { type Actor, lockLimits, millisecond, second } from './actors.ts';
+import { BoundedMap } from './bounded-map.ts';
+
+/** Attempts that are further apart count as separate try-locks. */
+const maxRetryInterval = 6 * second;
+
+export interface Contender {
+  readonly actor: Actor;
+  /** Undefined for the entry that counts the attempts of a task that uses a new token each time. */
+  readonly token: string | undefined;
+  readonly since: number;
+  attempts: number;
+  last: number;
+  retryingUntil: number;
+  /** It waits for a notification instead of polling. */
+  parkedUntil: number;
+}
+
+const idOf = ({ client, task }: Actor, token?: string): string => `${client}\0${task}\0${token}`;
+
+export class Contenders {
+  readonly #all = new BoundedMap<string, Contender>(lockLimits.partiesPerLock);
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  refused(actor: Actor, token: string, time: number): Contender {
+    if (this.#all.has(idOf(actor, token))) this.#all.delete(idOf(actor));
+    else this.#count(actor, undefined, time);
+    return this.#count(actor, token, time);
+  }
+
+  #count(actor: Actor, token: string | undefined, time: number): Contender {
+    const id = idOf(actor, token);
+    const known = this.#all.get(id);
+    const contender = known ?? { actor, token, since: time, attempts: 0, last: time, retryingUntil: 0, parkedUntil: 0 };
+    const interval = time - contender.last;
+    // Different tokens in one burst come from concurrent tasks.
+    if (known && token === undefined && interval < 2 * millisecond) return contender;
+    contender.last = time;
+    if (++contender.attempts >= (token === undefined ? 3 : 2))
+      contender.retryingUntil = time + Math.max(second, 2.5 * Math.min(interval, maxRetryInterval));
+    this.#all.set(id, contender);
+    return contender;
+  }
+
+  acquired(actor: Actor, token: string): void {
+    if (this.size === 0) return;
+    this.#all.delete(idOf(actor));
+    this.remove(
+      (other) => other.actor.client === actor.client && other.token === token && !areDifferentTasks(other.actor, actor),
+    );
+  }
+
+  filter(wanted: (contender: Contender) => boolean): Contender[] {
+    return [...this.#all.values()].filter(wanted);
+  }
+
+  remove(unwanted: (contender: Contender) => boolean): void {
+    for (const [id, contender] of this.#all) if (unwanted(contender)) this.#all.delete(id);
+  }
+
+  /** Also forgets the clients that have stopped trying. */
+  waiters(now: number): Waiter[] {
+    if (this.size === 0) return [];
+    const isWaiting = (contender: Contender): boolean => Math.max(contender.retryingUntil, contender.parkedUntil) > now;
+    this.remove((contender) => !isWaiting(contender) && now - contender.last > maxRetryInterval);
+    const waiting = this.filter(isWaiting);
+    const withToken = new Set(waiting.filter(({ token }) => token !== undefined).map(({ actor }) => idOf(actor)));
+    return waiting
+      .filter(({ actor, token }) => token !== undefined || !withToken.has(idOf(actor)))
+      .map(({ actor, since }) => ({ ...actor, since, inferred: true }))
+      .sort((a, b) => a.since - b.since);
+  }
+}
+
+export function areDifferentTasks({ task: a }: Actor, { task: b }: Actor): boolean {
+  return a !== undefined && b !== undefined && a !== b && a.split(':')[0] === b.split(':')[0];
+}

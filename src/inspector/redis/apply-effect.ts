@@ -1,0 +1,231 @@
+/** Updates a Redis lock from traffic. Replies on different connections may arrive in a different order than the server ran them. */
+import { hasLockWord } from '../key-patterns.ts';
+import { type Actor, second } from '../locks/actors.ts';
+import { areDifferentTasks, type Contender } from '../locks/contenders.ts';
+import { lockWithoutExpiry, releasedByNonOwner } from '../locks/findings.ts';
+import type { Connection } from '../traffic.ts';
+import { isLockAcquisition, isLockContent, judgeName, stringOwner } from './content.ts';
+import type { Effect, EffectOf } from './effects.ts';
+import { type Hold, holderOf, type RedisLock } from './lock.ts';
+
+export interface Call {
+  readonly actor: Actor;
+  readonly connection: Connection;
+  readonly sent: number;
+  /** When the reply arrived. */
+  readonly time: number;
+  /** The client listens on a channel that is named after the lock. */
+  readonly subscribed: boolean;
+}
+
+export function applyEffect(lock: RedisLock, effect: Effect, call: Call): void {
+  if (effect.type === 'refuse') return refuse(lock, effect, call);
+  if (effect.type === 'miss') return miss(lock, effect.tokens, call);
+  if (effect.type === 'read') {
+    for (const hold of lock.holds) if (hold.actor.client !== call.actor.client) hold.readBy = call.actor.client;
+    return;
+  }
+  if (effect.type === 'unknown') {
+    for (const hold of lock.holds) hold.uncertain = true;
+    lock.callers = [{ actor: call.actor, tokens: effect.tokens.slice(0, 8) }, ...lock.callers].slice(0, 8);
+    return;
+  }
+  lock.changedAt = call.time;
+  switch (effect.type) {
+    case 'acquire':
+      lock.looksLikeLock ||= isLockAcquisition(lock.name, effect.owner, effect.ttlMs ?? null);
+      return acquire(lock, effect, call);
+    case 'write':
+      return write(lock, effect, call);
+    case 'count': {
+      const hold = lock.holdOf(effect.owner.token);
+      if (!hold) return;
+      hold.owner = effect.owner;
+      lock.setLease(effect.ttlMs, call.sent, call.time);
+      return lock.publish('seen', call.time);
+    }
+    case 'renew':
+      return renew(lock, effect, call);
+    case 'release':
+      return release(lock, effect.token, call);
+    case 'delete':
+      return deleteUnchecked(lock, call);
+    case 'increment':
+      lock.looksLikeLock = false;
+      for (const hold of lock.holds) lock.remove(hold, 'seen', call.time);
+  }
+}
+
+function acquire(lock: RedisLock, { owner, ttlMs, wasFree }: EffectOf<'acquire'>, call: Call): void {
+  const { connection, sent, time } = call;
+  const actor = { ...call.actor, task: owner.task ?? call.actor.task };
+  // A sample can show the acquisition before its reply arrives.
+  const sampled = lock.holds.find((hold) => hold.owner.token === owner.token && !hold.connection && hold.since >= sent);
+  for (const hold of lock.holds)
+    if (hold !== sampled && (wasFree || hold.owner.token === owner.token)) lock.lose(hold, time);
+  if (sampled) Object.assign(sampled, { actor, connection });
+  else lock.add({ owner, actor, connection, since: time });
+  lock.contenders.acquired(actor, owner.token);
+  lock.setLease(ttlMs, sent, time);
+  lock.publish('acquired', time);
+}
+
+/** Redisson threads share a subscription, and each retries when the lease that it last saw is over. */
+export function park(lock: RedisLock, contender: Contender): void {
+  const wakesUp = lock.holds[0]?.owner.kind === 'redisson' && lock.lease;
+  contender.parkedUntil = wakesUp ? wakesUp.until + 2 * second : Number.POSITIVE_INFINITY;
+}
+
+function refuse(lock: RedisLock, { owner, ttlMs, queued }: EffectOf<'refuse'>, call: Call): void {
+  if (lock.holds.length === 0) lock.looksLikeLock ||= isLockAcquisition(lock.name, owner, ttlMs ?? null);
+  const contender = lock.contenders.refused(
+    { ...call.actor, task: owner.task ?? call.actor.task },
+    owner.token,
+    call.time,
+  );
+  if (queued || (call.subscribed && (contender.attempts > 1 || owner.kind !== 'redisson'))) park(lock, contender);
+  // Later retries change nothing that the next tick cannot publish.
+  if (contender.attempts === 2 || queued) lock.publish('seen', call.time);
+}
+
+function write(lock: RedisLock, { key, owner, ttlMs }: EffectOf<'write'>, call: Call): void {
+  const isOwn = lock.content(call.sent) && lock.holdOf(owner.token)?.actor.client === call.actor.client;
+  if (isOwn) return ttlMs === undefined ? undefined : renew(lock, { ttlMs }, call);
+  const newTtlMs = ttlMs === undefined ? (lock.content(call.time)?.ttlMs ?? null) : ttlMs;
+  for (const hold of lock.holds) lock.lose(hold, call.time, 'seen');
+  // A key whose placeholder is replaced by a result is an idempotency marker or a cache entry.
+  lock.looksLikeLock = isLockContent(key, { type: 'string', value: owner.token, ttlMs: newTtlMs }, false);
+  acquire(lock, { type: 'acquire', key, owner, ttlMs: newTtlMs, wasFree: true }, call);
+  for (const hold of lock.holds) hold.uncertain = true;
+}
+
+/** Only locks are released or renewed after a comparison of their token. */
+function confirm(lock: RedisLock, hold: Hold): void {
+  if (lock.looksLikeLock || hold.owner.kind === 'semaphore' || judgeName(lock.name) === 'data') return;
+  if (hold.owner.kind === 'hash' && (!lock.lease || lock.holds.length > 1 || hold.owner.token === '')) return;
+  lock.looksLikeLock = true;
+  lock.publish('acquired', hold.since);
+}
+
+function renew(lock: RedisLock, { token, ttlMs }: Pick<EffectOf<'renew'>, 'token' | 'ttlMs'>, call: Call): void {
+  const hold = token === undefined ? lock.holds[0] : lock.holdOf(token);
+  if (!hold) return;
+  if (token !== undefined) {
+    if (hold.owner.kind === 'string') confirm(lock, hold);
+    if (hold.actor.client === undefined) hold.actor = call.actor;
+  }
+  const isRenewal = lock.lease !== undefined && ttlMs !== null;
+  if (isRenewal) lock.renewals++;
+  // The EXPIRE after a SETNX completes the acquisition.
+  else if (ttlMs !== null && token === undefined && hold.connection && !hold.uncertain && !lock.releasedBy)
+    lock.looksLikeLock = isLockAcquisition(lock.name, hold.owner, ttlMs);
+  lock.setLease(ttlMs, call.sent, call.time);
+  lock.publish(isRenewal ? 'renewed' : 'seen', call.time);
+}
+
+function releaseByOwner(lock: RedisLock, hold: Hold, { actor, connection, time }: Call): void {
+  const hadNoExpiry =
+    lock.holds.includes(hold) && lock.withoutExpirySince !== undefined && hold.owner.kind !== 'semaphore';
+  if (hadNoExpiry && !hold.reportedNoExpiry && lock.isCertain(hold))
+    lock.warn(lockWithoutExpiry(lock, holderOf(hold), 'released', time));
+  lock.releasedBy = actor.client;
+  lock.pooled ||= hold.connection !== connection;
+  lock.remove(hold, lock.holds.includes(hold) ? 'released' : 'seen', time);
+}
+
+/** The hold that a successful release ended, if the next acquisition was seen before the reply to that release. */
+function overtaken(lock: RedisLock, { actor, sent }: Call, token?: string): Hold | undefined {
+  return lock.unreleased.find(
+    (hold) =>
+      (hold.endedAt ?? 0) >= sent &&
+      (token === undefined ? hold.actor.client === actor.client : hold.owner.token === token),
+  );
+}
+
+function release(lock: RedisLock, token: string, call: Call): void {
+  const hold = overtaken(lock, call, token) ?? lock.holdOf(token);
+  const [waiter] = hold ? [] : lock.contenders.filter((contender) => contender.token === token);
+  lock.contenders.acquired(waiter?.actor ?? call.actor, token);
+  if (hold) {
+    confirm(lock, hold);
+    releaseByOwner(lock, hold, call);
+  } else if (waiter && lock.holds.length === 0) {
+    // The server handed the lock to a queued waiter, which released it before the next sample.
+    const handedOver = { owner: stringOwner(token), actor: waiter.actor, since: call.sent };
+    lock.add(handedOver);
+    lock.publish('acquired', call.sent);
+    lock.remove(handedOver, 'released', call.time);
+  }
+}
+
+const mayBeOwner = (hold: Hold, actor: Actor): boolean =>
+  hold.actor.client === actor.client && !areDifferentTasks(hold.actor, actor);
+
+function miss(lock: RedisLock, tokens: readonly string[] | undefined, call: Call): void {
+  const isCallers = (hold: Hold): boolean =>
+    tokens ? tokens.includes(hold.owner.token) : mayBeOwner(hold, call.actor);
+  const isOver = lock.lease !== undefined && call.time >= lock.lease.earliest;
+  const current = lock.holds.find((hold) => isCallers(hold) && hold.since < call.sent);
+  if (current && (isOver || current.forced)) {
+    lock.changedAt = call.time;
+    // The warning below has better evidence than one inferred from earlier releases.
+    lock.releasedBy = undefined;
+    lock.lose(current, call.time);
+  }
+  const lost = lock.unreleased.find(isCallers);
+  // Some libraries clean up after every failed attempt, possibly with the token of an earlier acquisition.
+  const wasRefused = lock.contenders.filter(
+    ({ actor, token }) => actor.client === call.actor.client && token === lost?.owner.token,
+  );
+  if (lost) {
+    if (tokens && lost.owner.kind === 'string') lock.looksLikeLock ||= judgeName(lock.name) !== 'data';
+    if (!wasRefused.some(({ last }) => last > lost.since)) lock.reportLoss(lost, call);
+    lock.remove(lost, 'seen', call.time);
+  }
+  if (tokens)
+    lock.contenders.remove(
+      ({ token, parkedUntil }) => parkedUntil > 0 && token !== undefined && tokens.includes(token),
+    );
+}
+
+const programOf = ({ client }: Actor): string | undefined => client?.replace(/-\d+$/, '');
+
+/** @param lost an earlier hold of the caller that ended without a release */
+function isNonOwner(lock: RedisLock, hold: Hold, lost: Hold | undefined, { actor, connection }: Call): boolean {
+  const refusals = lock.contenders.filter(
+    (other) => other.actor.client === actor.client && other.actor.task === actor.task,
+  );
+  if (hold.actor.client !== actor.client) {
+    if (lost || refusals.length > 0) return true;
+    // A shell script runs each command in a new process, and a worker may be handed a token that it verifies.
+    const isNextCommand = !lock.coverage.isConnected(hold.actor.client) && programOf(hold.actor) === programOf(actor);
+    return !isNextCommand && hold.readBy !== actor.client;
+  }
+  if (areDifferentTasks(hold.actor, actor)) return lost?.actor.task === actor.task || refusals.length > 0;
+  if (actor.task !== undefined && actor.task === hold.actor.task) return false;
+  return !lock.pooled && lost?.loss !== undefined && lost.connection === connection && hold.connection !== connection;
+}
+
+function deleteUnchecked(lock: RedisLock, call: Call): void {
+  const { actor, sent, time } = call;
+  const earlier = overtaken(lock, call);
+  if (earlier) return releaseByOwner(lock, earlier, call);
+  // A DEL of several keys does not say which of them existed.
+  if (!lock.content(sent)) return miss(lock, undefined, call);
+  const lost = lock.unreleased.find((hold) => mayBeOwner(hold, actor));
+  for (const hold of lock.holds) {
+    // The server may have run this DEL before the acquisition. The next sample decides.
+    if (hold.since > sent && hold.connection && hold.connection !== call.connection) hold.uncertain = true;
+    else if (!lock.isCertain(hold)) lock.remove(hold, hold.actor.client === actor.client ? 'released' : 'seen', time);
+    else if (!isNonOwner(lock, hold, lost, call)) releaseByOwner(lock, hold, call);
+    else {
+      if (lost) lock.reportLoss(lost, call);
+      // An unconfirmed guess may be a cache entry, which any client may invalidate.
+      const isKnownLock = lost || lock.releasedBy || hasLockWord(lock.name) || !lock.looksLikeLock;
+      const finding = releasedByNonOwner(lock, holderOf(hold), actor, time);
+      if (isKnownLock || isLockAcquisition(lock.name, hold.owner, null)) lock.warn(finding);
+      lock.lose(hold, time, 'removed-by-other');
+      if (lost) lock.remove(lost, 'seen', time);
+    }
+  }
+}

@@ -1,0 +1,74 @@
+/** Corrects a Redis lock with a sample that is newer than all traffic on its key. */
+import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import { type Actor, millisecond, second } from '../locks/actors.ts';
+import { lockWithoutExpiry } from '../locks/findings.ts';
+import type { SampleTime } from '../tracker.ts';
+import { type Content, ownersOf } from './content.ts';
+import { holderOf, type RedisLock } from './lock.ts';
+
+/** The time that a program gets for the EXPIRE after its SETNX. */
+const expireGrace = second;
+const clockTolerance = 20 * millisecond;
+
+/** The client that sent this token, unless several did. */
+function senderOf(lock: RedisLock, token: string): Actor {
+  const senders = [
+    ...lock.contenders.filter((contender) => contender.token === token),
+    ...lock.callers.filter(({ tokens }) => tokens.includes(token)),
+    ...lock.unreleased.filter(({ owner }) => owner.token === token),
+  ].map(({ actor }) => actor);
+  // A short value such as '1' does not identify a client.
+  return (token.length > 6 && new Set(senders.map(({ client }) => client)).size === 1 && senders[0]) || {};
+}
+
+/** @param isInitial the key was found by the first samples of an attached server */
+export function applySample(lock: RedisLock, content: Content, { from, to }: SampleTime, isInitial: boolean): void {
+  const owners = ownersOf(content);
+  let cause: ChangeCause | undefined;
+  for (const hold of lock.holds) if (!owners.some(({ token }) => token === hold.owner.token)) lock.lose(hold, to);
+  if (owners.length === 0) return;
+  lock.usedAt = to;
+  for (const owner of owners) {
+    const hold = lock.holdOf(owner.token);
+    if (hold) {
+      if (hold.owner.count !== owner.count) cause ??= 'seen';
+      hold.owner = owner;
+      continue;
+    }
+    const actor = senderOf(lock, owner.token);
+    lock.unreleased = lock.unreleased.filter((earlier) => earlier.owner.token !== owner.token);
+    lock.contenders.acquired(actor, owner.token);
+    lock.add({ owner, actor, since: to });
+    cause = 'acquired';
+  }
+
+  const { lease } = lock;
+  const { ttlMs } = content;
+  const isLonger = lease && ttlMs !== null && from + ttlMs * millisecond > lease.until + clockTolerance;
+  const isShorter = lease && ttlMs !== null && to + ttlMs * millisecond < lease.earliest - clockTolerance;
+  if (isLonger && !cause) {
+    lock.renewals++;
+    cause = 'renewed';
+  }
+  if (isLonger || isShorter || (ttlMs === null ? lock.withoutExpirySince === undefined : !lease)) {
+    lock.setLease(ttlMs, from, to);
+    cause ??= 'seen';
+  }
+  if (cause || !lock.isPublished) lock.publish(cause ?? 'seen', to);
+
+  const [hold] = lock.holds;
+  // The members of a semaphore expire by their scores.
+  if (
+    !hold ||
+    hold.reportedNoExpiry ||
+    lock.withoutExpirySince === undefined ||
+    content.type === 'zset' ||
+    !lock.isLock
+  )
+    return;
+  const hasLeft = hold.connection !== undefined && !lock.coverage.isConnected(hold.actor.client);
+  if (isInitial || hasLeft || from - lock.withoutExpirySince >= expireGrace) {
+    hold.reportedNoExpiry = true;
+    lock.warn(lockWithoutExpiry(lock, holderOf(hold), 'sampled', to));
+  }
+}

@@ -1,0 +1,68 @@
+/** The bounded set of Redis keys that the tracker follows. */
+import type { RedisKey } from '../../servers/sample.ts';
+import { type Coverage, lockLimits, second } from '../locks/actors.ts';
+import { BoundedMap } from '../locks/bounded-map.ts';
+import type { TrackerContext } from '../tracker.ts';
+import { RedisLock } from './lock.ts';
+
+/** Free locks stay in the samples for a while, because the scan of a large database would rarely find them held. */
+const recentlyFree = { count: 200, age: 120 * second } as const;
+
+export class LockTable {
+  /** A sample from before this time may be older than traffic on a key that is no longer in the table. */
+  forgottenAt = Number.NEGATIVE_INFINITY;
+  /** Locks with holders or waiters. */
+  readonly active = new BoundedMap<string, RedisLock>(lockLimits.locks, (lock) => this.#forget(lock));
+  readonly #free = new BoundedMap<string, RedisLock>(lockLimits.locks, (lock) => this.#forget(lock));
+  /** Keys that may turn out to be locks. They have their own limit, so they cannot displace real locks. */
+  readonly #candidates = new BoundedMap<string, RedisLock>(lockLimits.locks, (lock) => this.#forget(lock));
+  readonly #byName = new Map<string, RedisLock[]>();
+  readonly #context: TrackerContext;
+  readonly #coverage: Coverage;
+
+  constructor(context: TrackerContext, coverage: Coverage) {
+    this.#context = context;
+    this.#coverage = coverage;
+  }
+
+  /** The keys with this name in all databases. */
+  named(key: string): readonly RedisLock[] | undefined {
+    return this.#byName.get(key);
+  }
+
+  get(database: number, key: string): RedisLock | undefined {
+    return this.#byName.get(key)?.find((lock) => lock.database === database);
+  }
+
+  all(): RedisLock[] {
+    return [...this.#byName.values()].flat();
+  }
+
+  /** The caller must pass the lock to `update` after changing it. */
+  create(database: number, key: string): RedisLock {
+    const lock = new RedisLock(this.#context, this.#coverage, database, key);
+    this.#byName.set(key, [...(this.#byName.get(key) ?? []), lock]);
+    return lock;
+  }
+
+  /** Moves a lock to the part of the table that matches its state. */
+  update(lock: RedisLock): void {
+    if (this.get(lock.database, lock.name) !== lock) return lock.withdraw('seen', this.#context.now());
+    for (const part of [this.active, this.#free, this.#candidates]) part.delete(lock.id);
+    (lock.isPublished ? this.active : lock.isLock ? this.#free : this.#candidates).set(lock.id, lock);
+  }
+
+  tracked(): RedisKey[] {
+    const since = this.#context.now() - recentlyFree.age;
+    const free = [...this.#free.values()].filter(({ usedAt }) => usedAt > since).slice(-recentlyFree.count);
+    return [...this.active.values(), ...free].map(({ database, name }) => ({ database, key: name }));
+  }
+
+  #forget(lock: RedisLock): void {
+    lock.withdraw('seen', this.#context.now());
+    if (lock.isLock) this.forgottenAt = Math.max(this.forgottenAt, lock.changedAt);
+    const others = this.#byName.get(lock.name)?.filter((other) => other !== lock) ?? [];
+    if (others.length > 0) this.#byName.set(lock.name, others);
+    else this.#byName.delete(lock.name);
+  }
+}

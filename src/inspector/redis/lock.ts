@@ -1,0 +1,195 @@
+/** The tracked state of one Redis key that is, or may be, a lock. */
+import { type Holder, type LockRecord, recordId } from '../../protocol/inspector/records.ts';
+import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import { overrideFor } from '../key-patterns.ts';
+import { type Actor, type Coverage, lockLimits, millisecond } from '../locks/actors.ts';
+import { Contenders } from '../locks/contenders.ts';
+import { expiredWhileHeld, type Loss } from '../locks/findings.ts';
+import type { Finding, TrackerContext } from '../tracker.ts';
+import type { Connection } from '../traffic.ts';
+import type { Content, Owner } from './content.ts';
+
+export interface Hold {
+  owner: Owner;
+  actor: Actor;
+  readonly since: number;
+  /** The connection that acquired the lock; undefined when only a sample showed the hold. */
+  connection?: Connection | undefined;
+  /** A command with an unknown outcome may have released or renewed it. */
+  uncertain?: boolean;
+  forced?: boolean;
+  /** The last other client that read the token. */
+  readBy?: string | undefined;
+  /** When the tracker learned that the hold had ended. */
+  endedAt?: number;
+  loss?: Loss;
+  reportedLoss?: boolean;
+  reportedNoExpiry?: boolean;
+}
+
+export function holderOf({ owner, actor, since, connection }: Hold): Holder {
+  return {
+    ...actor,
+    task: owner.task ?? actor.task,
+    since,
+    token: owner.token,
+    sinceFirstSeen: connection ? undefined : true,
+    count: owner.count,
+    shared: owner.shared || undefined,
+  };
+}
+
+const maxUnreleased = 16;
+
+export class RedisLock {
+  readonly id: string;
+  readonly server: string;
+  readonly database: number;
+  readonly name: string;
+  readonly coverage: Coverage;
+  readonly contenders = new Contenders();
+  holds: Hold[] = [];
+  /** Holds that ended without a release by their owner, newest first. A late release is matched with these. */
+  unreleased: Hold[] = [];
+  /** The server's deadline lies between `earliest` and `until`. */
+  lease: { readonly from: number; readonly earliest: number; readonly until: number } | undefined;
+  withoutExpirySince: number | undefined;
+  renewals = 0;
+  /** The guess, which the user's patterns override. */
+  looksLikeLock = false;
+  /** The time of the last change that traffic showed. Older samples are ignored. */
+  changedAt = Number.NEGATIVE_INFINITY;
+  usedAt = 0;
+  /** Commands in flight that may release or renew the lock. */
+  pending = 0;
+  /** Some programs never release a key and rely on its expiry. This client is known not to be one of them. */
+  releasedBy: string | undefined;
+  /** A client has acquired and released it on different connections. */
+  pooled = false;
+  /** Recent calls of scripts with an unknown outcome. A sampled token is attributed to the caller that sent it. */
+  callers: { readonly actor: Actor; readonly tokens: readonly string[] }[] = [];
+  /** Whether the published record lists waiters. */
+  hasWaiters = false;
+  #kind: LockRecord['kind'] = 'string';
+  #published = false;
+  readonly #context: TrackerContext;
+
+  constructor(context: TrackerContext, coverage: Coverage, database: number, name: string) {
+    this.#context = context;
+    this.coverage = coverage;
+    this.server = context.server;
+    this.database = database;
+    this.name = name;
+    this.id = recordId(this.server, name, database === 0 ? '' : String(database));
+  }
+
+  get isLock(): boolean {
+    const override = overrideFor(this.#context.patterns(), this.name);
+    return override ? override === 'declared' : this.looksLikeLock;
+  }
+
+  get isPublished(): boolean {
+    return this.#published;
+  }
+
+  holdOf(token: string | undefined): Hold | undefined {
+    return this.holds.find(({ owner }) => owner.token === token);
+  }
+
+  /** Whether all traffic that could have affected the hold was seen. */
+  isCertain(hold: Hold): boolean {
+    return hold.actor.client !== undefined && !hold.uncertain && this.coverage.isCompleteSince(hold.since);
+  }
+
+  content(time: number): Content | undefined {
+    const [first] = this.holds;
+    if (!first || (this.lease && this.lease.until <= time)) return undefined;
+    const ttlMs = this.lease ? (this.lease.until - time) / millisecond : null;
+    if (this.#kind === 'string') return { type: 'string', ttlMs, value: first.owner.token };
+    const fields = Object.fromEntries(
+      this.holds.toReversed().flatMap(({ owner }) => Object.entries(owner.fields ?? {})),
+    );
+    return { type: this.#kind === 'semaphore' ? 'zset' : 'hash', ttlMs, fields };
+  }
+
+  /** The server applied the TTL between `sent` and `time`. */
+  setLease(ttlMs: number | null | undefined, sent: number, time: number): void {
+    if (ttlMs === undefined) return;
+    this.withoutExpirySince = ttlMs === null ? (this.withoutExpirySince ?? time) : undefined;
+    this.lease =
+      ttlMs === null
+        ? undefined
+        : { from: time, earliest: sent + (ttlMs - 2) * millisecond, until: time + ttlMs * millisecond };
+  }
+
+  add(hold: Hold): void {
+    this.#kind = hold.owner.kind;
+    if (this.holds.length < lockLimits.partiesPerLock) this.holds.push(hold);
+  }
+
+  remove(hold: Hold, cause: ChangeCause, time: number): void {
+    this.holds = this.holds.filter((other) => other !== hold);
+    this.unreleased = this.unreleased.filter((other) => other !== hold);
+    if (this.holds.length === 0) {
+      this.lease = undefined;
+      this.withoutExpirySince = undefined;
+      this.renewals = 0;
+    }
+    this.publish(cause, time);
+  }
+
+  /** Ends a hold that its owner has not been seen to release. */
+  lose(hold: Hold, time: number, cause?: ChangeCause): void {
+    const { lease } = this;
+    if (hold.forced) hold.loss = { reason: 'forced', time };
+    else if (!cause && lease && time >= lease.earliest && this.isCertain(hold))
+      hold.loss = { reason: 'lease', time: Math.min(time, lease.until) };
+    hold.endedAt = time;
+    const { client } = hold.actor;
+    const releaseWasDue = this.pending === 0 && this.releasedBy === client && this.coverage.isConnected(client);
+    if (hold.forced || releaseWasDue) this.reportLoss(hold);
+    // Another client's reply can overtake the reply to the release.
+    this.remove(hold, cause ?? (hold.loss ? 'expired' : this.pending > 0 ? 'released' : 'seen'), time);
+    this.unreleased = [hold, ...this.unreleased].slice(0, maxUnreleased);
+  }
+
+  reportLoss(hold: Hold, late?: { readonly actor: Actor; readonly time: number }): void {
+    if (!hold.loss || hold.reportedLoss || !this.isLock) return;
+    hold.reportedLoss = true;
+    const successor = this.holds[0] && holderOf(this.holds[0]);
+    this.warn(expiredWhileHeld(this, holderOf(hold), hold.loss, late && { ...late, successor }));
+  }
+
+  warn(finding: Finding): void {
+    if (this.isLock) this.#context.warn(finding);
+  }
+
+  publish(cause: ChangeCause, time: number): void {
+    const waiters = this.contenders.waiters(time);
+    if (!this.isLock || this.holds.length + waiters.length === 0) return this.withdraw(cause, time);
+    const { id, server, name, database, lease, renewals } = this;
+    this.#published = true;
+    this.hasWaiters = waiters.length > 0;
+    this.#context.putLock(
+      {
+        id,
+        server,
+        name,
+        database: database === 0 ? undefined : String(database),
+        kind: this.#kind,
+        holders: this.holds.map(holderOf),
+        waiters,
+        expiry: this.withoutExpirySince === undefined ? 'lease' : 'never',
+        lease: lease && { from: lease.from, until: lease.until },
+        renewals,
+      },
+      cause,
+      time,
+    );
+  }
+
+  withdraw(cause: ChangeCause, time: number): void {
+    if (this.#published) this.#context.removeLock(this.id, cause, time);
+    this.#published = false;
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * Determines what a script did. The script is simulated on the tracked state; if that does not produce the reply that the
+ * server sent, the closest state that does is used. The result therefore does not depend on the order in which replies arrive.
+ */
+import type { Chunk } from 'luaparse';
+import { type Content, type Owner, ownersOf, tokenOf } from '../content.ts';
+import type { Effect } from '../effects.ts';
+import { evaluate } from './evaluator.ts';
+import { type Assumptions, foreignValue, Keyspace, type SimulatedKey } from './keyspace.ts';
+import { Estimate, Table, unknown, type Value } from './values.ts';
+
+/** Limits on the work for one call of a script. */
+const limits = { runs: 48, steps: 20_000, choices: 24 } as const;
+const impossible = Number.POSITIVE_INFINITY;
+const outOfSteps = new Error('The script needs too many steps to simulate.');
+
+export interface ScriptCall {
+  readonly tree: Chunk;
+  readonly keys: readonly string[];
+  readonly args: readonly string[];
+}
+
+/** How poorly a simulated result explains the reply: 0 for a match. */
+function mismatch(result: Value, reply: unknown): number {
+  if (result === unknown || result === foreignValue) return 1.5;
+  if (result instanceof Estimate) return Number(reply) > 0 ? 0.25 : typeof reply === 'number' ? 3 : impossible;
+  if (result instanceof Table) {
+    if (result.has('ok')) return mismatch(result.get('ok'), reply);
+    if (!Array.isArray(reply)) return impossible;
+    const costs = result
+      .items()
+      .slice(0, reply.length)
+      .map((item, at) => mismatch(item, reply[at]));
+    return costs.includes(impossible) ? impossible : Math.max(0, ...costs) / 2;
+  }
+  if (result === undefined || result === false) return reply === null || reply === false ? 0 : impossible;
+  return result === reply || (typeof result !== 'string' && Math.trunc(Number(result)) === reply) ? 0 : impossible;
+}
+
+class Simulation {
+  readonly #call: ScriptCall;
+  #steps = 0;
+
+  constructor(call: ScriptCall) {
+    this.#call = call;
+  }
+
+  /** Follows `choices`, then the defaults. `widths` has the number of options of each choice that the run met. */
+  run(contentOf: Assumptions['contentOf'], choices: readonly number[], guessed = false) {
+    const { tree, keys, args } = this.#call;
+    const widths: number[] = [];
+    let guesses = 0;
+    const choose: Assumptions['choose'] = (options) =>
+      options[choices[widths.push(options.length) - 1] ?? 0] as (typeof options)[0];
+    const keyspace = new Keyspace({ contentOf, choose, tokens: [...args, ...keys.slice(1)].slice(0, 4) });
+    const result = evaluate(tree, keys, args, {
+      call: (values) => keyspace.call(values),
+      // After a few guesses the default alternates, so that a loop on an unknown condition ends.
+      guess: () => choose([guessed, !guessed]) !== (++guesses > 4 && guesses % 3 === 0),
+      spend: (steps) => {
+        this.#steps += steps;
+        if (this.#steps > limits.steps) throw outOfSteps;
+      },
+    });
+    return { keyspace, result, widths, guesses };
+  }
+
+  /** Searches breadth first, so states with fewer differences from the tracked state come first. */
+  explain(contentOf: Assumptions['contentOf'], reply: unknown): Keyspace | undefined {
+    const queue = [{ choices: [] as number[], differences: 0 }];
+    let best: Keyspace | undefined;
+    let bestCost = impossible;
+    for (const { choices, differences } of queue) {
+      if (differences >= bestCost || this.#steps > limits.steps / 2) break;
+      const { keyspace, result, widths, guesses } = this.run(contentOf, choices);
+      const cost = differences + guesses / 4 + mismatch(result, reply);
+      if (cost < bestCost) [best, bestCost] = [keyspace, cost];
+      if (bestCost <= differences + 1) continue;
+      const prefix = [...choices];
+      for (const width of widths.slice(choices.length, limits.choices)) {
+        for (let option = 1; option < width && queue.length < limits.runs; option++)
+          queue.push({ choices: [...prefix, option], differences: differences + 1 });
+        prefix.push(0);
+      }
+    }
+    return best;
+  }
+}
+
+function changesOf(key: string, state: SimulatedKey, tokens: readonly string[]): Effect[] {
+  const { type, existed, exists, ttlMs, oldValue, newValue } = state;
+  if (!state.written) return [];
+  if (type === 'counter') return [{ type: 'increment', key }];
+  if (state.opaque) return [{ type: 'unknown', key, tokens }];
+  const owners = (value: string | undefined, fields: ReadonlyMap<string, string>): Owner[] =>
+    ownersOf({ type, ttlMs: null, value: value ?? foreignValue, fields: Object.fromEntries(fields) });
+  const before = existed ? owners(oldValue, state.oldFields) : [];
+  const after = exists ? owners(newValue ?? oldValue, state.fields) : [];
+  const checked = oldValue !== undefined || state.readFields.size > 0;
+  const own = checked ? before.find(({ token }) => token === oldValue || tokens.includes(token)) : undefined;
+  if (!exists && !existed) return [];
+  if (!exists && !own) return [checked ? { type: 'unknown', key, tokens } : { type: 'delete', key }];
+  if (own && (type !== 'string' || !exists) && !after.some(({ token }) => token === own.token))
+    return [{ type: 'release', key, token: own.token }];
+
+  const effects = after.flatMap((owner): Effect | [] => {
+    const previous = before.find(({ token }) => token === owner.token);
+    if (previous) return previous.count === owner.count ? [] : { type: 'count', key, owner, ttlMs };
+    if (type === 'string' && existed !== false) return { type: 'write', key, owner, ttlMs };
+    return { type: 'acquire', key, owner, ttlMs: existed ? ttlMs : (ttlMs ?? null), wasFree: !existed };
+  });
+  return effects.length > 0 || ttlMs === undefined ? effects : [{ type: 'renew', key, token: own?.token, ttlMs }];
+}
+
+/** Returns undefined when no simulated run produces the reply. */
+export function simulate(
+  call: ScriptCall,
+  reply: unknown,
+  contentOf: (key: string) => Content | undefined,
+): Effect[] | undefined {
+  const tokens = [...call.args, ...call.keys.slice(1)].map(tokenOf);
+  const simulation = new Simulation(call);
+  try {
+    const actual = simulation.explain(contentOf, reply);
+    if (!actual) return undefined;
+    let ifFree: Keyspace | undefined;
+    return [...actual.keys].flatMap(([key, state]): Effect[] => {
+      if (state.written) return changesOf(key, state, tokens);
+      // A script that would have acquired a free lock was refused.
+      ifFree ??= simulation.run(() => undefined, [], true).keyspace;
+      const free = ifFree.keys.get(key);
+      const [intent] = free ? changesOf(key, free, tokens) : [];
+      if (intent?.type !== 'acquire') return [{ type: 'miss', key, tokens }];
+      const { owner, ttlMs } = intent;
+      return [
+        { type: 'refuse', key, owner, ttlMs, queued: actual.enqueued.some((entry) => entry.includes(owner.token)) },
+      ];
+    });
+  } catch (error) {
+    if (error === outOfSteps || error instanceof RangeError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,63 @@
+/** Remembers the Lua scripts that clients have sent, and reports the effects of their calls. */
+import { createHash } from 'node:crypto';
+import luaparse, { type Chunk } from 'luaparse';
+import { BoundedMap } from '../locks/bounded-map.ts';
+import { type Content, tokenOf } from './content.ts';
+import type { Effect } from './effects.ts';
+import { simulate } from './lua/simulation.ts';
+
+const limits = { scripts: 256, characters: 16_384 } as const;
+const writeCommand =
+  /['"](m?set(nx)?|p?setex|hm?set(nx)?|hincrby|zadd|[hz](del|rem)|del|unlink|p?expire(at)?|persist)['"]/i;
+
+interface Script {
+  readonly source: string;
+  readonly writes: boolean;
+  /** Parsed on first use; null if that failed. */
+  tree?: Chunk | null;
+}
+
+function parse(source: string): Chunk | null {
+  try {
+    return luaparse.parse(source, { comments: false, luaVersion: '5.1' });
+  } catch {
+    return null;
+  }
+}
+
+/** The keys among the arguments of EVAL, EVALSHA or FCALL. */
+export const keysOfCall = (args: readonly string[]): string[] => args.slice(2, 2 + Number(args[1]));
+
+export class Scripts {
+  readonly #bySource = new BoundedMap<string, string>(limits.scripts);
+  readonly #byDigest = new BoundedMap<string, Script>(limits.scripts);
+
+  /** Returns the digest by which EVALSHA names the script. */
+  load(source: string): string {
+    if (source.length > limits.characters) return '';
+    const known = this.#bySource.get(source);
+    if (known && this.#byDigest.has(known)) return known;
+    const digest = createHash('sha1').update(source).digest('hex');
+    this.#bySource.set(source, digest);
+    this.#byDigest.set(digest, { source, writes: writeCommand.test(source) });
+    return digest;
+  }
+
+  effects(
+    digest: string,
+    callArgs: readonly string[],
+    reply: unknown,
+    contentOf: (key: string) => Content | undefined,
+  ): Effect[] {
+    const keys = keysOfCall(callArgs);
+    const args = callArgs.slice(2 + keys.length);
+    const script = this.#byDigest.get(digest);
+    if (script) {
+      this.#byDigest.set(digest, script);
+      if (!script.writes) return [];
+      if (script.tree === undefined) script.tree = parse(script.source);
+    }
+    const effects = script?.tree ? simulate({ tree: script.tree, keys, args }, reply, contentOf) : undefined;
+    return effects ?? keys.map((key) => ({ type: 'unknown', key, tokens: args.slice(0, 8).map(tokenOf) }));
+  }
+}

@@ -1,0 +1,309 @@
+/** Derives the locks of a Redis server from its traffic and samples. */
+import type { KeyPatterns } from '../../protocol/inspector/controls.ts';
+import type { LockRecord } from '../../protocol/inspector/records.ts';
+import type { Sample, SampleScope } from '../../servers/sample.ts';
+import { hasLockWord, overrideFor } from '../key-patterns.ts';
+import { actorOf, Coverage, lockLimits, second } from '../locks/actors.ts';
+import { BoundedMap } from '../locks/bounded-map.ts';
+import type { SampleTime, Tracker, TrackerContext } from '../tracker.ts';
+import type { Command, Connection, Reply } from '../traffic.ts';
+import { applyEffect, park } from './apply-effect.ts';
+import { applySample } from './apply-sample.ts';
+import { isLockContent, isRedissonField, judgeName } from './content.ts';
+import { type Effect, translations } from './effects.ts';
+import type { RedisLock } from './lock.ts';
+import { LockTable } from './lock-table.ts';
+import { keysOfCall, Scripts } from './scripts.ts';
+import { Subscriptions } from './subscriptions.ts';
+import { type Transaction, Transactions } from './transactions.ts';
+
+const argsOf = ({ args }: Command): string[] => args.map(String);
+const nameOf = ({ operation }: Command): string => operation.slice('redis.'.length);
+const databaseOf = ({ database }: Connection): number => Number(database ?? 0);
+const isNx = (arg: unknown, at: number): boolean =>
+  at > 1 && typeof arg === 'string' && arg.length === 2 && arg.toLowerCase() === 'nx';
+const scriptCalls: ReadonlySet<string> = new Set(['eval', 'evalsha', 'fcall']);
+
+/** Samples normally confirm an expiry. Without them, a lock is removed this long after the end of its lease. */
+const unconfirmedExpiry = 2 * second;
+/** A command without a reply stops holding back samples after this time. */
+const maxPendingAge = 10 * second;
+
+export class RedisTracker implements Tracker {
+  readonly scope: SampleScope = {
+    tracked: () => this.#table.tracked(),
+    priority: (key) => overrideFor(this.#context.patterns(), key) ?? (hasLockWord(key) ? 'likely' : 'possible'),
+  };
+  readonly #context: TrackerContext;
+  readonly #coverage = new Coverage();
+  readonly #table: LockTable;
+  readonly #scripts = new Scripts();
+  readonly #subscriptions = new Subscriptions();
+  readonly #transactions = new Transactions();
+  readonly #pending = new BoundedMap<Command, RedisLock[]>(10_000, (locks) => {
+    for (const lock of locks) lock.pending--;
+  });
+  #patterns: KeyPatterns | undefined;
+  #firstSample: number | undefined;
+
+  constructor(context: TrackerContext) {
+    this.#context = context;
+    this.#table = new LockTable(context, this.#coverage);
+  }
+
+  isLockKey(key: string): boolean {
+    return (
+      this.#table.named(key)?.some(({ isLock }) => isLock) ?? overrideFor(this.#context.patterns(), key) === 'declared'
+    );
+  }
+
+  opened(connection: Connection): void {
+    this.#coverage.opened(connection);
+  }
+
+  closed(connection: Connection): void {
+    this.#coverage.closed(connection);
+    this.#transactions.delete(connection);
+    this.#abandon((command) => command.connection === connection);
+    this.#unsubscribe(connection, []);
+  }
+
+  gap(connection: Connection, reason: 'detail' | 'overload' | 'unreadable'): void {
+    if (reason === 'detail') return;
+    this.#coverage.gap(this.#context.now());
+    this.#transactions.delete(connection);
+    this.#abandon((command) => command.connection === connection);
+    this.#unsubscribe(connection, []);
+  }
+
+  command(command: Command): void {
+    switch (command.operation) {
+      case 'redis.get':
+        return;
+      case 'redis.subscribe':
+      case 'redis.ssubscribe':
+        return this.#subscribe(command);
+      case 'redis.unsubscribe':
+      case 'redis.sunsubscribe':
+        return this.#unsubscribe(command.connection, argsOf(command));
+      case 'redis.script':
+        if (/^load$/i.test(String(command.args[0]))) this.#scripts.load(String(command.args[1]));
+        return;
+      case 'redis.eval':
+        this.#scripts.load(String(command.args[0]));
+    }
+    if (command.key === undefined || !this.#table.named(command.key)) return;
+    const locks = this.#locksAtRisk(command);
+    for (const lock of locks) lock.pending++;
+    if (locks.length > 0) this.#pending.set(command, locks);
+  }
+
+  /** The locks that a command may release or renew. Attempts to acquire are left out, or contention would block all samples. */
+  #locksAtRisk(command: Command): RedisLock[] {
+    const name = nameOf(command);
+    const args = argsOf(command);
+    const find = (keys: string[]): RedisLock[] =>
+      keys.flatMap((key) => this.#table.get(databaseOf(command.connection), key) ?? []);
+    if (scriptCalls.has(name))
+      return find(keysOfCall(args)).filter(({ holds }) => holds.some(({ owner }) => args.includes(owner.token)));
+    if (!translations.has(name) || name.endsWith('setnx') || (name === 'set' && args.some(isNx))) return [];
+    return find(name === 'del' || name === 'unlink' ? args : args.slice(0, 1));
+  }
+
+  #settle(command: Command): RedisLock[] | undefined {
+    const locks = this.#pending.size > 0 ? this.#pending.get(command) : undefined;
+    if (!locks) return undefined;
+    this.#pending.delete(command);
+    for (const lock of locks) lock.pending--;
+    return locks;
+  }
+
+  #abandon(hasNoReply: (command: Command) => boolean): void {
+    for (const command of this.#pending.keys()) {
+      if (!hasNoReply(command)) continue;
+      for (const hold of this.#settle(command)?.flatMap(({ holds }) => holds) ?? []) hold.uncertain = true;
+    }
+  }
+
+  reply(command: Command, { value, error, time }: Reply): void {
+    const { connection, operation } = command;
+    const transaction = this.#transactions.size > 0 ? this.#transactions.get(connection) : undefined;
+    if (transaction?.length !== undefined && value === 'QUEUED') {
+      if (this.#isRelevant(command) || transaction.watched.has(command.key ?? ''))
+        transaction.queued.set(transaction.length, command);
+      transaction.length++;
+      return;
+    }
+    this.#settle(command);
+    if (transaction && /^redis\.(exec|discard|unwatch|reset)$/.test(operation)) {
+      this.#transactions.delete(connection);
+      for (const [at, queued] of transaction.queued) {
+        this.#settle(queued);
+        if (Array.isArray(value)) this.#executed(queued, value[at], command.time, time, transaction);
+      }
+    } else if (error) return;
+    else if (operation === 'redis.multi') this.#transactions.begin(connection).length = 0;
+    else if (operation === 'redis.watch') {
+      for (const key of argsOf(command)) this.#transactions.begin(connection).watched.set(key, undefined);
+    } else {
+      transaction?.read(command, value);
+      if (this.#isRelevant(command) && value !== 'QUEUED') this.#executed(command, value, command.time, time);
+    }
+  }
+
+  /** The filter that ordinary cache commands do not pass. */
+  #isRelevant({ operation, key = '', args }: Command): boolean {
+    switch (operation) {
+      case 'redis.set':
+      case 'redis.setex':
+      case 'redis.psetex':
+        return args.some(isNx) || this.#table.named(key) !== undefined || this.scope.priority(key) !== 'possible';
+      case 'redis.del':
+      case 'redis.unlink':
+        return args.some((name) => this.#table.named(String(name)) || hasLockWord(String(name)));
+      case 'redis.setnx':
+      case 'redis.msetnx':
+      case 'redis.eval':
+      case 'redis.evalsha':
+      case 'redis.fcall':
+      case 'redis.flushdb':
+      case 'redis.flushall':
+        return true;
+      default:
+        return this.#table.named(key) !== undefined;
+    }
+  }
+
+  #mayBeLock(key: string): boolean {
+    return judgeName(key) !== 'data' || this.isLockKey(key);
+  }
+
+  #effects(name: string, args: string[], reply: unknown, database: number, sent: number): Effect[] {
+    if (!scriptCalls.has(name)) {
+      const isReadable = reply === null || (reply !== undefined && typeof reply !== 'object');
+      return isReadable
+        ? (translations.get(name)?.(args, reply, name) ?? [])
+        : [{ type: 'unknown', key: args[0] ?? '', tokens: [] }];
+    }
+    const keys = keysOfCall(args);
+    if (keys.length > 0 && !keys.some((key) => this.#mayBeLock(key)) && !args.some(isRedissonField)) return [];
+    const [script = ''] = args;
+    const digest = name === 'eval' ? this.#scripts.load(script) : script.toLowerCase();
+    return this.#scripts.effects(digest, args, reply, (key) => this.#table.get(database, key)?.content(sent));
+  }
+
+  #executed(command: Command, reply: unknown, sent: number, time: number, transaction?: Transaction): void {
+    const { connection } = command;
+    const database = databaseOf(connection);
+    const name = nameOf(command);
+    if (name.startsWith('flush')) return this.#flush(name === 'flushdb' ? database : undefined, time);
+    for (const plain of this.#effects(name, argsOf(command), reply, database, sent)) {
+      const effect = transaction?.withConditions(plain) ?? plain;
+      const { key } = effect;
+      const lock =
+        this.#table.get(database, key) ?? (this.#isWorthTracking(effect) && this.#table.create(database, key));
+      if (!lock) continue;
+      lock.usedAt = time;
+      applyEffect(lock, effect, {
+        actor: actorOf(command),
+        connection,
+        sent,
+        time,
+        subscribed: this.#subscriptions.has(connection, key),
+      });
+      this.#table.update(lock);
+    }
+  }
+
+  #isWorthTracking(effect: Effect): boolean {
+    const { key, type } = effect;
+    if (key.length > lockLimits.nameLength) return false;
+    if (type === 'acquire' || type === 'refuse') return effect.owner.kind === 'redisson' || this.#mayBeLock(key);
+    if (type === 'unknown' || type === 'release') return this.#mayBeLock(key);
+    return (type === 'write' || type === 'delete') && this.scope.priority(key) !== 'possible' && this.#mayBeLock(key);
+  }
+
+  #flush(database: number | undefined, time: number): void {
+    this.#table.forgottenAt = time;
+    for (const lock of this.#table.all()) {
+      if (database !== undefined && lock.database !== database) continue;
+      lock.changedAt = time;
+      lock.unreleased = [];
+      for (const hold of lock.holds) lock.remove(hold, 'removed-by-other', time);
+      this.#table.update(lock);
+    }
+  }
+
+  #subscribe(command: Command): void {
+    const { connection, time } = command;
+    const keys = argsOf(command).flatMap((channel) => this.#subscriptions.add(connection, channel));
+    for (const lock of keys.flatMap((key) => this.#table.named(key) ?? [])) {
+      const latest = lock.contenders.filter(({ actor }) => actor.client === connection.client.id).at(-1);
+      if (latest) park(lock, latest);
+      this.#refresh(lock, time);
+    }
+  }
+
+  #unsubscribe(connection: Connection, channels: readonly string[]): void {
+    for (const lock of this.#subscriptions
+      .remove(connection, channels)
+      .flatMap((key) => this.#table.named(key) ?? [])) {
+      lock.contenders.remove(({ actor, parkedUntil }) => actor.client === connection.client.id && parkedUntil > 0);
+      this.#refresh(lock, this.#context.now());
+    }
+  }
+
+  #refresh(lock: RedisLock, time: number): void {
+    lock.publish('seen', time);
+    this.#table.update(lock);
+  }
+
+  sample(sample: Sample, time: SampleTime): void {
+    if (sample.kind !== 'redis') return;
+    this.#firstSample ??= time.to;
+    const isAttached = this.#context.mode === 'attach';
+    const isInitial = isAttached && time.to - this.#firstSample < second;
+    for (const entry of sample.entries) {
+      const { database, key } = entry;
+      let lock = this.#table.get(database, key);
+      if (lock ? lock.pending > 0 || lock.changedAt >= time.from : this.#table.forgottenAt >= time.from) continue;
+      // In the sandbox, traffic has already shown whether a key with a neutral name was written conditionally.
+      const looksLikeLock =
+        lock?.looksLikeLock || isLockContent(key, entry, isAttached || Boolean(lock?.callers.length));
+      if (!lock) {
+        const hasRoom = this.#table.active.size < lockLimits.locks && key.length <= lockLimits.nameLength;
+        if (!hasRoom || entry.type === 'none' || !(looksLikeLock || this.isLockKey(key))) continue;
+        lock = this.#table.create(database, key);
+      }
+      const wasPublished = lock.isPublished;
+      lock.looksLikeLock = looksLikeLock;
+      applySample(lock, entry, time, isInitial);
+      if (!wasPublished || !lock.isPublished) this.#table.update(lock);
+    }
+  }
+
+  tick(now: number): void {
+    this.#abandon(({ time }) => now - time > maxPendingAge);
+    if (this.#patterns !== this.#context.patterns()) {
+      this.#patterns = this.#context.patterns();
+      for (const lock of this.#table.all()) this.#refresh(lock, now);
+    }
+    for (const lock of [...this.#table.active.values()]) {
+      if (lock.lease && lock.pending === 0 && now > lock.lease.until + unconfirmedExpiry)
+        for (const hold of lock.holds) lock.lose(hold, now);
+      if (lock.contenders.size > 0 || lock.hasWaiters) {
+        lock.contenders.remove(({ actor }) => !this.#coverage.isConnected(actor.client));
+        lock.publish('seen', now);
+      }
+      if (!lock.isPublished) this.#table.update(lock);
+    }
+  }
+
+  expiring({ id }: LockRecord): void {
+    for (const hold of this.#table.active.get(id)?.holds ?? []) hold.forced = true;
+  }
+
+  restarting(): void {
+    for (const { holds } of this.#table.all()) for (const hold of holds) hold.uncertain = true;
+  }
+}

@@ -1,0 +1,37 @@
+/** Follows MULTI and WATCH on each connection. */
+import { BoundedMap } from '../locks/bounded-map.ts';
+import type { Command, Connection } from '../traffic.ts';
+import { tokenOf } from './content.ts';
+import type { Effect } from './effects.ts';
+
+const maxQueued = 1000;
+
+export class Transaction {
+  /** The commands that may affect a lock, by their position in the reply to EXEC. */
+  readonly queued = new BoundedMap<number, Command>(maxQueued);
+  /** The number of commands since MULTI; undefined before it. */
+  length: number | undefined;
+  /** What the client read from each watched key: null if it did not exist, undefined if it was not read. */
+  readonly watched = new BoundedMap<string, string | null | undefined>(maxQueued);
+
+  read({ operation, key }: Command, reply: unknown): void {
+    if (key === undefined || !this.watched.has(key)) return;
+    if (operation === 'redis.get') this.watched.set(key, typeof reply === 'string' ? tokenOf(reply) : null);
+    else if (operation === 'redis.exists' && reply === 0) this.watched.set(key, null);
+  }
+
+  /** WATCH makes a write conditional on what the client read before MULTI. */
+  withConditions(effect: Effect): Effect {
+    const token = this.watched.get(effect.key);
+    if (effect.type === 'write' && token === null) return { ...effect, type: 'acquire', wasFree: true };
+    return effect.type === 'delete' && token ? { type: 'release', key: effect.key, token } : effect;
+  }
+}
+
+export class Transactions extends Map<Connection, Transaction> {
+  begin(connection: Connection): Transaction {
+    const transaction = this.get(connection) ?? new Transaction();
+    this.set(connection, transaction);
+    return transaction;
+  }
+}

@@ -1,0 +1,118 @@
+/** The tracked state of one ZooKeeper lock: a single node, or a queue of sequential nodes under one parent. */
+import { type Holder, recordId } from '../../protocol/inspector/records.ts';
+import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import { overrideFor } from '../key-patterns.ts';
+import { type Actor, lockLimits } from '../locks/actors.ts';
+import { Contenders } from '../locks/contenders.ts';
+import type { TrackerContext } from '../tracker.ts';
+import { isShared, judgePath, leafOf } from './paths.ts';
+
+export interface LockNode {
+  readonly path: string;
+  readonly lock: ZooKeeperLock;
+  readonly persistent: boolean;
+  readonly createdAt: number;
+  actor: Actor;
+  /** Known once a sample has shown the node. */
+  czxid?: bigint;
+  heldSince?: number | undefined;
+  sinceFirstSeen?: boolean;
+  /** A request that removes the node has been sent. */
+  removal?: 'released' | 'removed-by-other' | 'session-ended' | undefined;
+  forced?: boolean;
+  reportedNoExpiry?: boolean;
+}
+
+export function holderOf({ actor, heldSince, createdAt, path, sinceFirstSeen }: LockNode): Holder {
+  return {
+    ...actor,
+    since: heldSince ?? createdAt,
+    token: leafOf(path),
+    sinceFirstSeen,
+    shared: isShared(path) || undefined,
+  };
+}
+
+export class ZooKeeperLock {
+  readonly id: string;
+  readonly server: string;
+  readonly name: string;
+  readonly isQueue: boolean;
+  readonly contenders = new Contenders();
+  /** In queue order. */
+  readonly nodes: LockNode[] = [];
+  isPublished = false;
+  /** Whether the published record lists inferred waiters. */
+  hasContenders = false;
+  /** Sessions have competed for it, which makes a node with a neutral name a lock. */
+  contended = false;
+  readonly #firstPath: string;
+  readonly #judgement: ReturnType<typeof judgePath>;
+  readonly #context: TrackerContext;
+
+  /** @param path the path of a node, which differs from `name` in a queue */
+  constructor(context: TrackerContext, name: string, path: string) {
+    this.#context = context;
+    this.#firstPath = path;
+    this.#judgement = judgePath(path);
+    this.server = context.server;
+    this.name = name;
+    this.id = recordId(this.server, name);
+    this.isQueue = name !== path;
+  }
+
+  get isLock(): boolean {
+    const overrides = [this.name, this.#firstPath].map((path) => overrideFor(this.#context.patterns(), path));
+    if (overrides.includes('ignored')) return false;
+    if (overrides.includes('declared')) return true;
+    return (
+      !this.nodes[0]?.persistent && (this.#judgement === 'lock' || (this.#judgement === 'neutral' && this.contended))
+    );
+  }
+
+  add(node: LockNode): void {
+    const sequence = node.path.slice(-10);
+    this.nodes.splice(this.nodes.findLastIndex(({ path }) => path.slice(-10) < sequence) + 1, 0, node);
+  }
+
+  /** A reader holds the lock unless a writer is ahead of it. A writer holds it only at the head of the queue. */
+  #holding(): LockNode[] {
+    const writer = this.nodes.findIndex(({ path }) => !isShared(path));
+    return writer < 0 ? this.nodes : this.nodes.slice(0, Math.max(1, writer));
+  }
+
+  publish(cause: ChangeCause, time: number): void {
+    const { partiesPerLock } = lockLimits;
+    const holding = this.#holding();
+    const queued = this.nodes.slice(holding.length, holding.length + partiesPerLock);
+    const isNewHolder = holding.some(({ heldSince }) => heldSince === undefined);
+    for (const node of holding) node.heldSince ??= time;
+    for (const node of queued) node.heldSince = undefined;
+    const inferred = this.contenders.waiters(time);
+    this.hasContenders = inferred.length > 0;
+    if (!this.isLock || holding.length + inferred.length === 0) return this.withdraw(cause, time);
+    this.isPublished = true;
+    this.#context.putLock(
+      {
+        id: this.id,
+        server: this.server,
+        name: this.name,
+        kind: this.isQueue ? 'queue' : 'znode',
+        holders: holding.slice(0, partiesPerLock).map(holderOf),
+        waiters: [
+          ...queued.map(({ actor, createdAt }) => ({ ...actor, since: createdAt, inferred: false })),
+          ...inferred,
+        ],
+        expiry: holding[0]?.persistent ? 'never' : 'session',
+        renewals: 0,
+      },
+      cause === 'seen' && isNewHolder ? 'acquired' : cause,
+      time,
+    );
+  }
+
+  withdraw(cause: ChangeCause, time: number): void {
+    if (this.isPublished) this.#context.removeLock(this.id, cause, time);
+    this.isPublished = false;
+  }
+}

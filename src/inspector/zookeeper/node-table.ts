@@ -1,0 +1,85 @@
+/** The bounded set of znodes that the tracker follows, grouped into locks. */
+import type { ChangeCause } from '../../protocol/inspector/state.ts';
+import { lockLimits, second } from '../locks/actors.ts';
+import { BoundedMap } from '../locks/bounded-map.ts';
+import type { TrackerContext } from '../tracker.ts';
+import { type LockNode, ZooKeeperLock } from './lock.ts';
+import { parentOf } from './paths.ts';
+
+const maxNodes = 20_000;
+
+export class NodeTable {
+  readonly nodes = new Map<string, LockNode>();
+  /** Locks with holders or waiters, by name. */
+  readonly active = new BoundedMap<string, ZooKeeperLock>(lockLimits.locks, (lock) => this.#forget(lock));
+  /** Free locks, and nodes that may turn out to be locks. */
+  readonly #others = new BoundedMap<string, ZooKeeperLock>(lockLimits.locks, (lock) => this.#forget(lock));
+  readonly #changedAt = new BoundedMap<string, number>(maxNodes, (time) => {
+    this.#forgottenAt = time;
+  });
+  #forgottenAt = Number.NEGATIVE_INFINITY;
+  readonly #context: TrackerContext;
+
+  constructor(context: TrackerContext) {
+    this.#context = context;
+  }
+
+  lock(name: string): ZooKeeperLock | undefined {
+    return this.active.get(name) ?? this.#others.get(name);
+  }
+
+  all(): ZooKeeperLock[] {
+    return [...this.active.values(), ...this.#others.values()];
+  }
+
+  /** Records that traffic created or deleted the path. */
+  touch(path: string, time: number): void {
+    if (path.length <= lockLimits.nameLength) this.#changedAt.set(path, time);
+  }
+
+  changedSince(path: string, time: number): boolean {
+    return (this.#changedAt.get(path) ?? this.#forgottenAt) >= time;
+  }
+
+  /** Returns undefined at a limit. The caller publishes the node's lock. */
+  add(fields: Omit<LockNode, 'lock'>, sequential: boolean): LockNode | undefined {
+    const { path } = fields;
+    if (this.nodes.size >= maxNodes || path.length > lockLimits.nameLength) return undefined;
+    const name = sequential ? parentOf(path) : path;
+    let lock = this.lock(name);
+    if (lock?.isQueue && !sequential && fields.persistent) return undefined;
+    if (lock?.isQueue !== sequential) {
+      if (lock) this.#forget(lock);
+      lock = new ZooKeeperLock(this.#context, name, path);
+      this.active.delete(name);
+      this.#others.set(name, lock);
+    }
+    const node = { ...fields, lock };
+    this.nodes.set(path, node);
+    lock.add(node);
+    return node;
+  }
+
+  remove(node: LockNode, cause: ChangeCause, time: number): void {
+    if (this.nodes.get(node.path) !== node) return;
+    const { lock } = node;
+    this.nodes.delete(node.path);
+    lock.nodes.splice(lock.nodes.indexOf(node), 1);
+    // A watch fires once. A client that still wants the lock tries again.
+    for (const watcher of lock.contenders.filter(({ parkedUntil }) => parkedUntil > time + second))
+      watcher.parkedUntil = time + second;
+    this.publish(lock, node.heldSince === undefined ? 'seen' : cause, time);
+  }
+
+  publish(lock: ZooKeeperLock, cause: ChangeCause, time: number): void {
+    if (this.lock(lock.name) !== lock) return;
+    lock.publish(cause, time);
+    (lock.isPublished ? this.#others : this.active).delete(lock.name);
+    (lock.isPublished ? this.active : this.#others).set(lock.name, lock);
+  }
+
+  #forget(lock: ZooKeeperLock): void {
+    lock.withdraw('seen', this.#context.now());
+    for (const { path } of lock.nodes) this.nodes.delete(path);
+  }
+}

@@ -1,0 +1,21 @@
+/** What the path of a znode says about its purpose. */
+import { hasJobWord, hasLockWord, wordsOf } from '../key-patterns.ts';
+
+export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
+export const leafOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+
+/** Samples do not say whether a node is sequential. The leading zero tells a sequence number from most numeric IDs. */
+export const looksSequential = (path: string): boolean =>
+  /(0|lock-\d|__\d)\d{9}$/.test(path) && !/(^|\D)[1-9]\d{10,}$/.test(path);
+
+/** Readers of Curator, kazoo and the ZooKeeper recipe, and the leases of Curator's semaphore. */
+export const isShared = (path: string): boolean => /(__READ__|__rlock__|\bread-|\blease-)\d{10}$/.test(path);
+
+const registryWord =
+  /\b(services?|registry|discovery|instances?|providers?|consumers?|brokers?|members?|workers|servers|nodes|endpoints?|dubbo|party|barriers?|live|online)\b/;
+
+export function judgePath(path: string): 'lock' | 'neutral' | 'registration' {
+  if (/(lock[-_]*|__READ__|__WRIT__|latch-)\d{10}$|\/(locks?|mutex|leader)(\/|$)|[-_.]lock$/.test(path)) return 'lock';
+  if (registryWord.test(wordsOf(parentOf(path))) || /:\d{2,5}$|__party__/.test(path)) return 'registration';
+  return hasLockWord(path) || hasJobWord(path) || /\belection\b|\/(read|write)-\d{10}$/.test(path) ? 'lock' : 'neutral';
+}

@@ -15,6 +15,7 @@ import { ExerciseActions } from './host/exercise-actions.ts';
 import { FaultMap } from './host/fault-map.ts';
 import { followWithContexts, followWithStatusBar } from './host/follow.ts';
 import { panelType, startPrefix, views } from './host/ids.ts';
+import { LazyInspector } from './host/inspector/lazy.ts';
 import { KeptResults } from './host/kept-results.ts';
 import { LabProcess } from './host/lab-process.ts';
 import { labProcessOptions } from './host/lab-process-options.ts';
@@ -26,13 +27,15 @@ import { Opening } from './host/opening.ts';
 import { Panel } from './host/panel.ts';
 import { type Deeds, obeyPanel } from './host/panel-messages.ts';
 import { PastRuns } from './host/past-runs.ts';
+import { ServicesTree } from './host/services-tree.ts';
 import { Session } from './host/session.ts';
 import { registerTests } from './host/test-controller.ts';
-import { LabsTree, ServicesTree } from './host/trees.ts';
+import { LabsTree } from './host/trees.ts';
 import { WorkspaceLabs } from './host/workspace-labs.ts';
 import type { LabInfo } from './protocol/catalogue.ts';
 
 let labProcess: LabProcess | undefined;
+let inspector: LazyInspector | undefined;
 
 export function activate(context: vscode.ExtensionContext): void {
   const dist = join(context.extensionPath, 'dist');
@@ -84,12 +87,14 @@ export function activate(context: vscode.ExtensionContext): void {
   const learning = new Learning(exercises, session, panel, log);
   const pastRuns = new PastRuns(session, panel, log);
   const deeds: Deeds = { actions, exercise: new ExerciseActions(actions, parts, learning), learning, pastRuns };
+  inspector = new LazyInspector({ context, log, code, dist });
   context.subscriptions.push(
     log,
     code,
     workspace,
+    opening,
     panel.onMessage((message) => obeyPanel(message, deeds, parts)),
-    registerCommands(deeds, parts, labCommands(context)),
+    registerCommands(deeds, parts, inspector, labCommands(context)),
     followWithStatusBar(session),
     followWithContexts(session),
     new Diagnostics(session),
@@ -100,14 +105,15 @@ export function activate(context: vscode.ExtensionContext): void {
     onLanguageChange(() => panel.speak()),
     vscode.languages.registerCodeLensProvider(lensed, new Lenses(exercises, catalogue)),
     vscode.window.registerTreeDataProvider(views.labs, new LabsTree(catalogue, session, workspace)),
-    vscode.window.registerTreeDataProvider(views.services, new ServicesTree(session)),
+    vscode.window.registerTreeDataProvider(views.services, new ServicesTree(session, inspector)),
     vscode.window.registerWebviewPanelSerializer(panelType, panel),
   );
 }
 
-/** All extensions together have 5 s for this; the lab process ends by itself everything that it started once it is let go. */
+/** All extensions together have 5 s for this; the child processes finish their cleanup by themselves once they are disconnected. */
 export async function deactivate(): Promise<void> {
-  await labProcess?.dispose();
+  await Promise.all([labProcess?.dispose(), inspector?.close()]);
+  inspector = undefined;
   labProcess = undefined;
 }
 

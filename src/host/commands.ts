@@ -2,8 +2,10 @@
 import * as vscode from 'vscode';
 import type { ServiceStatus } from '../protocol/view.ts';
 import type { Parts } from './actions.ts';
+import { copySecret } from './clipboard.ts';
 import type { DebugTarget } from './debug.ts';
 import { commands, startPrefix } from './ids.ts';
+import type { LazyInspector } from './inspector/lazy.ts';
 import { showError } from './messages.ts';
 import type { Deeds } from './panel-messages.ts';
 import { Reveal } from './reveal.ts';
@@ -17,6 +19,7 @@ import { Watch } from './watch.ts';
 export function registerCommands(
   { actions, exercise }: Pick<Deeds, 'actions' | 'exercise'>,
   parts: Parts,
+  inspector: LazyInspector,
   labCommands: readonly string[],
 ): vscode.Disposable {
   const { log } = parts;
@@ -35,8 +38,9 @@ export function registerCommands(
     [commands.resetLab]: () => actions.reset(),
     [commands.openPanel]: () => actions.openPanel(),
     [commands.openGuide]: (node) => actions.openGuide(target(node).lab),
-    [commands.stopServices]: () => actions.stopServices(),
-    [commands.copyAddress]: (service) => vscode.env.clipboard.writeText((service as ServiceStatus).address),
+    [commands.stopServices]: () => Promise.all([actions.stopServices(), inspector.offerToStopSandbox()]),
+    [commands.copyAddress]: async (service) =>
+      copySecret(String(await parts.process.ask({ method: 'url', service: (service as ServiceStatus).id }))),
     [commands.doctor]: async () => (await import('./doctor.ts')).runDoctor(parts),
     [commands.openHistory]: () => actions.openHistory(),
     [commands.replayHistory]: () => actions.replayHistory(),

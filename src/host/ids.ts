@@ -39,6 +39,27 @@ export const commands = {
   askQuestion: 'distributedLab.askQuestion',
 } as const;
 
+export const inspectorCommands = {
+  startServices: 'distributedLab.startServices',
+  stopSandbox: 'distributedLab.stopSandbox',
+  openInspector: 'distributedLab.openInspector',
+  openSandboxTerminal: 'distributedLab.openSandboxTerminal',
+  copySandboxUrls: 'distributedLab.copySandboxUrls',
+  copySandboxUrl: 'distributedLab.copySandboxUrl',
+  copyJdbcUrl: 'distributedLab.copyJdbcUrl',
+  inspectServer: 'distributedLab.inspectServer',
+  detachServer: 'distributedLab.detachServer',
+  forgetServer: 'distributedLab.forgetServer',
+  // Command variables for launch configurations and tasks.
+  redisUrl: 'distributedLab.redisUrl',
+  zookeeperHosts: 'distributedLab.zookeeperHosts',
+  postgresUrl: 'distributedLab.postgresUrl',
+  postgresJdbcUrl: 'distributedLab.postgresJdbcUrl',
+  mariadbUrl: 'distributedLab.mariadbUrl',
+  mariadbJdbcUrl: 'distributedLab.mariadbJdbcUrl',
+} as const;
+export type InspectorCommand = keyof typeof inspectorCommands;
+
 /** A lab's own command is this and its id: `distributedLab.start.redis-lock`. */
 export const startPrefix = 'distributedLab.start.';
 
@@ -50,6 +71,10 @@ export const views = {
 
 /** The panel's view type, for the serializer. */
 export const panelType = 'distributedLab.panel';
+export const inspectorPanelTypes = {
+  sandbox: 'distributedLab.sandboxInspector',
+  attach: 'distributedLab.attachInspector',
+} as const;
 
 /** Context keys, for `when` clauses and the walkthrough's progress. */
 export const contexts = {
@@ -58,6 +83,9 @@ export const contexts = {
   /** closed, starting, ready, running, stopping. */
   phase: 'distributedLab.phase',
   servicesRunning: 'distributedLab.servicesRunning',
+  sandboxRunning: 'distributedLab.sandboxRunning',
+  /** The Inspector is attached to at least one of the user's servers. */
+  attached: 'distributedLab.attached',
   /** A run of this window has left a history. */
   hasHistory: 'distributedLab.hasHistory',
   /** In this window a scene has shown a violation, has held, and a verdict's line was opened. */
@@ -77,5 +105,8 @@ export const settingKeys = [
   'historyFolder',
   'search.seconds',
   'language',
+  'sandbox.servers',
+  'inspector.lockKeys',
+  'inspector.ignoreKeys',
 ] as const;
 export type SettingKey = (typeof settingKeys)[number];

@@ -16,6 +16,9 @@ const notTheMachine = new Set([
   'bug',
   'lab-process-died',
   'lab-process-silent',
+  'inspector-process-died',
+  'inspector-process-silent',
+  'inspector-stopped',
   'no-catalogue',
   'unknown-lab',
   'unknown-file',
@@ -41,13 +44,19 @@ export function showError(error: unknown, log: vscode.LogOutputChannel): void {
   log.error(report.stack ?? `${report.code}: ${report.text.en} ${report.next?.en ?? ''}`);
   if (report.code === 'cancelled') return;
   const actions = actionsFor(report);
-  const sentences = [report.text, report.next]
-    .filter((part) => part !== undefined)
-    .map(say)
-    .map(ended);
-  void vscode.window.showErrorMessage(sentences.join(' '), ...actions.keys()).then((chosen) => {
+  void vscode.window.showErrorMessage(errorSentences(report), ...actions.keys()).then((chosen) => {
     if (chosen) actions.get(chosen)?.();
   });
+}
+
+/** The cause and the next step. */
+export function errorSentences({ text, next }: ErrorReport): string {
+  return withoutLinks([text, ...(next ? [next] : [])].map(say).map(ended).join(' '));
+}
+
+/** Notifications and prompts render Markdown links, which can run commands. Key names and server messages must stay text. */
+export function withoutLinks(message: string): string {
+  return message.replaceAll('](', '] (');
 }
 
 /** The sentence with an end: what a server said is often without one. */

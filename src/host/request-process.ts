@@ -23,6 +23,8 @@ export interface Limits {
   readonly exit: number;
 }
 
+export const defaultLimits: Limits = { answer: 30_000, dispose: 3_000, exit: 15_000 };
+
 export interface ProcessDefinition<Method, Notification, Options> {
   /** The prefix of its error codes. */
   readonly code: string;
@@ -36,11 +38,11 @@ export interface ProcessDefinition<Method, Notification, Options> {
   /** Validates a message. Returns undefined if it is not in the protocol. */
   readonly read: (message: unknown) => Promise<Response | Notification | undefined>;
   /** Handles a message other than a response. */
-  readonly notify: (notification: Notification, optionsOf: (id: number) => Options | undefined) => void;
+  readonly notify?: (notification: Notification, optionsOf: (id: number) => Options | undefined) => void;
   readonly log: (level: LogLevel, line: string) => void;
   readonly up?: () => void;
   /** The process is gone. `error` is set if it crashed and no pending request reports the crash. */
-  readonly down: (error?: HumanError) => void;
+  readonly down?: (error?: HumanError) => void;
 }
 
 interface Pending<Options> {
@@ -60,10 +62,7 @@ export class RequestProcess<
   #child: ChildProcess | undefined;
   #nextId = 1;
 
-  constructor(
-    definition: ProcessDefinition<Ask['method'], Notification, Options>,
-    limits: Limits = { answer: 30_000, dispose: 3_000, exit: 15_000 },
-  ) {
+  constructor(definition: ProcessDefinition<Ask['method'], Notification, Options>, limits: Limits = defaultLimits) {
     this.#definition = definition;
     this.#limits = limits;
   }
@@ -149,7 +148,7 @@ export class RequestProcess<
       case 'error':
         return this.#settle(response.id)?.reject(errorOf(response.error));
       default:
-        return notify(valid as Notification, (id) => this.#pending.get(id)?.options);
+        return notify?.(valid as Notification, (id) => this.#pending.get(id)?.options);
     }
   }
 
@@ -178,7 +177,7 @@ export class RequestProcess<
     kill.unref();
     child.once('exit', () => clearTimeout(kill));
     this.#child = undefined;
-    this.#definition.down();
+    this.#definition.down?.();
   }
 
   #ended(child: ChildProcess, reason: string): void {
@@ -187,7 +186,7 @@ export class RequestProcess<
     if (this.#child !== child) return;
     this.#child = undefined;
     const error = this.#died(reason);
-    down(this.#pending.size === 0 ? error : undefined);
+    down?.(this.#pending.size === 0 ? error : undefined);
     this.#fail(error);
   }
 

@@ -16,12 +16,7 @@ import { labOf } from './replay.ts';
 export async function shareRun(file: string, { catalogue, session, dist }: Parts): Promise<void> {
   const { history } = await readHistory(file);
   const { lab, scene, client } = history.header;
-  const folder = vscode.workspace.workspaceFolders?.[0]?.uri ?? vscode.Uri.file(homedir());
-  const page = await vscode.window.showSaveDialog({
-    title: vscode.l10n.t('Share this run'),
-    defaultUri: vscode.Uri.joinPath(folder, `${lab}-${scene}-${client}.html`),
-    filters: { [vscode.l10n.t('Web page')]: ['html'] },
-  });
+  const page = await askWhereToSave(vscode.l10n.t('Share this run'), `${lab}-${scene}-${client}.html`);
   if (!page) return;
   const { mine } = session.standing;
   await sharePage(history, page.fsPath, {
@@ -32,10 +27,20 @@ export async function shareRun(file: string, { catalogue, session, dist }: Parts
     assets: join(dist, 'webview'),
     language: languageNow(),
   });
-  await tell(page);
+  await announcePage(page);
 }
 
-async function tell(page: vscode.Uri): Promise<void> {
+export function askWhereToSave(title: string, fileName: string): Thenable<vscode.Uri | undefined> {
+  const folder = vscode.workspace.workspaceFolders?.[0]?.uri ?? vscode.Uri.file(homedir());
+  return vscode.window.showSaveDialog({
+    title,
+    defaultUri: vscode.Uri.joinPath(folder, fileName),
+    filters: { [vscode.l10n.t('Web page')]: ['html'] },
+  });
+}
+
+/** Reports that a page was saved, and offers to open it. */
+export async function announcePage(page: vscode.Uri): Promise<void> {
   const saved = vscode.l10n.t('{0} opens in any browser, also without a network.', basename(page.fsPath));
   const open = vscode.l10n.t('Open in Browser');
   // A browser beside a remote machine has no way to its files.

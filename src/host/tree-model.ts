@@ -91,7 +91,7 @@ export function courseLine(
   };
 }
 
-const stateIcons: Readonly<Record<ServiceStatus['state'], Icon>> = {
+export const stateIcons: Readonly<Record<ServiceStatus['state'], Icon>> = {
   stopped: { id: 'circle-outline' },
   starting: { id: 'sync~spin' },
   ready: { id: 'pass', color: 'testing.iconPassed' },

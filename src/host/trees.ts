@@ -1,15 +1,14 @@
-/** The two trees of the activity bar: the labs with their scenes, and the services that run. */
+/** The Labs view: the labs with their scenes. */
 import * as vscode from 'vscode';
 import { byTrack, type LabInfo, type Track, trackTitles } from '../protocol/catalogue.ts';
 import type { UnreadLab } from '../protocol/host.ts';
 import { text } from '../protocol/text.ts';
-import type { ServiceStatus } from '../protocol/view.ts';
 import { commands } from './ids.ts';
 import { onLanguageChange } from './language.ts';
 import { say } from './messages.ts';
 import type { Session } from './session.ts';
 import type { Icon } from './tree-model.ts';
-import { labDescription, sceneLine, serviceLine } from './tree-model.ts';
+import { labDescription, sceneLine } from './tree-model.ts';
 import type { WorkspaceLabs } from './workspace-labs.ts';
 
 export type LabNode =
@@ -121,43 +120,11 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
   }
 }
 
-export class ServicesTree implements vscode.TreeDataProvider<ServiceStatus> {
-  readonly #session: Session;
-  readonly #changed = new vscode.EventEmitter<void>();
-  readonly onDidChangeTreeData = this.#changed.event;
-
-  constructor(session: Session) {
-    this.#session = session;
-    onNews(
-      session,
-      ({ standing }) => standing.services,
-      () => this.#changed.fire(),
-    );
-  }
-
-  getChildren(node?: ServiceStatus): ServiceStatus[] {
-    return node ? [] : this.#session.standing.services.filter(({ state }) => state !== 'stopped');
-  }
-
-  getTreeItem(service: ServiceStatus): vscode.TreeItem {
-    const { icon, description, state } = serviceLine(service);
-    const item = new vscode.TreeItem(service.id, vscode.TreeItemCollapsibleState.None);
-    item.id = service.id;
-    item.contextValue = service.address ? 'service.address' : 'service';
-    item.description = description || say(state);
-    item.tooltip = [service.id, service.kind, service.version, service.runtime, service.address, say(state)].join(
-      ' · ',
-    );
-    item.iconPath = iconOf(icon);
-    return item;
-  }
-}
-
 /**
  * Calls back when something else is to be shown than before, and not at every change of the session: a click on a row that is
  * just being drawn anew comes to nothing.
  */
-function onNews(session: Session, shown: (session: Session) => unknown, tell: () => void): void {
+export function onNews(session: Session, shown: (session: Session) => unknown, tell: () => void): void {
   let before = JSON.stringify(shown(session));
   session.onChange(() => {
     const now = JSON.stringify(shown(session));
@@ -197,6 +164,6 @@ function brokenItem({ id, file, line = 1, column = 1, error }: UnreadLab): vscod
   return item;
 }
 
-function iconOf(icon: Icon): vscode.ThemeIcon {
+export function iconOf(icon: Icon): vscode.ThemeIcon {
   return new vscode.ThemeIcon(icon.id, icon.color ? new vscode.ThemeColor(icon.color) : undefined);
 }

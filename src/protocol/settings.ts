@@ -1,7 +1,9 @@
 import * as v from 'valibot';
 import { HumanError } from './errors.ts';
+import { keyPatterns } from './inspector/controls.ts';
+import { inspectedKinds } from './inspector/records.ts';
 import { searchSeconds } from './search.ts';
-import { allKinds, factsOf, type ServiceKind } from './servers.ts';
+import { allKinds, commonKinds, factsOf, type ServiceKind } from './servers.ts';
 import { text } from './text.ts';
 
 export const runtimeChoice = v.picklist(['auto', 'containers', 'processes', 'external']);
@@ -46,6 +48,15 @@ export const settings = v.object({
   ),
   /** Folder for history files, all kept; empty: the cache folder, the newest 100 kept. */
   historyFolder: v.optional(v.string(), ''),
+  sandbox: v.optional(
+    v.object({
+      /** The servers that the sandbox starts. */
+      servers: v.optional(v.pipe(v.array(v.picklist(inspectedKinds)), v.minLength(1)), commonKinds),
+    }),
+    {},
+  ),
+  /** Corrects the Inspector's guess about which keys are locks. */
+  inspector: v.optional(keyPatterns, {}),
   search: v.optional(
     v.object({
       /** How long a search for faults that break the learner's code takes, unless it is said. */

@@ -46,6 +46,8 @@ const quiet = {
   'editor.semanticHighlighting.enabled': false,
   'editor.stickyScroll.enabled': false,
   'workbench.settings.enableNaturalLanguageSearch': false,
+  // Tests read the terminal's text from the page.
+  'terminal.integrated.gpuAcceleration': 'off',
   'remote.autoForwardPorts': false,
   'update.showReleaseNotes': false,
   'security.workspace.trust.enabled': false,

@@ -201,6 +201,27 @@ export class Window {
     });
   }
 
+  /** The frame of the Inspector, once its session is in the given phase. */
+  inspector(mode: 'sandbox' | 'attach', phase = 'live'): Promise<Frame> {
+    return this.#frame(`the ${phase} ${mode} Inspector`, (frame) =>
+      frame.locator(`main[data-mode=${mode}][data-phase=${phase}]`).isVisible(),
+    );
+  }
+
+  /** Waits until the clipboard contains `part`, and returns its whole text. */
+  clipboard(part: string): Promise<string> {
+    return this.until(`navigator.clipboard.readText().then((text) => text.includes(${JSON.stringify(part)}) && text)`);
+  }
+
+  /** Waits until an expression in the page is truthy. Unlike `waitForFunction`, it awaits a promise before testing it. */
+  async until<Value>(expression: string): Promise<Value> {
+    for (const deadline = Date.now() + patience; Date.now() < deadline; await this.page.waitForTimeout(100)) {
+      const value = await this.page.evaluate<Value>(expression);
+      if (value) return value;
+    }
+    throw new Error(`Timed out waiting for ${expression}`);
+  }
+
   /** The tab of an editor. */
   tab(name: string | RegExp): Locator {
     return this.page.locator('.tabs-container .tab').filter({ hasText: name });

@@ -8,6 +8,8 @@ import {
   commands,
   contexts,
   extensionId,
+  inspectorCommands,
+  inspectorPanelTypes,
   panelType,
   scheme,
   settingKeys,
@@ -41,6 +43,7 @@ interface Manifest {
     readonly commands: { readonly command: string }[];
     readonly menus: Record<string, { readonly command: string }[]>;
     readonly views: Record<string, { readonly id: string; readonly icon: string }[]>;
+    readonly configurationDefaults: { readonly 'remote.portsAttributes': Record<string, object> };
     readonly configuration: { readonly properties: Record<string, Property> };
     readonly walkthroughs: {
       readonly steps: { readonly completionEvents: string[]; readonly description: string }[];
@@ -50,6 +53,7 @@ interface Manifest {
 
 const manifest = json<Manifest>('package.json');
 const { contributes } = manifest;
+const commandIds = [...Object.values(commands), ...Object.values(inspectorCommands)];
 const english = json<Record<string, string>>('package.nls.json');
 const chinese = json<Record<string, string>>('package.nls.zh-cn.json');
 const sources = globSync('src/{extension.ts,host/**/*.ts}', { cwd: root }).map((file) => read(file));
@@ -60,7 +64,7 @@ describe('package.json', () => {
   });
 
   it('has a command for each one in the code, and one for each lab, and no other', () => {
-    const inCode = [...Object.values(commands), ...labs.map(({ id }) => startPrefix + id)];
+    const inCode = [...commandIds, ...labs.map(({ id }) => startPrefix + id)];
     assert.deepEqual(contributes.commands.map(({ command }) => command).sort(), inCode.sort());
   });
 
@@ -91,7 +95,7 @@ describe('package.json', () => {
   });
 
   it('names only context keys that the code sets', () => {
-    const known = new Set<string>([...Object.values(contexts), ...Object.values(commands), ...Object.values(views)]);
+    const known = new Set<string>([...Object.values(contexts), ...commandIds, ...Object.values(views)]);
     const text = JSON.stringify([
       contributes.menus,
       contributes.commands.map((command) => ({ ...command, command: '' })),
@@ -116,6 +120,8 @@ describe('package.json', () => {
     assert.deepEqual(manifest.activationEvents, [
       `onFileSystem:${scheme}`,
       `onWebviewPanel:${panelType}`,
+      ...Object.values(inspectorPanelTypes).map((type) => `onWebviewPanel:${type}`),
+      'onDebugResolve',
       `workspaceContains:${folderName}/tsconfig.json`,
       `workspaceContains:${earlierName}/tsconfig.json`,
     ]);
@@ -131,6 +137,14 @@ describe('package.json', () => {
       assert.deepEqual(properties[`distributedLab.${key}`]?.default, value, key);
     }
     assert.deepEqual(manifest.capabilities.untrustedWorkspaces.restrictedConfigurations, keys);
+  });
+
+  it('turns off automatic port forwarding for the child processes', () => {
+    const rules = Object.entries(contributes.configurationDefaults['remote.portsAttributes']);
+    for (const file of ['lab-process.mjs', 'inspector-process.mjs', 'client.cjs']) {
+      const rule = rules.find(([pattern]) => new RegExp(pattern).test(`node /extensions/${extensionId}/dist/${file}`));
+      assert.deepEqual(rule?.[1], { onAutoForward: 'ignore' }, file);
+    }
   });
 
   it('has the files that it names', () => {

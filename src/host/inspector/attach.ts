@@ -1,0 +1,81 @@
+/** Attaches the Inspector to the user's own servers, and detaches it. */
+import * as v from 'valibot';
+import * as vscode from 'vscode';
+import { HumanError } from '../../protocol/errors.ts';
+import { parseServerUrl, withoutPassword, withPassword } from '../../protocol/inspector/server-url.ts';
+import { text } from '../../protocol/text.ts';
+import { say } from '../messages.ts';
+import { withProgress } from '../progress.ts';
+import type { InspectorPanel } from './panel.ts';
+import type { SavedServers } from './saved-servers.ts';
+import { askForPassword, askForServer } from './server-prompts.ts';
+import type { InspectorSession } from './session.ts';
+import { currentSettings } from './workspace.ts';
+
+export class AttachActions {
+  readonly session: InspectorSession;
+  readonly panel: InspectorPanel;
+  readonly #saved: SavedServers;
+  /** URLs without passwords, by server ID. */
+  readonly #attached = new Map<string, string>();
+  #lastAttempt: Promise<unknown> = Promise.resolve();
+  #failedUrl = '';
+
+  constructor(session: InspectorSession, panel: InspectorPanel, saved: SavedServers) {
+    this.session = session;
+    this.panel = panel;
+    this.#saved = saved;
+    session.on('status', () => {
+      if (!session.live) this.#attached.clear();
+    });
+  }
+
+  /** Asks for a server and adds it to the view. */
+  async start(): Promise<void> {
+    const url = await askForServer(this.#saved, this.#failedUrl);
+    if (url === undefined) return;
+    this.#failedUrl = withoutPassword(url);
+    await this.#logIn(await this.#saved.complete(url));
+  }
+
+  /** Detaches from one server, or from all. */
+  async stop(server?: string): Promise<void> {
+    if (server !== undefined && !this.#attached.delete(server)) return;
+    if (server === undefined || this.#attached.size === 0) await this.session.stop();
+    else await this.session.ask({ method: 'detach', server });
+  }
+
+  /** Asks for the password until the server accepts it or the user cancels. */
+  async #logIn(url: string): Promise<void> {
+    const attempt = this.#lastAttempt.then(() => this.#connect(url));
+    this.#lastAttempt = attempt.catch(() => {});
+    try {
+      await attempt;
+    } catch (error) {
+      if (!(error instanceof HumanError && error.code === 'access-denied')) throw error;
+      const tried = parseServerUrl(url);
+      // ZooKeeper has no default user, so a password alone cannot help.
+      if (tried.kind === 'zookeeper' && !tried.user) throw error;
+      const password = await askForPassword(url, tried.password ? error.text : undefined);
+      return password === undefined ? undefined : this.#logIn(withPassword(url, password));
+    }
+    this.#failedUrl = '';
+    this.panel.page.show();
+  }
+
+  async #connect(url: string): Promise<void> {
+    const { session } = this;
+    const existing = session.servers.find(({ id }) => this.#attached.get(id) === withoutPassword(url));
+    if (existing?.state === 'connected') return;
+    const { address } = parseServerUrl(url);
+    const request = { method: 'attach', url, patterns: currentSettings()['inspector'] } as const;
+    // The server is reconnecting, perhaps because its password has changed.
+    if (existing) await this.stop(existing.id);
+    const title = say(text(`Connecting to ${address}`, `正在连接 ${address}`));
+    const server = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
+      session.live ? session.ask(request, options) : session.start(request, options),
+    );
+    this.#attached.set(v.parse(v.string(), server), withoutPassword(url));
+    await this.#saved.save(url);
+  }
+}

@@ -1,0 +1,176 @@
+/** Connects the Inspector's commands and panel messages to its two sessions: the sandbox and the attached servers. */
+import { fork } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import * as vscode from 'vscode';
+import { HumanError } from '../../protocol/errors.ts';
+import type { SourceLine } from '../../protocol/history.ts';
+import { labForWarning } from '../../protocol/inspector/lessons.ts';
+import type { InspectorAction } from '../../protocol/inspector/panel.ts';
+import { inspectionHeader } from '../../protocol/inspector/state.ts';
+import { text } from '../../protocol/text.ts';
+import type { Code } from '../code.ts';
+import { contexts, type InspectorCommand, startPrefix } from '../ids.ts';
+import { labProcessOptions } from '../lab-process-options.ts';
+import { onLanguageChange } from '../language.ts';
+import { say, showError } from '../messages.ts';
+import { withProgress } from '../progress.ts';
+import { Annotations } from './annotations.ts';
+import { AttachActions } from './attach.ts';
+import { InspectorPanel, type PanelRequest } from './panel.ts';
+import { ReportedLines } from './reported-lines.ts';
+import { SandboxActions } from './sandbox.ts';
+import { SavedServers } from './saved-servers.ts';
+import { forgetServer } from './server-prompts.ts';
+import { InspectorSession, type Mode } from './session.ts';
+import { shareInspection } from './share.ts';
+import { currentSettings, editPatterns, ignoreKey, patternSettings } from './workspace.ts';
+
+export interface InspectorParts {
+  readonly context: vscode.ExtensionContext;
+  readonly log: vscode.LogOutputChannel;
+  readonly code: Code;
+  /** The package's dist folder. */
+  readonly dist: string;
+}
+
+/** A command's argument, if it is a group or server of the Services view. */
+const serviceNode = v.object({ mode: inspectionHeader.entries.mode, id: v.optional(v.string()) });
+const activeContexts = { sandbox: contexts.sandboxRunning, attach: contexts.attached } as const;
+
+export class InspectorController {
+  readonly sandbox: SandboxActions;
+  readonly attach: AttachActions;
+  readonly #parts: InspectorParts;
+  readonly #saved: SavedServers;
+  readonly #annotations: Annotations;
+  readonly #lines = new ReportedLines();
+
+  constructor(parts: InspectorParts, onServersChange: () => void) {
+    const { context } = parts;
+    this.#parts = parts;
+    this.#saved = new SavedServers(context.globalState, context.secrets);
+    this.sandbox = new SandboxActions(...this.#create('sandbox', onServersChange));
+    this.attach = new AttachActions(...this.#create('attach', onServersChange), this.#saved);
+    this.#annotations = new Annotations(this.sandbox.session);
+    this.sandbox.session.on('batch', ({ events }) => this.#lines.add(events));
+    context.subscriptions.push(
+      this.#annotations,
+      onLanguageChange(() => {
+        for (const { panel } of [this.sandbox, this.attach]) panel.refresh();
+      }),
+      vscode.workspace.onDidGrantWorkspaceTrust(() => this.#applyPatterns()),
+      vscode.workspace.onDidChangeConfiguration((event) => {
+        if (event.affectsConfiguration(patternSettings)) this.#applyPatterns();
+      }),
+    );
+  }
+
+  get sessions(): InspectorSession[] {
+    return [this.sandbox.session, this.attach.session];
+  }
+
+  run(command: InspectorCommand, argument: unknown): unknown {
+    const { sandbox, attach } = this;
+    const node = v.is(serviceNode, argument) ? argument : undefined;
+    const mode = node?.mode ?? this.sessions.find(({ active }) => active)?.mode ?? 'sandbox';
+    const commands: Record<InspectorCommand, () => unknown> = {
+      startServices: () => sandbox.start(),
+      stopSandbox: () => sandbox.stop(),
+      openInspector: () => this[mode].panel.page.show(),
+      openSandboxTerminal: () => sandbox.openTerminal(),
+      copySandboxUrls: () => sandbox.copyUrl(undefined),
+      copySandboxUrl: () => sandbox.copyUrl(node?.id),
+      copyJdbcUrl: () => sandbox.copyUrl(node?.id, 'jdbcUrl'),
+      inspectServer: () => attach.start(),
+      detachServer: () => attach.stop(node?.id),
+      forgetServer: () => forgetServer(this.#saved),
+      redisUrl: () => sandbox.url('redis'),
+      zookeeperHosts: () => sandbox.url('zookeeper'),
+      postgresUrl: () => sandbox.url('postgres'),
+      postgresJdbcUrl: () => sandbox.url('postgres', 'jdbcUrl'),
+      mariadbUrl: () => sandbox.url('mariadb'),
+      mariadbJdbcUrl: () => sandbox.url('mariadb', 'jdbcUrl'),
+    };
+    return commands[command]();
+  }
+
+  #create(mode: Mode, onServersChange: () => void): [InspectorSession, InspectorPanel] {
+    const { context, dist, log } = this.#parts;
+    const session = new InspectorSession(
+      mode,
+      () => fork(join(dist, 'inspector-process.mjs'), [], labProcessOptions(dist, randomUUID())),
+      (level, line) => log[level](line),
+    );
+    session.on('crash', (error) => showError(error, log));
+    session.on('status', () => {
+      if (session.status.progress) return;
+      void vscode.commands.executeCommand('setContext', activeContexts[mode], session.active);
+      onServersChange();
+      // The patterns may have changed while the session was starting.
+      if (session.live) this.#applyPatterns();
+    });
+    session.on('batch', ({ events }) => {
+      if (events.some((event) => event.type === 'state' && event.key.startsWith('server/'))) onServersChange();
+    });
+    const panel = new InspectorPanel(context.extensionUri, session, (request) => {
+      this.#handle(session, request).catch((error: unknown) => showError(error, log));
+    });
+    return [session, panel];
+  }
+
+  async #handle(session: InspectorSession, request: PanelRequest): Promise<unknown> {
+    switch (request.type) {
+      case 'action':
+        return this.#act(session, request.action);
+      case 'fault':
+        return withProgress(say(text('Injecting the fault', '正在注入故障')), vscode.ProgressLocation.Window, () =>
+          session.ask({ method: 'fault', fault: request.fault }),
+        );
+      case 'goto':
+        return this.#openLine(request.line);
+      case 'learn':
+        return vscode.commands.executeCommand(startPrefix + labForWarning[request.warning]);
+      case 'dismiss':
+        return session.mode === 'sandbox' && this.#annotations.dismiss(request.warning, request.count);
+      case 'not-a-lock':
+        return ignoreKey(request.name);
+      case 'share':
+        return shareInspection(request.inspection ?? session.history(), this.#parts.dist);
+    }
+  }
+
+  #act(session: InspectorSession, action: InspectorAction): unknown {
+    const actions: Record<InspectorAction, () => unknown> = {
+      start: () => this.sandbox.start(),
+      attach: () => this.attach.start(),
+      cancel: () => this[session.mode].stop(),
+      stop: () => this[session.mode].stop(),
+      terminal: () => this.sandbox.openTerminal(),
+      'copy-urls': () => this.sandbox.copyUrl(undefined),
+      'edit-patterns': editPatterns,
+      'show-log': () => this.#parts.log.show(),
+    };
+    return actions[action]();
+  }
+
+  async #openLine(source: SourceLine): Promise<void> {
+    const { code, log } = this.#parts;
+    if (!this.#lines.has(source)) return log.warn('Ignored a link to a source line that no program has reported.');
+    await code.showLine(source, source.file).catch((cause: unknown) => {
+      throw new HumanError(
+        'unknown-file',
+        text(`${source.file} cannot be opened.`, `无法打开 ${source.file}。`),
+        text('If the file has moved, run the program again.', '如果文件已被移动，请重新运行程序。'),
+        { cause },
+      );
+    });
+  }
+
+  #applyPatterns(): void {
+    const request = { method: 'patterns', patterns: currentSettings()['inspector'] } as const;
+    const updates = this.sessions.filter(({ live }) => live).map((session) => session.ask(request));
+    Promise.all(updates).catch((error: unknown) => showError(error, this.#parts.log));
+  }
+}

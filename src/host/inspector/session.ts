@@ -1,0 +1,171 @@
+/** The host's end of an inspector process: its life cycle, and a copy of its recent events. */
+import type { ChildProcess } from 'node:child_process';
+import { EventEmitter } from 'node:events';
+import * as v from 'valibot';
+import { HumanError, reportOf } from '../../protocol/errors.ts';
+import type { InspectorStatus } from '../../protocol/inspector/panel.ts';
+import { type EventBatch, eventBatch, type InspectorRequest } from '../../protocol/inspector/process.ts';
+import type { ServerRecord, Snapshot } from '../../protocol/inspector/records.ts';
+import type { Inspection, InspectionHeader } from '../../protocol/inspector/state.ts';
+import { EventWindow } from '../../protocol/inspector/window.ts';
+import { type LogLevel, response } from '../../protocol/requests.ts';
+import { text } from '../../protocol/text.ts';
+import { defaultLimits, type RequestOptions, RequestProcess, type WithoutId } from '../request-process.ts';
+
+export type Mode = InspectorStatus['mode'];
+type Ask = WithoutId<InspectorRequest>;
+
+interface SessionEvents {
+  status: [];
+  batch: [EventBatch];
+  /** A live session ended by itself. */
+  crash: [unknown];
+}
+
+const restartHints = {
+  sandbox: text('Run Start Services to start an empty sandbox.', '请运行“启动服务”，启动一个空的沙箱。'),
+  attach: text('Run Inspect a Server… to connect again.', '请运行“检查服务器…”重新连接。'),
+} as const;
+
+export class InspectorSession extends EventEmitter<SessionEvents> {
+  readonly mode: Mode;
+  readonly #process: RequestProcess<Ask, never>;
+  #status: InspectorStatus;
+  #header: InspectionHeader | undefined;
+  #window = new EventWindow();
+  /** The inspection's clock (ns) in the latest batch, and the host's clock (ms) when that batch arrived. */
+  #clock = { now: 0, receivedAt: 0 };
+  #stopping: Promise<void> = Promise.resolve();
+
+  constructor(mode: Mode, fork: () => ChildProcess, log: (level: LogLevel, line: string) => void) {
+    super();
+    this.mode = mode;
+    this.#status = { mode, phase: 'stopped' };
+    this.#process = new RequestProcess<Ask, never>(
+      {
+        code: 'inspector-process',
+        name: text('Inspector process', '检查器进程'),
+        recovery: restartHints[mode],
+        fork,
+        longRequests: ['sandbox', 'attach', 'events', 'fault'],
+        read: async (message) => (v.is(response, message) ? message : undefined),
+        log,
+      },
+      // The next sandbox can reuse the ports only after this one has exited.
+      { ...defaultLimits, dispose: defaultLimits.exit },
+    );
+  }
+
+  get status(): InspectorStatus {
+    return this.#status;
+  }
+
+  get live(): boolean {
+    return this.#status.phase === 'live';
+  }
+
+  get active(): boolean {
+    return this.#status.phase !== 'stopped' && this.#status.phase !== 'failed';
+  }
+
+  get servers(): readonly ServerRecord[] {
+    return this.snapshot().servers;
+  }
+
+  /** The current records; none unless the session is live. */
+  snapshot(): Snapshot {
+    return (this.live ? this.#window : new EventWindow()).current(this.#now());
+  }
+
+  /** The retained events, which remain available after the session has ended. */
+  history(): Inspection | undefined {
+    const header = this.#header;
+    return header && { header, from: this.#window.from, now: this.#now(), events: this.#window.events() };
+  }
+
+  /** Starts the process with its first request and resolves with that request's result. Calls must not overlap. */
+  async start(request: Ask, options: RequestOptions = {}): Promise<unknown> {
+    await this.#stopping;
+    this.#setStatus({ phase: 'starting' });
+    try {
+      const result = await this.#process.ask(request, {
+        ...options,
+        progress: (progress, fraction) => {
+          this.#setStatus({ phase: 'starting', progress });
+          options.progress?.(progress, fraction);
+        },
+      });
+      options.signal?.throwIfAborted();
+      await this.#readBatch();
+      this.#setStatus({ phase: 'live' });
+      void this.#follow();
+      return result;
+    } catch (error) {
+      const cancelled = this.#status.phase !== 'starting' || options.signal?.aborted;
+      await this.#end(cancelled ? undefined : error);
+      throw cancelled ? new HumanError('cancelled', text('Cancelled.', '已取消。')) : error;
+    }
+  }
+
+  /** @throws HumanError 'inspector-stopped' unless the session is live */
+  async ask(request: Ask, options?: RequestOptions): Promise<unknown> {
+    if (!this.live) throw this.#notRunning();
+    return this.#process.ask(request, options).catch((error: unknown) => {
+      throw this.live ? error : this.#notRunning();
+    });
+  }
+
+  /** Stops the session or cancels its start, and resolves when the process has exited. */
+  stop(): Promise<void> {
+    return this.#end(undefined);
+  }
+
+  #end(failure: unknown): Promise<void> {
+    if (this.live || this.#status.phase === 'starting') {
+      this.#clock.now = this.#now();
+      this.#setStatus({ phase: 'stopping' });
+      this.#stopping = this.#process
+        .dispose()
+        .then(() => this.#setStatus(failure ? { phase: 'failed', error: reportOf(failure) } : { phase: 'stopped' }));
+    }
+    return this.#stopping;
+  }
+
+  /** Requests one batch at a time, so a busy host is never flooded. The pending request also reports a crash. */
+  async #follow(): Promise<void> {
+    try {
+      while (this.live) await this.#readBatch();
+    } catch (error) {
+      if (!this.live) return;
+      await this.#end(error);
+      this.emit('crash', error);
+    }
+  }
+
+  async #readBatch(): Promise<void> {
+    if (!this.#process.running) throw this.#notRunning();
+    const batch = v.parse(eventBatch, await this.#process.ask({ method: 'events' }));
+    if (batch.reset) {
+      this.#header = batch.reset.header;
+      this.#window = new EventWindow(batch.reset.from);
+    }
+    this.#window.add(batch.events);
+    this.#clock = { now: batch.now, receivedAt: performance.now() };
+    this.emit('batch', batch);
+  }
+
+  #now(): number {
+    const { now, receivedAt } = this.#clock;
+    return this.live ? now + Math.round((performance.now() - receivedAt) * 1e6) : now;
+  }
+
+  #setStatus(status: Omit<InspectorStatus, 'mode'>): void {
+    this.#status = { mode: this.mode, ...status };
+    this.emit('status');
+  }
+
+  #notRunning(): HumanError {
+    const cause = text('The Inspector is not running.', '检查器没有在运行。');
+    return new HumanError('inspector-stopped', cause, restartHints[this.mode]);
+  }
+}

@@ -1,0 +1,58 @@
+/** The window's folders and settings, as the Inspector may use them under Workspace Trust. */
+import * as vscode from 'vscode';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import { section } from '../ids.ts';
+import { say } from '../messages.ts';
+import { rawSettings } from '../settings.ts';
+
+export const patternSettings = `${section}.inspector`;
+
+export function localFolders(): string[] {
+  return (vscode.workspace.workspaceFolders ?? []).flatMap(({ uri }) => (uri.scheme === 'file' ? [uri.fsPath] : []));
+}
+
+export function currentSettings(): Record<string, unknown> {
+  const configuration = vscode.workspace.getConfiguration(section);
+  return rawSettings((key) => configuration.inspect(key), vscode.workspace.isTrusted);
+}
+
+/** Otherwise key patterns belong in the user settings. */
+function usesWorkspaceSettings(): boolean {
+  return vscode.workspace.isTrusted && localFolders().length > 0;
+}
+
+export async function editPatterns(): Promise<void> {
+  const command = `workbench.action.${usesWorkspaceSettings() ? 'openWorkspaceSettings' : 'openSettings'}`;
+  await vscode.commands.executeCommand(command, { query: patternSettings });
+}
+
+/** Adds a literal key or path to the ignored keys, and offers to undo that. */
+export async function ignoreKey(name: string): Promise<void> {
+  const pattern = name.replace(/[*?\\]/g, '\\$&');
+  await setIgnored(pattern, true);
+  const setting = `${patternSettings}.ignoreKeys`;
+  const done = text(`The key was added to the setting ${setting}.`, `已将该键加入设置项 ${setting}。`);
+  if (await vscode.window.showInformationMessage(say(done), say(text('Undo', '撤销'))))
+    await setIgnored(pattern, false);
+}
+
+/** Each update reads the result of the previous one. */
+let lastUpdate: Promise<void> = Promise.resolve();
+
+function setIgnored(pattern: string, ignored: boolean): Promise<void> {
+  const update = async (): Promise<void> => {
+    const configuration = vscode.workspace.getConfiguration(patternSettings);
+    const others = [configuration.get<unknown>('ignoreKeys') ?? []].flat().filter((other) => other !== pattern);
+    const target = vscode.ConfigurationTarget[usesWorkspaceSettings() ? 'Workspace' : 'Global'];
+    await configuration
+      .update('ignoreKeys', ignored ? [...others, pattern] : others, target)
+      .then(undefined, (error) => {
+        const cause = text(`The setting was not saved: ${error.message}`, `设置未能保存：${error.message}`);
+        const next = text('Save or correct the settings file and try again.', '请先保存或修正设置文件，然后重试。');
+        throw new HumanError('bad-setting', cause, next);
+      });
+  };
+  lastUpdate = lastUpdate.then(update, update);
+  return lastUpdate;
+}

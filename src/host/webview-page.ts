@@ -1,0 +1,145 @@
+/** A webview beside the code: its creation, its restoration after a reload, and its recovery when the page fails to load. */
+import { randomBytes } from 'node:crypto';
+import * as vscode from 'vscode';
+import { languageNow } from './language.ts';
+import { panelHtml } from './panel-html.ts';
+
+/** A browser aborts page loads when a network appears or disappears, as it does with each container, and the webview stays empty. */
+const losesPages = (): boolean => vscode.env.uiKind === vscode.UIKind.Web;
+/** A page counts as lost after this time. It doubles with each attempt, because the machine may be slow. */
+const loadTimeoutMs = 30_000;
+/** The longest time that servers wait for the page before they start. */
+const headStartMs = 5_000;
+const maxReopenings = 3;
+
+export interface PageOptions {
+  readonly extension: vscode.Uri;
+  readonly viewType: string;
+  /** The name of the script and style sheet in dist/webview. */
+  readonly bundle: string;
+  readonly title: () => string;
+  readonly icon: NonNullable<vscode.WebviewPanel['iconPath']>;
+  readonly retainContextWhenHidden?: boolean;
+  /** Receives unvalidated messages. */
+  readonly onMessage: (message: unknown) => void;
+  readonly onVisible?: () => void;
+}
+
+export class WebviewPage {
+  readonly #options: PageOptions;
+  readonly #waiting = new Set<() => void>();
+  #panel: vscode.WebviewPanel | undefined;
+  #ready = false;
+  #reopenings = 0;
+
+  constructor(options: PageOptions) {
+    this.#options = options;
+  }
+
+  get visible(): boolean {
+    return this.#panel?.visible ?? false;
+  }
+
+  /** Whether the page is visible and its script is running. */
+  get listening(): boolean {
+    return this.visible && this.#ready;
+  }
+
+  /** Shows the page beside the first column without taking the focus. A visible page stays where it is. */
+  show(): void {
+    if (!this.#panel) {
+      this.#create(vscode.ViewColumn.Two);
+    } else if (!this.#panel.visible) {
+      // In the first column it would cover the code.
+      this.#panel.reveal(this.#panel.viewColumn === vscode.ViewColumn.One ? vscode.ViewColumn.Two : undefined, true);
+    }
+  }
+
+  /** Takes over the panel that a reloaded window has kept. */
+  restore(panel: vscode.WebviewPanel): void {
+    this.#panel?.dispose();
+    this.#adopt(panel);
+  }
+
+  /** Records that the page's script is running, and checks the conditions passed to {@link until}. */
+  markReady(): void {
+    this.#ready = true;
+    this.#reopenings = 0;
+    for (const check of this.#waiting) check();
+  }
+
+  /** Resolves once a starting container can no longer abort the page load, or after a few seconds. */
+  async loaded(): Promise<void> {
+    if (losesPages()) await this.until(() => this.#ready, headStartMs);
+  }
+
+  /** Resolves when the condition holds or the time is up, and immediately if the page is hidden. */
+  async until(condition: () => boolean, timeoutMs: number): Promise<void> {
+    if (!this.visible || condition()) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, timeoutMs);
+    const check = (): void => {
+      if (condition()) resolve();
+    };
+    this.#waiting.add(check);
+    await promise;
+    clearTimeout(timer);
+    this.#waiting.delete(check);
+  }
+
+  updateTitle(): void {
+    if (this.#panel) this.#panel.title = this.#options.title();
+  }
+
+  /** Resolves when the window has passed the message to the page, or the page has closed. */
+  async post(message: unknown): Promise<void> {
+    await this.#panel?.webview.postMessage(message).then(undefined, () => {});
+  }
+
+  #create(viewColumn: vscode.ViewColumn): void {
+    const { viewType, title, retainContextWhenHidden = false } = this.#options;
+    const position = { viewColumn, preserveFocus: true };
+    this.#adopt(vscode.window.createWebviewPanel(viewType, title(), position, { retainContextWhenHidden }));
+  }
+
+  async #reopenIfLost(panel: vscode.WebviewPanel): Promise<void> {
+    if (!losesPages() || this.#reopenings === maxReopenings) return;
+    await this.until(() => this.#ready, loadTimeoutMs * 2 ** this.#reopenings);
+    if (this.#panel !== panel || !panel.visible || this.#ready) return;
+    this.#reopenings++;
+    const column = panel.viewColumn ?? vscode.ViewColumn.Two;
+    panel.dispose();
+    this.#create(column);
+  }
+
+  #adopt(panel: vscode.WebviewPanel): void {
+    const { extension, bundle, icon, retainContextWhenHidden, onMessage, onVisible } = this.#options;
+    this.#panel = panel;
+    this.#ready = false;
+    const folder = vscode.Uri.joinPath(extension, 'dist', 'webview');
+    const { webview } = panel;
+    const source = (name: string): string => webview.asWebviewUri(vscode.Uri.joinPath(folder, name)).toString();
+    webview.options = { enableScripts: true, localResourceRoots: [folder] };
+    panel.iconPath = icon;
+    panel.onDidChangeViewState(() => {
+      if (!panel.visible) this.#ready &&= retainContextWhenHidden === true;
+      else if (this.#ready) onVisible?.();
+      else void this.#reopenIfLost(panel);
+    });
+    panel.onDidDispose(() => {
+      if (this.#panel === panel) this.#panel = undefined;
+    });
+    webview.onDidReceiveMessage((message) => {
+      if (this.#panel === panel) onMessage(message);
+    });
+    webview.html = panelHtml({
+      cspSource: webview.cspSource,
+      nonce: randomBytes(18).toString('base64'),
+      script: source(`${bundle}.js`),
+      style: source(`${bundle}.css`),
+      language: languageNow(),
+      title: panel.title,
+    });
+    void this.#reopenIfLost(panel);
+  }
+}

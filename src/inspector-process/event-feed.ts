@@ -1,0 +1,59 @@
+/** Hands events to a reader at the reader's pace, in bounded memory. A reader that falls behind restarts from the history. */
+import type { Inspector } from '../inspector/inspector.ts';
+import type { HistoryEvent } from '../protocol/history.ts';
+import type { EventBatch } from '../protocol/inspector/process.ts';
+
+/** Approximate characters of JSON. A batch is small enough for the extension host to parse without a noticeable pause. */
+export const feedLimits = { batch: 400_000, backlog: 16e6 } as const;
+
+const sizeOf = (event: HistoryEvent): number => 200 + (event.type === 'state' ? (event.value?.length ?? 0) : 0);
+
+export class EventFeed {
+  readonly #inspector: Inspector;
+  /** Undefined when the reader needs the complete history. */
+  #queue: HistoryEvent[] | undefined;
+  /** How much the queue has grown since it was filled from the history or was last empty. */
+  #backlog = 0;
+  #wake: (() => void) | undefined;
+
+  constructor(inspector: Inspector) {
+    this.#inspector = inspector;
+    inspector.subscribe((events) => this.#add(events));
+  }
+
+  /** Waits for events. Only one call may be pending. */
+  async next(): Promise<EventBatch> {
+    if (this.#queue?.length === 0) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+    if (this.#queue) return this.#take(this.#queue);
+    const { header, from, events } = this.#inspector.history();
+    this.#queue = [...events];
+    this.#backlog = 0;
+    return { reset: { header, from }, ...this.#take(this.#queue) };
+  }
+
+  #add(events: readonly HistoryEvent[]): void {
+    if (!this.#queue) return;
+    for (const event of events) {
+      this.#queue.push(event);
+      this.#backlog += sizeOf(event);
+    }
+    if (this.#backlog > feedLimits.backlog) this.#queue = undefined;
+    this.#wake?.();
+  }
+
+  #take(queue: HistoryEvent[]): EventBatch {
+    let count = 0;
+    let size = 0;
+    for (const event of queue) {
+      if (size >= feedLimits.batch) break;
+      size += sizeOf(event);
+      count++;
+    }
+    this.#backlog = Math.max(0, this.#backlog - size);
+    return { now: this.#inspector.now(), events: queue.splice(0, count) };
+  }
+}

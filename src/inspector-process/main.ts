@@ -1,0 +1,60 @@
+/** Runs one Inspector session in a process of its own, so that neither labs nor the extension host can stall the proxy. */
+import type { AttachSession } from '../inspector/attach.ts';
+import type { StartedSandbox } from '../inspector/sandbox/sandbox.ts';
+import type { Session } from '../inspector/session.ts';
+import type { KeyPatterns } from '../protocol/inspector/controls.ts';
+import { type InspectorRequest, inspectorRequest } from '../protocol/inspector/process.ts';
+import { parseSettings } from '../protocol/settings.ts';
+import { releaseAll } from '../runtimes/leftovers.ts';
+import { type Handlers, sendToHost, serveRequests } from '../serve-requests.ts';
+import { EventFeed } from './event-feed.ts';
+
+let sandbox: Promise<StartedSandbox> | undefined;
+let attached: Promise<AttachSession> | undefined;
+let feed: EventFeed | undefined;
+
+function started<Kind extends Session>(session: Promise<Kind> | undefined): Promise<Kind> {
+  if (!session) throw new Error('The request does not apply to this inspector process.');
+  return session;
+}
+
+const current = (): Promise<Session> => started<Session>(sandbox ?? attached);
+const parsePatterns = (inspector: unknown): KeyPatterns => parseSettings({ inspector }).inspector;
+
+const handlers: Handlers<InspectorRequest> = {
+  sandbox: async ({ id, settings: raw, workspace }, signal) => {
+    const settings = parseSettings(raw);
+    const { startSandbox } = await import('../inspector/sandbox/sandbox.ts');
+    signal.throwIfAborted();
+    sandbox ??= startSandbox({
+      kinds: settings.sandbox.servers,
+      settings,
+      workspace,
+      owner: { window: process.env['DISTRIBUTED_LAB_WINDOW'] ?? `pid-${process.pid}` },
+      signal,
+      progress: (step) => sendToHost({ type: 'progress', id, ...step }),
+      log: (line) => sendToHost({ type: 'log', level: 'info', text: line }),
+    });
+    const { connections, variables, notices } = await sandbox;
+    return { connections, variables, notices };
+  },
+  attach: async ({ url, patterns }, signal) => {
+    const { attach } = await import('../inspector/attach.ts');
+    // A PGPASSWORD that the editor happened to inherit must not be sent to another server.
+    attached ??= attach({ urls: [], environment: {}, patterns: parsePatterns(patterns), signal });
+    return (await attached).add(url, signal);
+  },
+  detach: async ({ server }) => (await started(attached)).remove(server),
+  events: async () => {
+    feed ??= new EventFeed((await current()).inspector);
+    return feed.next();
+  },
+  patterns: async ({ patterns }) => (await current()).inspector.setPatterns(parsePatterns(patterns)),
+  fault: async ({ fault }) => (await started(sandbox)).inject(fault),
+  environment: async ({ inherited }) => (await started(sandbox)).environment(inherited),
+};
+
+await serveRequests(inspectorRequest, handlers, async () => {
+  await Promise.allSettled([sandbox, attached].map(async (session) => (await session)?.close()));
+  await releaseAll();
+});

@@ -1,6 +1,6 @@
 /** Which runtime a window uses. */
 import { HumanError } from '../protocol/errors.ts';
-import { commonKinds, type ServiceKind } from '../protocol/servers.ts';
+import { commonKinds, type ServiceKind, serviceName } from '../protocol/servers.ts';
 import type { Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
 import { engine as engineOrigin, installHint } from '../servers/install.ts';
@@ -30,12 +30,19 @@ export interface Choice {
  * Containers if an engine answers and has the images, or can get them; else processes if the servers are installed. An
  * engine whose registry is out of reach is of no use, and neither is one that answers when nothing else could run.
  */
-export async function chooseAutomatically(settings: Settings): Promise<Choice> {
-  const installed = areInstalled(commonKinds);
+export async function chooseAutomatically(
+  settings: Settings,
+  kinds: readonly ServiceKind[] = commonKinds,
+): Promise<Choice> {
+  const installed = areInstalled(kinds);
   let because: HumanError;
   try {
     const engine = await findEngine(engineLimit);
-    const absent = await imagesOutOfReach(engine, settings, installed);
+    const absent = await imagesOutOfReach(
+      engine,
+      kinds.map((kind) => settings.images[kind]),
+      installed,
+    );
     // With nothing installed the pull's own error is the best there is to tell.
     if (absent.length === 0 || !(await installed)) return { runtime: 'containers', because: undefined };
     because = outOfReach(absent);
@@ -47,8 +54,11 @@ export async function chooseAutomatically(settings: Settings): Promise<Choice> {
 }
 
 /** Images that are not there; whether they could be pulled is asked only when there is something else to run. */
-async function imagesOutOfReach(engine: Engine, settings: Settings, installed: Promise<boolean>): Promise<string[]> {
-  const images = commonKinds.map((kind) => settings.images[kind]);
+async function imagesOutOfReach(
+  engine: Engine,
+  images: readonly string[],
+  installed: Promise<boolean>,
+): Promise<string[]> {
   const there = await Promise.all(images.map((image) => hasImage(engine, image)));
   const absent = images.filter((_, i) => !there[i]);
   if (absent.length === 0 || !(await installed)) return absent;
@@ -74,9 +84,14 @@ function outOfReach(images: readonly string[]): HumanError {
 
 /**
  * The runtime that the settings ask for. For 'auto' it takes up to a few seconds when an engine is silent.
+ * @param kinds the servers that 'auto' must be able to run
  * @throws HumanError 'no-runtime' when 'auto' finds neither an engine nor the servers
  */
-export async function chooseRuntime(settings: Settings, owner: Owner): Promise<Runtime> {
+export async function chooseRuntime(
+  settings: Settings,
+  owner: Owner,
+  kinds: readonly ServiceKind[] = commonKinds,
+): Promise<Runtime> {
   switch (settings.runtime) {
     case 'containers':
       return new ContainerRuntime(settings, owner);
@@ -85,20 +100,21 @@ export async function chooseRuntime(settings: Settings, owner: Owner): Promise<R
     case 'external':
       return new ExternalRuntime(settings, owner);
     case 'auto': {
-      const { runtime, because } = await chooseAutomatically(settings);
-      if (runtime === 'none') throw noRuntime(because);
+      const { runtime, because } = await chooseAutomatically(settings, kinds);
+      if (runtime === 'none') throw noRuntime(because, kinds);
       return runtime === 'containers' ? new ContainerRuntime(settings, owner) : new ProcessRuntime();
     }
   }
 }
 
-function noRuntime(because: HumanError | undefined): HumanError {
+function noRuntime(because: HumanError | undefined, kinds: readonly ServiceKind[]): HumanError {
+  const names = kinds.map(serviceName);
   const engine = installHint(engineOrigin);
   return new HumanError(
     'no-runtime',
     text(
-      `There is nothing to run servers on: ${because?.text.en ?? 'no container engine answers.'} Nor are Redis, ZooKeeper and Postgres all installed.`,
-      `没有可用的运行环境：${because?.text['zh-cn'] ?? '没有可用的容器引擎。'}本机也没有装齐 Redis、ZooKeeper 和 Postgres。`,
+      `There is nothing to run servers on: ${because?.text.en ?? 'no container engine answers.'} Not all required servers (${names.join(', ')}) are installed either.`,
+      `没有可用的运行环境：${because?.text['zh-cn'] ?? '没有可用的容器引擎。'}本机也没有装齐所需的服务器（${names.join('、')}）。`,
     ),
     text(
       `For containers: ${engine.en} "Distributed Lab: Doctor" tells the rest.`,

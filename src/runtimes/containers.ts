@@ -43,11 +43,11 @@ export class ContainerRuntime implements Runtime {
       await this.#provideImage(engine, kind, { ...options, signal });
       await servers[kind].fetch?.(signal, options.progress);
       options.progress({ text: text(`Starting ${id}`, `正在启动 ${id}`) });
-      const { group, log } = options;
+      const { group, log, purpose, password = randomBytes(18).toString('base64url') } = options;
       const membership = group && { id, network: await this.#networkOf(engine, group) };
       const peers = membership && { id, addresses: membership.network.addresses, secret: membership.network.secret };
       const settings = this.#settings;
-      const told = servers[kind].container(randomBytes(18).toString('base64url'), peers);
+      const told = servers[kind].container(password, peers, purpose);
       const spec = { image: settings.images[kind], ...told };
       const body = new ContainerBody(engine, at, spec, { settings, owner: this.#owner, membership, log });
       return ManagedNode.start(id, serviceOf(kind), body, { ...options, signal });

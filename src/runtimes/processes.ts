@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { HumanError } from '../protocol/errors.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
-import type { Program } from '../servers/program.ts';
+import type { Program, Purpose } from '../servers/program.ts';
 import { servers, serviceOf } from '../servers/servers.ts';
 import type { Endpoint } from '../servers/service.ts';
 import { GroupLinks } from './group-links.ts';
@@ -23,18 +23,26 @@ class ProcessBody implements Body {
   readonly #group: GroupLinks | undefined;
   readonly #log: (line: string) => void;
   readonly #fixedPort: number | undefined;
-  readonly #secret = randomBytes(18).toString('base64url');
+  readonly #secret: string;
+  readonly #purpose: Purpose | undefined;
   #folder: string | undefined;
   #process: ServerProcess | undefined;
   #endpoint: Endpoint | undefined;
   #removed = false;
 
-  constructor(id: string, program: Program, group: GroupLinks | undefined, { log, port }: StartOptions) {
+  constructor(
+    id: string,
+    program: Program,
+    group: GroupLinks | undefined,
+    { log, port, password, purpose }: StartOptions,
+  ) {
     this.#id = id;
     this.#group = group;
     this.#program = program;
     this.#log = log;
     this.#fixedPort = port;
+    this.#secret = password ?? randomBytes(18).toString('base64url');
+    this.#purpose = purpose;
   }
 
   get endpoint(): Endpoint {
@@ -51,7 +59,7 @@ class ProcessBody implements Body {
     this.#folder ??= await temporaryFolder(this.#id);
     const port = await this.#choosePort();
     const peers = this.#group?.peersOf(this.#id);
-    const launch = await this.#program.prepare(this.#folder, port, this.#secret, signal, peers);
+    const launch = await this.#program.prepare(this.#folder, port, this.#secret, signal, peers, this.#purpose);
     signal.throwIfAborted();
     if (this.#removed) throw new Error(`${this.#id} is stopped`);
     const process = await ServerProcess.start(launch, this.#folder, this.#log);

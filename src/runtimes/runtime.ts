@@ -3,6 +3,7 @@
 import type { ServiceKind } from '../protocol/servers.ts';
 import type { RuntimeKind } from '../protocol/settings.ts';
 import type { Text } from '../protocol/text.ts';
+import type { Purpose } from '../servers/program.ts';
 import type { Endpoint } from '../servers/service.ts';
 
 export interface Progress {
@@ -22,6 +23,10 @@ export interface StartOptions {
   readonly group?: readonly string[] | undefined;
   /** Whether the lab makes logins of its own in it. */
   readonly logins?: boolean;
+  /** Defaults to 'lab'. */
+  readonly purpose?: Purpose;
+  /** Replaces the random password of a server that receives its password at startup. Only base64url characters. */
+  readonly password?: string | undefined;
 }
 
 /** What lies between a server and the others of its group. Its clients are on another network. */

@@ -1,4 +1,5 @@
 /** What the official image of a server is told: environment, arguments, files. */
+import type { Purpose } from './program.ts';
 import type { Endpoint } from './service.ts';
 
 export interface ContainerSpec {
@@ -23,4 +24,4 @@ export interface ContainerPeers {
 }
 
 /** @param own random; the password, where the server has one */
-export type ContainerFactory = (own: string, peers?: ContainerPeers) => ContainerSpec;
+export type ContainerFactory = (own: string, peers?: ContainerPeers, purpose?: Purpose) => ContainerSpec;

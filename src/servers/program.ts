@@ -59,6 +59,9 @@ export interface Peers {
   exit(): Promise<number>;
 }
 
+/** Selects a server's configuration. A sandbox server runs the user's applications and holds the user's data. */
+export type Purpose = 'lab' | 'sandbox';
+
 export interface Program {
   readonly kind: ServiceKind;
   readonly origin: Origin;
@@ -71,7 +74,14 @@ export interface Program {
    * @param peers the group that it belongs to; absent: it stands alone
    * @throws anything, soon, when the signal aborts
    */
-  prepare(folder: string, port: number, secret: string, signal: AbortSignal, peers?: Peers): Promise<Launch>;
+  prepare(
+    folder: string,
+    port: number,
+    secret: string,
+    signal: AbortSignal,
+    peers?: Peers,
+    purpose?: Purpose,
+  ): Promise<Launch>;
   /** Takes what can be used again out of the folder of a server that has ended, before all else in it is deleted. */
   salvage?(folder: string): Promise<void>;
 }

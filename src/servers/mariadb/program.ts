@@ -8,7 +8,7 @@ import { firstExecutable, notInstalled, onPath, outputOf } from '../find.ts';
 import type { Origin } from '../install.ts';
 import { unlessAborted } from '../limit.ts';
 import { copyTree, notPrepared, prepared } from '../prepared.ts';
-import type { Account, Program } from '../program.ts';
+import type { Account, Program, Purpose } from '../program.ts';
 
 const run = promisify(execFile);
 
@@ -83,10 +83,12 @@ async function preparedData(server: string, install: string, account: Account | 
   });
 }
 
-/** The only user there is. One statement a line, as `--init-file` wants them; it runs at each start. */
-function users(password: string): string {
+/** Replaces the initial accounts with 'lab'. One statement a line, as `--init-file` wants them; it runs at each start. */
+function users(password: string, purpose: Purpose): string {
+  // In a sandbox, accounts that were created later survive a restart.
+  const unwanted = purpose === 'sandbox' ? `User IN ('', 'root', 'lab')` : `User <> 'mariadb.sys'`;
   return [
-    `DELETE FROM mysql.global_priv WHERE User <> 'mariadb.sys'`,
+    `DELETE FROM mysql.global_priv WHERE ${unwanted}`,
     'FLUSH PRIVILEGES',
     `CREATE USER lab@'127.0.0.1' IDENTIFIED BY '${password}'`,
     `GRANT ALL ON *.* TO lab@'127.0.0.1' WITH GRANT OPTION`,
@@ -106,13 +108,13 @@ export const mariaDbProgram: Program = {
     return { path: server, version: () => versionOf(server) };
   },
 
-  async prepare(folder, port, secret, signal) {
+  async prepare(folder, port, secret, signal, _peers, purpose = 'lab') {
     const { server, install } = await programs();
     const account = await accountFor('mysql', 'nobody');
     const data = join(folder, 'data');
     const from = await unlessAborted(signal, preparedData(server, install, account));
     const file = join(folder, 'users.sql');
-    await writeFile(file, users(secret), { mode: 0o600 });
+    await writeFile(file, users(secret, purpose), { mode: 0o600 });
     if (account) for (const each of [folder, file]) await chown(each, account.uid, account.gid);
     if (!existsSync(data)) {
       await copyTree(from, `${data}.part`, signal);

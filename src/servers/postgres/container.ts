@@ -1,7 +1,7 @@
 import type { ContainerFactory } from '../container.ts';
-import { postgresArguments, postgresSettings } from './program.ts';
+import { postgresArguments, postgresSettings, settingsByPurpose } from './program.ts';
 
-export const postgresContainer: ContainerFactory = (own) => ({
+export const postgresContainer: ContainerFactory = (own, _peers, purpose = 'lab') => ({
   port: 5432,
   environment: {
     POSTGRES_USER: 'lab',
@@ -10,6 +10,6 @@ export const postgresContainer: ContainerFactory = (own) => ({
     // Only for the preparation of the data, which ends with the container.
     POSTGRES_INITDB_ARGS: '--no-sync --wal-segsize=1',
   },
-  command: ['postgres', ...postgresArguments(postgresSettings)],
+  command: ['postgres', ...postgresArguments({ ...postgresSettings, ...settingsByPurpose[purpose] })],
   access: { user: 'lab', password: own, database: 'postgres' },
 });

@@ -5,7 +5,7 @@ import { accountFor } from '../account.ts';
 import { expand, firstExecutable, notInstalled, onPath, outputOf } from '../find.ts';
 import type { Origin } from '../install.ts';
 import { unlessAborted } from '../limit.ts';
-import type { Program } from '../program.ts';
+import type { Program, Purpose } from '../program.ts';
 import { preparedData } from './data.ts';
 import { giveBack, takeData } from './spares.ts';
 
@@ -17,6 +17,19 @@ export const postgresSettings: Readonly<Record<string, string>> = {
   max_prepared_transactions: '64',
   // Says that the server is ours to empty, all of it. No meaning to Postgres.
   'distributed_lab.own': 'on',
+};
+
+/** Overrides {@link postgresSettings}. */
+export const settingsByPurpose: Readonly<Record<Purpose, Readonly<Record<string, string>>>> = {
+  lab: {},
+  sandbox: {
+    // Room for several connection pools, within a container's default limit of 256 processes.
+    max_connections: '200',
+    max_prepared_transactions: '200',
+    // The usual default. initdb lowers it to 64 MB because of the 1 MB WAL segments.
+    max_wal_size: '1GB',
+    'distributed_lab.own': 'off',
+  },
 };
 
 /** `-c name=value` for each. */
@@ -91,7 +104,7 @@ export const postgresProgram: Program = {
     return { path, version: () => versionOf(path) };
   },
 
-  async prepare(folder, port, _secret, signal) {
+  async prepare(folder, port, _secret, signal, _peers, purpose = 'lab') {
     const command = await executable();
     const account = await accountFor('postgres', 'nobody');
     const data = join(folder, 'data');
@@ -99,7 +112,7 @@ export const postgresProgram: Program = {
     if (account) await chown(folder, account.uid, account.gid);
     if (!existsSync(data)) await takeData(prepared, data, signal);
     const endpoint = { host: '127.0.0.1', port, user: 'lab', password: prepared.secret, database: 'postgres' };
-    const args = ['-D', data, ...postgresArguments(processSettings(port))];
+    const args = ['-D', data, ...postgresArguments({ ...processSettings(port), ...settingsByPurpose[purpose] })];
     return { command, args, account, leavesSharedMemory: true, endpoint };
   },
 

@@ -1,0 +1,26 @@
+/** The accounts that applications use. They are the same on every runtime, unlike the runtimes' own SQL accounts. */
+import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import { rowsOf, withMariaDb } from '../../servers/mariadb/connection.ts';
+import { withPostgres } from '../../servers/postgres/connection.ts';
+import type { Endpoint } from '../../servers/service.ts';
+
+const user = 'sandbox';
+
+/** Creates the account where necessary, and returns the server's endpoint with that account. */
+export async function applicationAccount(kind: InspectedKind, server: Endpoint, password: string): Promise<Endpoint> {
+  switch (kind) {
+    case 'redis':
+    case 'zookeeper':
+      return server;
+    case 'postgres':
+      await withPostgres(server, (client) =>
+        client.query(`CREATE ROLE ${user} LOGIN SUPERUSER PASSWORD ${client.escapeLiteral(password)}`),
+      );
+      return { ...server, user, password };
+    case 'mariadb':
+      await withMariaDb(server, (client) =>
+        rowsOf(client, `GRANT ALL ON *.* TO ?@'%' IDENTIFIED BY ? WITH GRANT OPTION`, [user, password]),
+      );
+      return { ...server, user, password };
+  }
+}

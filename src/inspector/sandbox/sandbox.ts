@@ -1,0 +1,163 @@
+/** A sandbox: disposable servers behind proxies that report every client's traffic to an Inspector. */
+import { Services } from '../../engine/services.ts';
+import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { serviceOf } from '../../servers/servers.ts';
+import type { Endpoint } from '../../servers/service.ts';
+import { connectionUrl, jdbcUrl } from '../../servers/url.ts';
+import { Inspector } from '../inspector.ts';
+import { monitorServer } from '../monitor.ts';
+import { ClientIdentifier } from '../origins/client-identifier.ts';
+import { SourceLines } from '../origins/source-lines.ts';
+import { SandboxProxy } from '../proxy/proxy.ts';
+import type { Sandbox } from '../session.ts';
+import { applicationAccount } from './accounts.ts';
+import { FaultInjector } from './faults.ts';
+import { accessFor } from './saved-access.ts';
+import { type ServerOptions, startServers } from './servers.ts';
+import { connectionVariables } from './variables.ts';
+
+const host = '127.0.0.1';
+
+export interface SandboxOptions extends ServerOptions {
+  readonly kinds: readonly InspectedKind[];
+  /** An absolute folder. Without one, ports and passwords change at every start. */
+  readonly workspace: string | undefined;
+}
+
+export interface StartedSandbox extends Sandbox {
+  /** The connection variables of `environment`, without those for source lines. They contain passwords. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** Explains why a port or password is not the usual one for this workspace. */
+  readonly notices: readonly Text[];
+}
+
+interface Resource {
+  close(): Promise<void> | void;
+}
+
+/**
+ * Resolves when every server accepts connections. A failed or cancelled start leaves nothing running.
+ * @throws HumanError from the runtime; the signal's reason when cancelled
+ */
+export async function startSandbox(options: SandboxOptions): Promise<StartedSandbox> {
+  options.signal.throwIfAborted();
+  const resources: Resource[] = [];
+  let closed: Promise<void> | undefined;
+  const close = (): Promise<void> => {
+    closed ??= closeInReverse(resources);
+    return closed;
+  };
+  try {
+    const sandbox = await assemble(options, resources);
+    options.signal.throwIfAborted();
+    return { ...sandbox, close };
+  } catch (error) {
+    await close().catch((failure: unknown) => options.log(`Could not stop the sandbox: ${failure}`));
+    throw error;
+  }
+}
+
+async function assemble(options: SandboxOptions, resources: Resource[]): Promise<Omit<StartedSandbox, 'close'>> {
+  const { kinds, settings, workspace, signal, progress, log } = options;
+  const own = <T extends Resource>(resource: T): T => {
+    resources.push(resource);
+    return resource;
+  };
+  const notices: Text[] = [];
+  const notify = (notice: Text): void => {
+    notices.push(notice);
+    log(notice.en);
+  };
+  const wanted = await Promise.all(
+    [...new Set(kinds)].map(async (kind) => ({ kind, ...(await accessFor(workspace, kind, notify)) })),
+  );
+  const services = own(new Services({ serviceOf, changed: () => {}, log }));
+  const servers = await startServers(services, wanted, options);
+
+  progress({ text: text('Connecting the Inspector', '正在连接检查器') });
+  const runtime = services.runtime?.kind ?? '';
+  const inspector = own(new Inspector({ mode: 'sandbox', runtime, patterns: settings.inspector }));
+  const sourceLines = own(await SourceLines.open());
+  const sink = sourceLines.wrap(inspector.traffic);
+  const identifier = new ClientIdentifier();
+  const proxies = new Map<string, SandboxProxy>();
+  const injector = own(new FaultInjector(inspector, servers, proxies));
+  const endpoints = new Map<InspectedKind, Endpoint>();
+  const monitors: { refresh(): Promise<void> }[] = [];
+  for (const { kind, node, port: savedPort, password } of servers) {
+    signal.throwIfAborted();
+    const account = await applicationAccount(kind, node.endpoint, password);
+    const open = (port: number): Promise<SandboxProxy> =>
+      SandboxProxy.open({
+        server: kind,
+        kind,
+        port,
+        target: () => node.endpoint,
+        identify: (clientPort, proxyPort) => identifier.identify(clientPort, proxyPort),
+        faults: injector.clientFaults,
+        sink,
+        now: () => inspector.now(),
+        onError: (error) => log(`${kind} proxy: ${error instanceof Error ? error.stack : error}`),
+      });
+    const proxy = own(await open(savedPort).catch((error) => (isUnavailable(error) ? open(0) : Promise.reject(error))));
+    proxies.set(kind, proxy);
+    const { port } = proxy;
+    if (port !== savedPort && workspace !== undefined) notify(portTaken(kind, savedPort, port));
+    endpoints.set(kind, { ...account, host, port });
+    inspector.addServer({ id: kind, kind, address: `${host}:${port}` });
+    await sourceLines.listen(kind, port);
+    monitors.push(own(await monitorServer(inspector, { id: kind, kind, endpoint: () => node.endpoint }, signal)));
+  }
+
+  const sample = (): Promise<unknown> => Promise.all(monitors.map((monitor) => monitor.refresh()));
+  const variables = connectionVariables(endpoints);
+  return {
+    inspector,
+    notices,
+    variables,
+    async refresh() {
+      await sample();
+      inspector.flush();
+    },
+    connections: [...endpoints].map(([kind, endpoint]) => {
+      const jdbc = jdbcUrl(kind, endpoint);
+      return { server: kind, kind, url: connectionUrl(kind, endpoint), ...(jdbc ? { jdbcUrl: jdbc } : {}) };
+    }),
+    environment: (inherited) => ({
+      ...variables,
+      // libpq prefers an inherited PGHOSTADDR to PGHOST.
+      ...(endpoints.has('postgres') && inherited['PGHOSTADDR'] ? { PGHOSTADDR: host } : {}),
+      ...sourceLines.environment(inherited),
+    }),
+    async inject(fault) {
+      await injector.inject(fault);
+      if (!('client' in fault)) await sample();
+    },
+  };
+}
+
+/** Closes every resource, even after a failure. */
+async function closeInReverse(resources: readonly Resource[]): Promise<void> {
+  const errors: unknown[] = [];
+  for (const resource of resources.toReversed()) {
+    try {
+      await resource.close();
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  if (errors.length > 0) throw errors[0];
+}
+
+/** Windows reports EACCES for a port in a reserved range. */
+function isUnavailable({ code }: NodeJS.ErrnoException): boolean {
+  return code === 'EADDRINUSE' || code === 'EACCES';
+}
+
+function portTaken(kind: InspectedKind, saved: number, actual: number): Text {
+  return text(
+    `Port ${saved} is in use, perhaps by another sandbox for this workspace, so ${kind} uses port ${actual} this time.`,
+    `端口 ${saved} 已被占用（可能是此工作区的另一个沙箱），${kind} 本次改用端口 ${actual}。`,
+  );
+}

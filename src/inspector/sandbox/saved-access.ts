@@ -1,0 +1,70 @@
+/** Keeps the ports and passwords of a workspace's sandbox stable. They are stored in the cache folder, one file per server. */
+import { createHash, randomBytes, randomUUID } from 'node:crypto';
+import { mkdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import * as v from 'valibot';
+import { cacheFolder } from '../../cache.ts';
+import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { freePort } from '../../runtimes/ports.ts';
+
+const accessSchema = v.object({
+  port: v.pipe(v.number(), v.integer(), v.minValue(1024), v.maxValue(65_535)),
+  /** These characters need no quoting in a URL, a shell, an SQL string or a server's configuration file. */
+  password: v.pipe(v.string(), v.regex(/^[A-Za-z0-9]{16,64}$/)),
+});
+export type Access = v.InferOutput<typeof accessSchema>;
+
+export async function accessFile(workspace: string, kind: InspectedKind): Promise<string> {
+  const path = await realpath(workspace).catch(() => workspace);
+  const digest = createHash('sha256').update(path).digest('hex').slice(0, 24);
+  return join(cacheFolder(), 'sandboxes', `${digest}-${kind}.json`);
+}
+
+/** Returns the saved port and password, or creates and saves new ones. Nothing is saved without a workspace. */
+export async function accessFor(
+  workspace: string | undefined,
+  kind: InspectedKind,
+  notify: (notice: Text) => void,
+): Promise<Access> {
+  if (workspace === undefined) return newAccess();
+  const file = await accessFile(workspace, kind);
+  const content = await readFile(file, 'utf8').catch(() => undefined);
+  if (content !== undefined) {
+    try {
+      return v.parse(accessSchema, JSON.parse(content));
+    } catch {
+      notify(
+        text(
+          `${file} was damaged, so ${kind} has a new port and password. Update any URLs that you copied.`,
+          `${file} 已损坏，${kind} 改用了新的端口和密码。请更新之前复制的 URL。`,
+        ),
+      );
+    }
+  }
+  const access = await newAccess();
+  await save(file, access).catch(({ code }: NodeJS.ErrnoException) =>
+    notify(
+      text(
+        `Cannot write ${file} (${code}), so the port and password of ${kind} will change at the next start.`,
+        `无法写入 ${file}（${code}），下次启动时 ${kind} 的端口和密码会改变。`,
+      ),
+    ),
+  );
+  return access;
+}
+
+async function newAccess(): Promise<Access> {
+  return { port: await freePort(), password: randomBytes(16).toString('hex') };
+}
+
+async function save(file: string, access: Access): Promise<void> {
+  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+  const partial = `${file}.${randomUUID()}`;
+  try {
+    await writeFile(partial, `${JSON.stringify(access)}\n`, { mode: 0o600 });
+    await rename(partial, file);
+  } finally {
+    await rm(partial, { force: true });
+  }
+}

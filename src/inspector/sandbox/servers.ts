@@ -1,0 +1,61 @@
+/** Starts the sandbox's servers on a runtime that no lab shares. */
+import type { Services } from '../../engine/services.ts';
+import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import type { Settings } from '../../protocol/settings.ts';
+import { text } from '../../protocol/text.ts';
+import { chooseRuntime } from '../../runtimes/choose.ts';
+import { sweep } from '../../runtimes/leftovers.ts';
+import type { Owner } from '../../runtimes/owner.ts';
+import type { Progress, Runtime, ServerNode } from '../../runtimes/runtime.ts';
+import { unlessAborted } from '../../servers/limit.ts';
+import type { Access } from './saved-access.ts';
+
+export interface ServerOptions {
+  readonly settings: Settings;
+  readonly owner: Owner;
+  /** Cancels the start. It has no effect afterwards. */
+  readonly signal: AbortSignal;
+  progress(progress: Progress): void;
+  log(line: string): void;
+}
+
+/** A sandbox has at most one server of each kind, so the kind is also the server's ID. */
+export interface WantedServer extends Access {
+  readonly kind: InspectedKind;
+}
+
+export interface SandboxServer extends WantedServer {
+  readonly node: ServerNode;
+}
+
+export async function startServers(
+  services: Services,
+  wanted: readonly WantedServer[],
+  { settings, owner, signal, progress, log }: ServerOptions,
+): Promise<SandboxServer[]> {
+  progress({ text: text('Choosing a runtime', '正在选择运行方式') });
+  await unlessAborted(signal, sweep(log));
+  // A sandbox restarts its servers and discards their data, so it never uses the user's own.
+  const choice = settings.runtime === 'external' ? 'auto' : settings.runtime;
+  const kinds = wanted.map(({ kind }) => kind);
+  const runtime = await unlessAborted(signal, chooseRuntime({ ...settings, runtime: choice }, owner, kinds));
+  const configured: Runtime = {
+    kind: runtime.kind,
+    start(id, kind, options) {
+      const password = wanted.find((server) => server.kind === kind)?.password;
+      return runtime.start(id, kind, { ...options, purpose: 'sandbox', password });
+    },
+    close: () => runtime.close(),
+  };
+  await services.start(
+    configured,
+    kinds.map((kind) => ({ id: kind, kind })),
+    signal,
+    progress,
+  );
+  const running = services.pick(kinds);
+  return wanted.flatMap((server) => {
+    const node = running.get(server.kind)?.node;
+    return node ? { ...server, node } : [];
+  });
+}

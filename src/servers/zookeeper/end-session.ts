@@ -1,0 +1,48 @@
+/** Ends a client's session by joining it with its ID and password and then closing it. The client sees an expired session. */
+import { createConnection } from 'node:net';
+import { NoAnswer } from '../limit.ts';
+import type { Endpoint } from '../service.ts';
+
+const timeoutMs = 10_000;
+const maxAttempts = 5;
+/** Length 8, xid 1, operation -11 (closeSession). */
+const closeRequest = Buffer.from('0000000800000001fffffff5', 'hex');
+
+/**
+ * Resolves once the server reports the session as expired. The client may reconnect before the close, hence the retries.
+ * @param session '0x…'
+ */
+export async function endSession(endpoint: Endpoint, session: string, password: Uint8Array): Promise<void> {
+  for (let attempt = 0; attempt < maxAttempts; attempt++) {
+    if ((await joinAndClose(endpoint, connectRequest(session, password))) === 'expired') return;
+  }
+  throw new Error(`session ${session} is still open`);
+}
+
+/** Length, protocol version, last zxid, timeout, session ID, password, read-only flag. */
+function connectRequest(session: string, password: Uint8Array): Buffer {
+  const request = Buffer.alloc(33 + password.length);
+  request.writeInt32BE(request.length - 4, 0);
+  request.writeInt32BE(timeoutMs, 16);
+  request.writeBigUInt64BE(BigInt(session), 20);
+  request.writeInt32BE(password.length, 28);
+  request.set(password, 32);
+  return request;
+}
+
+async function joinAndClose({ host, port }: Endpoint, request: Buffer): Promise<'expired' | 'unknown'> {
+  const socket = createConnection({ host, port });
+  socket.setTimeout(timeoutMs, () => socket.destroy(new NoAnswer()));
+  socket.write(request);
+  // Length, protocol version and the negotiated timeout, which is 0 for an expired session.
+  const headerLength = 12;
+  let response = Buffer.alloc(0);
+  for await (const chunk of socket) {
+    if (response.length >= headerLength) continue;
+    response = Buffer.concat([response, chunk]);
+    if (response.length < headerLength) continue;
+    if (response.readInt32BE(8) <= 0) return 'expired';
+    socket.write(closeRequest);
+  }
+  return 'unknown';
+}

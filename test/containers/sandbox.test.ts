@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { inspectedKinds } from '../../src/protocol/inspector/records.ts';
+import { releaseAll, sweep } from '../../src/runtimes/leftovers.ts';
+import { containersOf } from '../contract/support/machine.ts';
+import { proving } from '../support/proving.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../support/sandbox.ts';
+import { query, sandboxContract } from '../support/sandbox-contract.ts';
+
+describe('a sandbox in containers', function () {
+  this.timeout(240_000);
+  const kinds = proving ? inspectedKinds : (['redis', 'postgres'] as const);
+  let sandbox: TestSandbox;
+
+  before(async () => {
+    sandbox = await testSandbox(kinds, { runtime: 'containers' });
+  });
+  after(async () => {
+    await sandbox?.close();
+    await releaseAll();
+  });
+
+  sandboxContract(kinds, () => sandbox);
+
+  it('shows the holder of a lock', async () => {
+    await query(sandbox, 'redis', 'SET lock:a token NX PX 600000');
+    const { locks } = await untilSnapshot(sandbox, (snapshot) => snapshot.locks.length > 0);
+    assert.match(`${locks[0]?.holders[0]?.client}`, /^redis-cli/);
+  });
+
+  it('survives a sweep, and removes its containers when closed', async () => {
+    await sweep();
+    assert.equal((await containersOf(`test-${process.pid}`)).length, kinds.length);
+    await sandbox.close();
+    assert.deepEqual(await containersOf(`test-${process.pid}`), []);
+  });
+});

@@ -5,7 +5,8 @@ import { wrongUse } from './usage.ts';
 type Options = NonNullable<ParseArgsConfig['options']>;
 
 /**
- * Takes the words of a call apart; `names` says which words without a dash it takes, in order; `[one]` may be left out.
+ * Takes the words of a call apart; `names` says which words without a dash it takes, in order; `[one]` may be left out,
+ * and a last name with `…` may be repeated.
  * @throws HumanError 'wrong-use'
  */
 export function parse<O extends Options>(args: string[], options: O, names: readonly string[]) {
@@ -18,7 +19,8 @@ export function parse<O extends Options>(args: string[], options: O, names: read
     }
   })();
   const needed = names.filter((name) => !name.startsWith('[')).length;
-  if (parsed.positionals.length < needed || parsed.positionals.length > names.length) {
+  const most = names.at(-1)?.includes('…') ? Number.POSITIVE_INFINITY : names.length;
+  if (parsed.positionals.length < needed || parsed.positionals.length > most) {
     throw wrongUse(
       names.length === 0
         ? text('This command takes no names.', '这个命令不接受位置参数。')

@@ -2,6 +2,8 @@
 /** `dlab`: the labs without an editor. */
 import { reportOf } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
+import { splitAtSeparator } from './separator.ts';
+import { withoutCredentials } from './terminal-text.ts';
 import { language, usage, words, wrongUse } from './usage.ts';
 
 /** Each command takes its arguments and resolves with the exit code; loaded when called, so that wrong use answers at once. */
@@ -13,6 +15,8 @@ const commands: Readonly<Record<string, () => Promise<(args: string[]) => Promis
   check: async () => (await import('./check.ts')).check,
   exercise: async () => (await import('./exercise.ts')).exercise,
   questions: async () => (await import('./questions.ts')).questions,
+  up: async () => (await import('./up.ts')).up,
+  inspect: async () => (await import('./inspect.ts')).inspect,
   doctor: async () => (await import('./doctor.ts')).doctor,
 };
 
@@ -32,10 +36,14 @@ const misuse = [
   'no-history',
   'damaged-history',
   'foreign-history',
+  'bad-url',
 ];
 
+/** The exit codes that shells use for these errors. */
+const shellCodes: Readonly<Record<string, number>> = { 'command-not-executable': 126, 'command-not-found': 127 };
+
 async function main([name, ...args]: string[]): Promise<number> {
-  if (name === 'help' || [name, ...args].some((word) => word === '--help' || word === '-h')) {
+  if (name === 'help' || [name, ...splitAtSeparator(args).own].some((word) => word === '--help' || word === '-h')) {
     process.stdout.write(usage[language]);
     return 0;
   }
@@ -59,7 +67,8 @@ try {
   process.exitCode = await main([...words]);
 } catch (error) {
   const report = reportOf(error);
-  process.stderr.write(`${report.text[language]}\n${report.next ? `${report.next[language]}\n` : ''}`);
-  if (report.stack) process.stderr.write(`${report.stack}\n`);
-  process.exitCode = misuse.includes(report.code) ? 2 : 1;
+  const cause = withoutCredentials(report.text[language], words);
+  process.stderr.write(`${cause}\n${report.next ? `${report.next[language]}\n` : ''}`);
+  if (report.stack) process.stderr.write(`${withoutCredentials(report.stack, words)}\n`);
+  process.exitCode = misuse.includes(report.code) ? 2 : (shellCodes[report.code] ?? 1);
 }

@@ -47,6 +47,20 @@ export const usage: Text = text(
   dlab check <history file>      judges a history again
   dlab questions [<lab>]         what is asked of this in an interview, and what to answer
        --json                    one JSON line a lab
+  dlab up [<server>…]            starts a sandbox and shows its locks and transactions; stopping discards its data
+                                 servers: redis, zookeeper, postgres (these three by default), mariadb
+       -- <command>              runs a program with REDIS_URL, DATABASE_URL, ZOOKEEPER_HOSTS and more set
+       --lock-key <pattern>      treats matching keys as locks, as in 'job:*' (repeatable)
+       --ignore-key <pattern>    never treats matching keys as locks (repeatable)
+       --html <file>             saves the timeline as a page on exit
+       --include-values          includes the application's values in that page
+       --runtime, --settings     as above
+       --json                    prints a JSON line at the start, after changes and at the end
+  dlab inspect <url>…            shows the locks and transactions of existing servers, read-only
+                                 URLs: redis://, rediss://, postgresql://, mariadb://, zookeeper://
+       --once                    prints one report and exits
+       --lock-key, --ignore-key, --html, --include-values, --settings, --json
+                                 as for up
   dlab doctor                    what is here, what is missing, what mends it
        --settings <file>
 
@@ -56,6 +70,7 @@ Each command takes --locale en or --locale zh-cn; the default is the language of
 
 Labs are ours and those in .distributed-lab/ of the current folder or the nearest above it.
 Exit code: 0 when every verdict is as the lab says (break: when nothing broke the code), 1 when not, 2 for wrong use.
+up and inspect exit with 0 even after warnings, and with 1 if they cannot start. up -- <command> exits with the command's code.
 `,
   `dlab：在真实服务器上做分布式锁与事务实验
 
@@ -85,6 +100,20 @@ Exit code: 0 when every verdict is as the lab says (break: when nothing broke th
   dlab check <历史文件>          重新判定一份历史
   dlab questions [<实验>]        面试会怎么问，该怎么回答
        --json                    每个实验输出一行 JSON
+  dlab up [<服务器>…]            启动沙箱，显示其中的锁和事务；停止后数据会被丢弃
+                                 服务器：redis、zookeeper、postgres（默认启动这三个）、mariadb
+       -- <命令>                 运行程序，并为它设置 REDIS_URL、DATABASE_URL、ZOOKEEPER_HOSTS 等变量
+       --lock-key <模式>         将匹配的键视为锁，例如 'job:*'（可重复）
+       --ignore-key <模式>       不将匹配的键视为锁（可重复）
+       --html <文件>             退出时把时间线保存为网页
+       --include-values          在网页中包含应用的数据值
+       --runtime, --settings     同上
+       --json                    在启动、状态变化和结束时各输出一行 JSON
+  dlab inspect <URL>…            以只读方式显示现有服务器上的锁和事务
+                                 URL：redis://、rediss://、postgresql://、mariadb://、zookeeper://
+       --once                    输出一次报告后退出
+       --lock-key, --ignore-key, --html, --include-values, --settings, --json
+                                 与 up 相同
   dlab doctor                    环境诊断：有什么、缺什么、怎么补
        --settings <文件>
 
@@ -94,6 +123,7 @@ ${librariesByLab}
 
 实验包括自带的，以及当前目录或最近的上级目录里 .distributed-lab/ 下的。
 退出码：结论都与实验所述一致（break：没有攻破）为 0，否则为 1，用法有误为 2。
+up 和 inspect 即使有警告也返回 0，无法启动时返回 1。up -- <命令> 返回该命令的退出码。
 `,
 );
 

@@ -1,0 +1,101 @@
+/** The three forms of output: JSON lines, an append-only log, and a terminal display that is redrawn in place. */
+import { formatDuration } from '../../protocol/duration.ts';
+import { inspectionReport, type ReportInput, type ReportLine } from '../../protocol/inspector/report.ts';
+import { type Language, text } from '../../protocol/text.ts';
+import { printable, wrap } from '../terminal-text.ts';
+import { maxReleasesShown, type SectionName, Sections, sectionNames } from './sections.ts';
+
+export type LineFields = Pick<ReportLine, 'type' | 'environment' | 'runtime' | 'exitCode'>;
+
+export interface Display {
+  /** The usual time between two updates. */
+  readonly intervalMs: number;
+  /** It updates without a change, to keep durations current. */
+  readonly animated?: boolean;
+  /** It gets an extra update for a lock that is acquired and released between two regular ones. */
+  readonly showsBriefLocks?: boolean;
+  render(input: ReportInput, fields: LineFields): string;
+}
+
+const joined = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
+
+export function jsonDisplay(language: Language): Display {
+  return {
+    intervalMs: 100,
+    showsBriefLocks: true,
+    render: (input, fields) => `${printable(JSON.stringify({ ...fields, ...inspectionReport(input, language) }))}\n`,
+  };
+}
+
+/** Returns a function that replaces a report's releases with the latest ones from all reports so far. */
+function recentReleases(): (input: ReportInput) => ReportInput {
+  let released: ReportInput['released'] = [];
+  let total = 0;
+  return (input) => {
+    released = [...released, ...input.released].slice(-maxReleasesShown);
+    total += input.released.length + input.releasedOmitted;
+    return { ...input, released, releasedOmitted: total - released.length };
+  };
+}
+
+/** Prints those of the `live` sections that changed, and all sections at the end. */
+export function logDisplay(language: Language, live: readonly SectionName[] = sectionNames): Display {
+  const withRecent = recentReleases();
+  const printed = new Map<SectionName, string>();
+  let warned = new Set<string>();
+  return {
+    intervalMs: 1000,
+    render(input, { type }) {
+      const recent = withRecent(input);
+      const heading = `[dlab ${formatDuration(input.time)}]`;
+      if (type === 'heartbeat') return `${heading} ${text('No changes.', '没有变化。')[language]}\n`;
+      if (type === 'end') {
+        const title = printed.size > 0 ? ['', `${heading} ${text('Final report', '最终报告')[language]}`] : [];
+        return joined([...title, ...new Sections(recent, language).lines()]);
+      }
+      const warnings = input.warnings.filter(({ id }) => !warned.has(id));
+      warned = new Set(input.warnings.map(({ id }) => id));
+      const withoutDurations = new Sections(input, language, () => '');
+      const changed = live.filter((name) => {
+        if (name === 'warnings') return warnings.length > 0;
+        const before = printed.get(name);
+        printed.set(name, joined(withoutDurations.lines([name])));
+        return name === 'released' || printed.get(name) !== before;
+      });
+      const lines = new Sections({ ...input, warnings }, language).lines(changed);
+      return lines.length > 0 ? joined(['', heading, ...lines]) : '';
+    },
+  };
+}
+
+export function terminalDisplay(
+  language: Language,
+  size: { readonly columns: number; readonly rows: number },
+): Display {
+  const withRecent = recentReleases();
+  let shown: string[] = [];
+  return {
+    intervalMs: 250,
+    animated: true,
+    render(input, { type }) {
+      const erase = shown.length > 0 ? `\x1b[${shown.length}F\x1b[J` : '';
+      const lines = ['', ...new Sections(withRecent(input), language).lines()];
+      if (type === 'end') return erase + joined(lines);
+      // The cursor cannot return to rows that have scrolled away.
+      const height = Math.max(2, (size.rows || 24) - 1);
+      const rows = lines.slice(0, height + 1).flatMap((line) => wrap(line, size.columns || 80));
+      if (rows.length > height) {
+        const count = input.warnings.length;
+        const more = text(
+          `… Enlarge the terminal to see more. Warnings: ${count}`,
+          `……放大终端可查看更多。警告数：${count}`,
+        );
+        rows.splice(height - 1, rows.length, more[language]);
+      }
+      if (joined(rows) === joined(shown)) return '';
+      shown = rows;
+      // Automatic wrapping is off while drawing, so that a misjudged character width cannot add a row.
+      return `${erase}\x1b[?7l${joined(rows)}\x1b[?7h`;
+    },
+  };
+}

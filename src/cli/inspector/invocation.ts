@@ -1,0 +1,55 @@
+/** The lifetime of `dlab up` and `dlab inspect`: their output streams and the requests to stop. */
+import { EventEmitter } from 'node:events';
+import { constants } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import { Output } from './output.ts';
+
+const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** After a signal, how long the last output may wait for its reader. */
+const flushTimeoutMs = 5000;
+
+export interface Invocation {
+  readonly stdout: Output;
+  readonly stderr: Output;
+  /** Aborts at the first request to stop. */
+  readonly signal: AbortSignal;
+  readonly stopped: Promise<void>;
+  /** Emits every request to stop. A closed standard output counts as SIGTERM. */
+  readonly requests: EventEmitter<{ stop: [NodeJS.Signals] }>;
+}
+
+export function exitCodeOf(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}
+
+/** Resolves with the exit code. Signals stay handled until `work` ends, so that a second Ctrl+C cannot interrupt cleanup. */
+export async function invoke(work: (invocation: Invocation) => Promise<number>): Promise<number> {
+  const controller = new AbortController();
+  const { signal } = controller;
+  const stopped = Promise.withResolvers<void>();
+  const requests: Invocation['requests'] = new EventEmitter();
+  let received: NodeJS.Signals | undefined;
+  const stop = (name: NodeJS.Signals): void => {
+    received ??= name;
+    controller.abort();
+    stopped.resolve();
+    requests.emit('stop', name);
+  };
+  const stdout = new Output(process.stdout, () => received ?? stop('SIGTERM'));
+  const stderr = new Output(process.stderr);
+  // Progress notes fail once the terminal is gone.
+  process.stderr.on('error', () => {});
+  for (const name of stopSignals) process.on(name, stop);
+  try {
+    return await work({ stdout, stderr, signal, stopped: stopped.promise, requests });
+  } catch (error) {
+    if (received && (error as Error).name === 'AbortError') return exitCodeOf(received);
+    throw error;
+  } finally {
+    for (const name of stopSignals) process.off(name, stop);
+    const flushed = Promise.all([stdout.flushed(), stderr.flushed()]);
+    const timeout = received ? [delay(flushTimeoutMs, false, { ref: false })] : [];
+    // process.exit would wait for a blocked write.
+    if (!(await Promise.race([flushed, ...timeout]))) process.kill(process.pid, 'SIGTERM');
+  }
+}

@@ -1,0 +1,90 @@
+/** The options that `dlab up` and `dlab inspect` share. */
+import { access, constants, stat } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import type { Inspector } from '../../inspector/inspector.ts';
+import { pageFolder } from '../../paths.ts';
+import { HumanError } from '../../protocol/errors.ts';
+import type { Settings } from '../../protocol/settings.ts';
+import { text } from '../../protocol/text.ts';
+import { writePage } from '../../sharing/document.ts';
+import { inspectionPage } from '../../sharing/inspection-page.ts';
+import { readSettings } from '../settings.ts';
+import { printable } from '../terminal-text.ts';
+import { language, wrongUse } from '../usage.ts';
+import { type Display, jsonDisplay, logDisplay, terminalDisplay } from './displays.ts';
+import type { TextOutput } from './output.ts';
+
+export const sharedOptions = {
+  json: { type: 'boolean' },
+  html: { type: 'string' },
+  'include-values': { type: 'boolean' },
+  'lock-key': { type: 'string', multiple: true },
+  'ignore-key': { type: 'string', multiple: true },
+  runtime: { type: 'string' },
+  settings: { type: 'string' },
+} as const;
+
+export interface SharedValues {
+  readonly json?: boolean;
+  readonly html?: string;
+  readonly 'include-values'?: boolean;
+  readonly 'lock-key'?: string[];
+  readonly 'ignore-key'?: string[];
+  readonly runtime?: string;
+  readonly settings?: string;
+}
+
+/** Validates the options, and adds their key patterns to those of the settings file. @throws HumanError */
+export async function settingsFor(values: SharedValues): Promise<Settings> {
+  if (values.html !== undefined) await checkWritable(values.html);
+  else if (values['include-values']) {
+    throw wrongUse(
+      text('--include-values requires --html <file>.', '--include-values 需要与 --html <文件> 一起使用。'),
+    );
+  }
+  const settings = await readSettings(values.settings, values.runtime);
+  const lockKeys = [...settings.inspector.lockKeys, ...(values['lock-key'] ?? [])];
+  const ignoreKeys = [...settings.inspector.ignoreKeys, ...(values['ignore-key'] ?? [])];
+  return { ...settings, inspector: { lockKeys, ignoreKeys } };
+}
+
+/** The page is written at the end, when a bad path would lose the whole recording. */
+async function checkWritable(file: string): Promise<void> {
+  const path = resolve(file);
+  const [existing, folder] = await Promise.all([path, dirname(path)].map((each) => stat(each).catch(() => undefined)));
+  const allowed = await access(existing ? path : dirname(path), constants.W_OK).then(
+    () => true,
+    () => false,
+  );
+  if (allowed && folder?.isDirectory() && !existing?.isDirectory()) return;
+  throw new HumanError(
+    'no-file',
+    text(`Cannot write the page to '${printable(file)}'.`, `无法将网页写入 '${printable(file)}'。`),
+    text(
+      'Give --html a file name in an existing, writable folder.',
+      '请为 --html 指定文件名，所在文件夹必须存在且可写。',
+    ),
+  );
+}
+
+/** The display for standard output. */
+export function displayFor({ json }: SharedValues): Display {
+  if (json) return jsonDisplay(language);
+  const canRedraw = process.stdout.isTTY && process.env['TERM'] !== 'dumb';
+  return canRedraw ? terminalDisplay(language, process.stdout) : logDisplay(language);
+}
+
+/** Writes the page that `--html` asks for, if any. */
+export async function savePage(inspector: Inspector, values: SharedValues, messages: TextOutput): Promise<void> {
+  if (values.html === undefined) return;
+  const page = await inspectionPage({
+    inspection: inspector.history(),
+    includeValues: values['include-values'] ?? false,
+    dist: dirname(pageFolder),
+    language,
+    folders: [process.cwd()],
+  });
+  await writePage(values.html, page);
+  const path = printable(resolve(values.html));
+  messages.write(`${text(`Saved the timeline to ${path}`, `时间线已保存到 ${path}`)[language]}\n`);
+}

@@ -1,0 +1,84 @@
+/** Decides when to print the Inspector's state. Updates are merged while the reader or the formatting cannot keep up. */
+import type { Inspector } from '../../inspector/inspector.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { Changes } from './changes.ts';
+import type { Display, LineFields } from './displays.ts';
+import type { TextOutput } from './output.ts';
+
+/** Formatting shares a thread with the proxies, and may use this fraction of it. */
+const maxTimeShare = 0.1;
+/** Characters of extra updates for brief locks between two regular updates. */
+const briefLockBudget = 32_000;
+const heartbeatMs = { first: 2000, longest: 60_000 } as const;
+
+type Source = Pick<Inspector, 'now' | 'flush' | 'history' | 'subscribe'>;
+
+export class Reporter {
+  readonly #changes = new Changes();
+  readonly #source: Source;
+  readonly #display: Display;
+  readonly #output: TextOutput;
+  readonly #unsubscribe: () => void;
+  #timer: NodeJS.Timeout | undefined;
+  #budget = 0;
+  #printedAt = 0;
+  #heartbeatMs: number = heartbeatMs.first;
+
+  constructor(source: Source, display: Display, output: TextOutput) {
+    this.#source = source;
+    this.#display = display;
+    this.#output = output;
+    source.flush();
+    this.#apply(source.history().events);
+    this.#unsubscribe = source.subscribe((events) => this.#apply(events));
+  }
+
+  /** @param heartbeat also print while nothing changes, because only a write reveals that a pipe was closed */
+  start(fields: Omit<LineFields, 'type'>, heartbeat: boolean): void {
+    this.#print({ type: 'start', ...fields });
+    this.#tick(heartbeat);
+  }
+
+  end(fields: Omit<LineFields, 'type'>): void {
+    this.#source.flush();
+    this.close();
+    this.#print({ type: 'end', ...fields });
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+    this.#unsubscribe();
+  }
+
+  #apply(events: readonly HistoryEvent[]): void {
+    for (const event of events) {
+      if (this.#budget > 0 && !this.#output.congested && this.#changes.removesUnreportedLock(event)) {
+        this.#budget -= this.#print({ type: 'change' }, event.time);
+      }
+      this.#changes.apply(event);
+    }
+  }
+
+  #tick(heartbeat: boolean): void {
+    const began = performance.now();
+    const { animated, showsBriefLocks, intervalMs } = this.#display;
+    if (!this.#output.congested) {
+      if (this.#changes.pending || animated) this.#print({ type: 'change' });
+      if (heartbeat && began - this.#printedAt > this.#heartbeatMs) this.#print({ type: 'heartbeat' });
+    }
+    this.#budget = showsBriefLocks ? briefLockBudget : 0;
+    const pause = Math.max(intervalMs, (performance.now() - began) / maxTimeShare);
+    this.#timer = setTimeout(() => this.#tick(heartbeat), pause);
+  }
+
+  /** Returns the number of characters printed. */
+  #print(fields: LineFields, time: number = this.#source.now()): number {
+    const rendered = this.#display.render(this.#changes.take(time), fields);
+    if (rendered === '') return 0;
+    this.#output.write(rendered);
+    this.#printedAt = performance.now();
+    this.#heartbeatMs =
+      fields.type === 'heartbeat' ? Math.min(2 * this.#heartbeatMs, heartbeatMs.longest) : heartbeatMs.first;
+    return rendered.length;
+  }
+}

@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { maxReleasesPerReport } from '../../../src/cli/inspector/changes.ts';
+import { jsonDisplay, logDisplay, terminalDisplay } from '../../../src/cli/inspector/displays.ts';
+import { Reporter } from '../../../src/cli/inspector/reporter.ts';
+import { takeLocale } from '../../../src/cli/locale.ts';
+import { splitAtSeparator } from '../../../src/cli/separator.ts';
+import { printable, wrap } from '../../../src/cli/terminal-text.ts';
+import { EventLog } from '../../../src/inspector/event-log.ts';
+import type { LockRecord } from '../../../src/protocol/inspector/records.ts';
+import { inspectionReport, type ReportInput, type ReportLine } from '../../../src/protocol/inspector/report.ts';
+
+const seeded = { seed: 1 };
+const lock: LockRecord = {
+  id: 'redis//stock',
+  server: 'redis',
+  name: 'stock',
+  kind: 'string',
+  holders: [{ client: 'shop', token: 't', since: 1e9 }],
+  waiters: [{ client: 'worker', since: 2e9, inferred: true }],
+  expiry: 'lease',
+  lease: { from: 1e9, until: 31e9 },
+  renewals: 0,
+};
+const input: ReportInput = {
+  time: 6e9,
+  servers: [],
+  clients: [],
+  locks: [lock],
+  transactions: [],
+  warnings: [],
+  released: [],
+  releasedOmitted: 0,
+};
+
+/** The JSON lines for a burst of locks that are each held for 1 ms. */
+function linesForBurst(count: number, congested: boolean): ReportLine[] {
+  const log = new EventLog(() => {});
+  const lines: ReportLine[] = [];
+  const header = { type: 'inspection', format: 1, mode: 'sandbox', runtime: '', startedAt: '' } as const;
+  const reporter = new Reporter(
+    {
+      now: () => 2e9,
+      flush: () => log.flush(),
+      subscribe: (listener) => log.subscribe(listener),
+      history: () => ({ header, from: 0, now: 0, events: [] }),
+    },
+    jsonDisplay('en'),
+    { congested, write: (line) => lines.push(JSON.parse(line)) },
+  );
+  reporter.start({}, false);
+  for (let i = 0; i < count; i++) {
+    log.put('lock', lock, 'acquired', 1e9);
+    log.remove('lock', lock.id, 'released', 1e9 + 1e6);
+  }
+  reporter.end({});
+  return lines;
+}
+
+describe('Inspector output on the command line', () => {
+  it('reports durations in milliseconds, and the root blocker first', () => {
+    const { locks, waits } = inspectionReport(input, 'en');
+    assert.deepEqual(
+      locks.map(({ remainingMs, holders, waiters }) => [remainingMs, holders[0]?.heldMs, waiters[0]?.waitingMs]),
+      [[25_000, 5000, 4000]],
+    );
+    assert.deepEqual(
+      waits.map(({ client, blocks }) => [client, blocks[0]?.client, blocks[0]?.inferred]),
+      [['shop', 'worker', true]],
+    );
+  });
+
+  it('lists a lock that was held for 1 ms', () => {
+    const [, held, end] = linesForBurst(1, false);
+    assert.deepEqual([held?.locks[0]?.name, end?.locks, end?.released[0]?.heldMs], ['stock', [], 1]);
+  });
+
+  it('merges a burst into few lines without losing a release', () => {
+    const lines = linesForBurst(500, false);
+    assert.ok(lines.length < 50);
+    assert.equal(lines.flatMap(({ released }) => released).length, 500);
+  });
+
+  it('skips updates for a slow reader, and counts the releases that it omits', () => {
+    const counts = linesForBurst(maxReleasesPerReport + 5, true).map((line) => [
+      line.released.length,
+      line.releasedOmitted,
+    ]);
+    assert.deepEqual(counts, [
+      [0, 0],
+      [maxReleasesPerReport, 5],
+    ]);
+  });
+
+  it('does not repeat a section in a log when only time has passed', () => {
+    const display = logDisplay('en');
+    assert.match(display.render(input, { type: 'start' }), /shop .*root blocker\n {2}└─ worker .*inferred/);
+    assert.equal(display.render({ ...input, time: 7e9 }, { type: 'change' }), '');
+    assert.match(display.render({ ...input, locks: [] }, { type: 'change' }), /No locks/);
+  });
+
+  it('fits a terminal, and replaces the last frame with a complete report', () => {
+    const display = terminalDisplay('en', { columns: 30, rows: 6 });
+    assert.equal(display.render(input, { type: 'start' }).split('\n').length, 6);
+    const last = display.render(input, { type: 'end' });
+    assert.ok(last.startsWith('\x1b[5F') && last.includes('No warnings'));
+  });
+
+  it('escapes control characters without changing the meaning of JSON', () => {
+    const raw = fc.string({ unit: fc.constantFrom('\x1b', '\x9b', '\x7f', '\n', '\u202e', '\\', '"', '锁') });
+    fc.assert(
+      fc.property(raw, (value) => {
+        assert.match(printable(value), /^[ -~锁]*$/);
+        assert.equal(JSON.parse(printable(JSON.stringify(value))), value);
+      }),
+      seeded,
+    );
+  });
+
+  it('wraps within the width without losing text', () => {
+    const line = fc.string({ unit: fc.constantFrom('word', ' ', '锁'), size: 'medium' });
+    fc.assert(
+      fc.property(line, fc.integer({ min: 4, max: 80 }), (value, columns) => {
+        const rows = wrap(value, columns);
+        assert.ok(rows.every((row) => row.replaceAll('锁', '..').length <= columns));
+        assert.equal(rows.join('').replaceAll(' ', ''), value.replaceAll(' ', ''));
+      }),
+      seeded,
+    );
+  });
+
+  it('never interprets arguments after --', () => {
+    const word = fc.constantFrom('--locale', '--locale=en', 'zh-cn', 'up');
+    fc.assert(
+      fc.property(fc.array(word), fc.array(fc.oneof(word, fc.constant('--'))), (own, command) => {
+        assert.deepEqual(splitAtSeparator(takeLocale([...own, '--', ...command]).rest).command, command);
+      }),
+      seeded,
+    );
+  });
+});

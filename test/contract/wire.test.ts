@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
+import pg from 'pg';
+import { createClient } from 'redis';
 import type { Tracer } from '../../src/clients/tracer.ts';
 import type { ClientLink } from '../../src/protocol/client.ts';
 import type { ServiceKind } from '../../src/protocol/servers.ts';
@@ -10,6 +12,7 @@ import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { addresses } from '../../src/servers/postgres/connector/wire.ts';
 import { connectPostgres } from '../../src/servers/postgres/connector.ts';
 import { connectZooKeeper } from '../../src/servers/zookeeper/connector.ts';
+import { preparationCases } from '../support/postgres-messages.ts';
 import { relayed, traced } from '../support/relayed.ts';
 import { processesPlace, startOptions, uniqueId } from './support/places.ts';
 
@@ -87,6 +90,20 @@ db.execute("CREATE TEMP TABLE t (n int)")
 with db.cursor().copy("COPY t FROM STDIN") as copy: copy.write("1\\n2\\n")
 db.execute("DELETE FROM t")`);
     assert.equal(read.at(-1), 'ok postgres.query {"rowCount":2,"rows":[]}');
+    assert.equal(read[3], 'ok postgres.query {"rowCount":2,"rows":[]}');
+  });
+
+  for (const { title, run, history } of preparationCases) {
+    it(title, async () => assert.deepEqual(await relayed(server, run), history));
+  }
+
+  it("delivers the server's final error", async () => {
+    const read = await relayed(server, async (link) => {
+      const client = new pg.Client(link).on('error', () => {});
+      await client.connect();
+      await assert.rejects(client.query('SELECT pg_terminate_backend(pg_backend_pid())'), { code: '57P01' });
+    });
+    assert.equal(read.at(-1), 'fail postgres.query terminating connection due to administrator command');
   });
 });
 
@@ -116,6 +133,17 @@ describe('what is read on the way to ZooKeeper', () => {
 
 describe('what is read on the way to Redis', () => {
   serve('redis');
+
+  it('records commands after SUBSCRIBE, and delivers messages during a blocking command', async () => {
+    const read = await relayed(server, async ({ host, port, password }) => {
+      const client = await createClient({ socket: { host, port }, password, RESP: 3 }).connect();
+      const other = new Redis({ host: server.host, port: server.port, password });
+      await client.subscribe(['a', 'b'], () => void other.lpush('list', 'x'));
+      await Promise.all([client.blPop('list', 0), other.publish('a', 'now')]);
+      await Promise.all([client.close(), other.quit()]);
+    });
+    assert.deepEqual(read.slice(2), ['invoke redis.blpop ["list","0"]', 'ok redis.blpop ["list","x"]']);
+  });
 
   for (const protocol of [2, 3] as const) {
     it(`lets a subscriber of RESP ${protocol} hear its messages`, async () => {

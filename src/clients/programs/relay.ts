@@ -3,10 +3,8 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import type { ClientLink } from '../../protocol/client.ts';
 import type { Notice, Tracer } from '../tracer.ts';
-import type { Reader, Request, Wire } from './wire.ts';
-
-/** The first byte that a client of TLS sends. Source: RFC 8446, 5.1 */
-const tlsHandshake = 22;
+import { type DecodedCommand, type DecodedReply, type Decoder, tlsHandshake } from './decoder.ts';
+import type { Wire } from './wire.ts';
 
 export interface Relaying {
   readonly link: ClientLink;
@@ -22,9 +20,9 @@ export interface Relaying {
 
 /** @returns the port of 127.0.0.1 at which the program finds the server */
 export async function relay(relaying: Relaying): Promise<number> {
-  const { wire, tracer, service } = relaying;
-  const reader = wire.readers((id) => tracer.session(service, '', id));
-  const server: Server = createServer((program) => new Passage(program, reader(), relaying));
+  // By path. A watch outlives the connection that set it.
+  const watches = new Map<string, Notice>();
+  const server: Server = createServer((program) => new Passage(program, watches, relaying));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   server.unref();
@@ -33,14 +31,26 @@ export async function relay(relaying: Relaying): Promise<number> {
 
 class Refused extends Error {}
 
+/** What the decoder has found out about the current request. */
+interface Exchange {
+  command?: DecodedCommand | undefined;
+  reply?: DecodedReply;
+}
+
+async function outcomeOf({ reply }: Exchange): Promise<unknown> {
+  if (reply?.error) throw new Refused(reply.error.message);
+  return reply?.value;
+}
+
 /** One connection of the program. Its commands are passed on one after the other, each when the one before is answered. */
 class Passage {
   readonly #program: Socket;
   readonly #server: Socket;
-  readonly #reader: Reader;
+  readonly #decoder: Decoder;
+  readonly #watches: Map<string, Notice>;
   readonly #relaying: Relaying;
   /** Whole requests that wait for their turn, and the beginning of the next. */
-  readonly #requests: Buffer[] = [];
+  readonly #requests: { readonly bytes: Buffer; readonly prompt: Buffer | undefined }[] = [];
   #asked = Buffer.alloc(0);
   /** Whole messages that wait until the program may have its reply, and the beginning of the next. */
   readonly #messages: Buffer[] = [];
@@ -48,11 +58,25 @@ class Passage {
   #isBusy = false;
   /** From now on all passes as it is. */
   #isOpen = false;
-  #waiting: PromiseWithResolvers<unknown> | undefined;
+  #exchange: Exchange = {};
+  #waiting: PromiseWithResolvers<void> | undefined;
 
-  constructor(program: Socket, reader: Reader, relaying: Relaying) {
+  constructor(program: Socket, watches: Map<string, Notice>, relaying: Relaying) {
     this.#program = program;
-    this.#reader = reader;
+    this.#watches = watches;
+    const { wire, tracer, service } = relaying;
+    this.#decoder = wire.decoder({
+      admit: () => true,
+      command: (command) => {
+        const exchange = this.#exchange;
+        exchange.command = wire.recorded ? wire.recorded(command) : command;
+        return (reply) => {
+          exchange.reply = reply;
+        };
+      },
+      session: (id) => tracer.session(service, '', id),
+      watchFired: (path, event) => watches.get(path)?.(path, event),
+    });
     this.#relaying = relaying;
     this.#server = connect(relaying.link.port, relaying.link.host);
     for (const socket of [program, this.#server]) {
@@ -62,12 +86,14 @@ class Passage {
       });
       socket.on('close', () => this.#end());
     }
+    // A server's last message says why it closed the connection. A reset loses the held messages instead.
+    this.#server.on('end', () => this.#deliver());
     program.on('data', (bytes) => (this.#isOpen ? this.#server.write(bytes) : this.#reading(() => this.#take(bytes))));
     this.#server.on('data', (bytes) => (this.#isOpen ? program.write(bytes) : this.#reading(() => this.#hear(bytes))));
   }
 
   #end(): void {
-    this.#program.destroy();
+    this.#program.destroySoon();
     this.#server.destroy();
     this.#waiting?.reject(new Error('Connection is closed.'));
   }
@@ -88,7 +114,7 @@ class Passage {
   #open(): void {
     this.#isOpen = true;
     this.#program.write(Buffer.concat([...this.#messages.splice(0), this.#heard]));
-    this.#server.write(Buffer.concat([...this.#requests.splice(0), this.#asked]));
+    this.#server.write(Buffer.concat([...this.#requests.splice(0).map(({ bytes }) => bytes), this.#asked]));
     this.#waiting?.reject(new Error('The reply was not read.'));
   }
 
@@ -102,62 +128,90 @@ class Passage {
       this.#end();
       return;
     }
-    for (let next = this.#reader.frame(this.#asked); next; next = this.#reader.frame(this.#asked)) {
+    const { frameRequest } = this.#relaying.wire;
+    for (let next = frameRequest(this.#asked); next; next = frameRequest(this.#asked)) {
       const request = this.#asked.subarray(0, next.end);
       this.#asked = this.#asked.subarray(next.end);
       if (next.isHeartbeat) this.#server.write(request);
-      else this.#requests.push(request);
+      else this.#requests.push({ bytes: request, prompt: next.prompt });
       if (!this.#isBusy) void this.#work();
       if (this.#isOpen) return;
     }
+    this.#sendInput();
   }
 
   async #work(): Promise<void> {
     this.#isBusy = true;
     while (this.#requests[0] && !this.#server.destroyed) {
-      const [bytes] = this.#requests;
-      const request = this.#reading(() => this.#reader.request(bytes));
-      if (!request) this.#sendNext();
-      // What came of it is on the history, and the program has the bytes.
-      else await this.#pass(request).catch(() => {});
+      const [{ bytes }] = this.#requests;
+      this.#exchange = {};
+      this.#reading(() => this.#decoder.fromClient(bytes));
+      if (this.#isOpen) break;
+      if (!this.#exchange.command && !this.#decoder.awaitsReply) this.#sendNext();
+      // The history records a failure, and the program receives the server's own bytes.
+      else await this.#pass(this.#exchange).catch(() => {});
       this.#deliver();
-      if (request?.isLast && !this.#isOpen) this.#open();
     }
     this.#isBusy = false;
   }
 
-  #pass({ command, prompt, watches }: Request): Promise<unknown> {
-    const { tracer, service, within } = this.#relaying;
-    const ask = (notice: Notice): Promise<unknown> => {
-      watches?.(notice);
-      if (this.#server.destroyed) return Promise.reject(new Error('Connection is closed.'));
-      this.#waiting = Promise.withResolvers();
-      this.#sendNext(prompt);
-      return this.#waiting.promise;
-    };
-    if (!command) return ask(() => {});
-    return within(this, () =>
-      tracer.command({ ...command, service, refused: (error) => error instanceof Refused }, ask),
-    );
+  async #pass(exchange: Exchange): Promise<unknown> {
+    const { command } = exchange;
+    if (command) {
+      return this.#trace(command, async (notice) => {
+        if (command.setsWatch) this.#watches.set(command.key ?? '', notice);
+        await this.#roundTrip();
+        return outcomeOf(exchange);
+      });
+    }
+    await this.#roundTrip();
+    // A statement that fails while it is being prepared becomes a command only now.
+    return exchange.command && this.#trace(exchange.command, () => outcomeOf(exchange));
   }
 
-  #sendNext(prompt?: Buffer): void {
-    const bytes = this.#requests.shift();
+  #trace({ operation, key, args }: DecodedCommand, send: (notice: Notice) => Promise<unknown>): Promise<unknown> {
+    const { tracer, service, within } = this.#relaying;
+    const refused = (error: Error): boolean => error instanceof Refused;
+    return within(this, () => tracer.command({ operation, key, args, service, refused }, send));
+  }
+
+  async #roundTrip(): Promise<void> {
+    if (this.#server.destroyed) throw new Error('Connection is closed.');
+    this.#sendNext();
+    if (!this.#decoder.awaitsReply) return;
+    this.#waiting = Promise.withResolvers();
+    await this.#waiting.promise;
+  }
+
+  #sendNext(): void {
+    const { bytes, prompt } = this.#requests.shift() ?? {};
     if (bytes) this.#server.write(prompt ? Buffer.concat([bytes, prompt]) : bytes);
   }
 
-  #hear(bytes: Buffer): void {
-    this.#heard = Buffer.concat([this.#heard, bytes]);
-    for (let next = this.#reader.hear(this.#heard); next; next = this.#reader.hear(this.#heard)) {
-      const { end, isHeartbeat, reply } = next;
-      if (isHeartbeat) this.#program.write(this.#heard.subarray(0, end));
-      // In their order: a watch that told before the reply which sets it would be lost.
-      else this.#messages.push(this.#heard.subarray(0, end));
-      this.#heard = this.#heard.subarray(end);
-      if (reply && 'refusal' in reply) this.#waiting?.reject(new Refused(reply.refusal));
-      else if (reply) this.#waiting?.resolve(reply.value);
+  /** Sends the data that the current command waits for, such as the rows of COPY FROM. */
+  #sendInput(): void {
+    while (this.#decoder.awaitsInput && this.#requests[0]) {
+      this.#decoder.fromClient(this.#requests[0].bytes);
+      this.#sendNext();
     }
-    if (!this.#isBusy) this.#deliver();
+  }
+
+  #hear(bytes: Buffer): void {
+    const { frameReply } = this.#relaying.wire;
+    this.#heard = Buffer.concat([this.#heard, bytes]);
+    while (this.#heard.length > 0) {
+      const frame = frameReply ? frameReply(this.#heard) : { end: this.#heard.length };
+      if (!frame) break;
+      const message = this.#heard.subarray(0, frame.end);
+      this.#decoder.fromServer(message);
+      if (frame.isHeartbeat || (frame.isPublication && this.#messages.length === 0)) this.#program.write(message);
+      // Order matters: a client ignores a watch event that overtakes the reply that sets the watch.
+      else this.#messages.push(message);
+      this.#heard = this.#heard.subarray(frame.end);
+    }
+    if (!this.#decoder.awaitsReply) this.#waiting?.resolve();
+    if (!this.#isBusy || this.#decoder.awaitsInput) this.#deliver();
+    this.#sendInput();
   }
 
   #deliver(): void {

@@ -9,9 +9,9 @@ export const limits = {
   /** Reserved for each client, so that a load test does not hide a quiet program. */
   client: { perSecond: 200, burst: 1000 },
   /** Shared by the clients of one server. */
-  server: { perSecond: 3000, burst: 10_000 },
+  server: { perSecond: 3000, burst: 5000 },
   /** For commands that may affect a lock, once the other budgets are exhausted. */
-  locks: { perSecond: 3000, burst: 10_000 },
+  locks: { perSecond: 3000, burst: 5000 },
 } as const satisfies Record<string, Limit>;
 
 /** An exhausted budget measures the load over this many seconds. */
@@ -27,6 +27,7 @@ export class Budget {
   #updatedAt = Number.NEGATIVE_INFINITY;
   /** The commands refused since `#updatedAt`; 0 while the budget is open. */
   #refused = 0;
+  #lastCommandAt = 0;
 
   constructor(limit: Limit) {
     this.#limit = limit;
@@ -35,6 +36,8 @@ export class Budget {
 
   /** @param now in nanoseconds */
   take(now: number): boolean {
+    if (now - this.#lastCommandAt >= measuringSeconds * 1e9) this.#refused = 0;
+    this.#lastCommandAt = now;
     if (this.#refused > 0 && now - this.#updatedAt < measuringSeconds * 1e9) {
       this.#refused++;
       return false;

@@ -3,7 +3,25 @@ import type { Fields } from '../../../clients/programs/fields.ts';
 
 const int = (bytes: Buffer): number => bytes.readIntBE(0, bytes.length);
 
-/** By the number of the type: bool, int8, int2, int4, text, json, float8, char, varchar, jsonb. Source: pg_type.dat */
+const specialNumerics: Readonly<Record<number, string>> = { 49152: 'NaN', 53248: 'Infinity', 61440: '-Infinity' };
+
+/** A digit count, the first digit's exponent, a sign and a decimal scale precede base-10000 digits. Source: numeric.c */
+function numeric(bytes: Buffer): string {
+  const [count, weight, sign, scale] = [
+    bytes.readUInt16BE(0),
+    bytes.readInt16BE(2),
+    bytes.readUInt16BE(4),
+    bytes.readUInt16BE(6),
+  ];
+  const digit = (index: number): number => (index >= 0 && index < count ? bytes.readUInt16BE(8 + 2 * index) : 0);
+  const digits = (from: number, length: number): string =>
+    Array.from({ length }, (_, index) => String(digit(from + index)).padStart(4, '0')).join('');
+  const whole = digits(0, weight + 1).replace(/^0+/, '') || '0';
+  const fraction = digits(weight + 1, Math.ceil(scale / 4)).slice(0, scale);
+  return specialNumerics[sign] ?? `${sign === 0 ? '' : '-'}${whole}${fraction && `.${fraction}`}`;
+}
+
+/** By the number of the type: bool, int8, int2, int4, text, json, float8, char, varchar, numeric, jsonb. Source: pg_type.dat */
 const binary: Readonly<Record<number, (bytes: Buffer) => unknown>> = {
   16: (bytes) => bytes[0] === 1,
   20: (bytes) => String(bytes.readBigInt64BE()),
@@ -14,6 +32,7 @@ const binary: Readonly<Record<number, (bytes: Buffer) => unknown>> = {
   701: (bytes) => bytes.readDoubleBE(),
   1042: String,
   1043: String,
+  1700: numeric,
   3802: (bytes) => String(bytes.subarray(1)),
 };
 

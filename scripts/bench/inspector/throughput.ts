@@ -1,0 +1,155 @@
+/** Compares throughput through the sandbox proxy with a plain Node TCP relay, and with Toxiproxy if it is on the PATH. */
+import { execFile, fork, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { freePort } from '../../../src/runtimes/ports.ts';
+import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import { processesPlace, startOptions, uniqueId } from '../../../test/contract/support/places.ts';
+
+type Endpoint = ServerNode['endpoint'];
+
+interface Contender {
+  readonly name: string;
+  readonly port: number;
+  cpuMicroseconds?(): Promise<number>;
+  stop(): void;
+}
+
+interface Workload {
+  readonly name: string;
+  run(endpoint: Endpoint): Promise<{ readonly perSecond: number; readonly count: number }>;
+}
+
+const execute = promisify(execFile);
+const timeout = 120_000;
+const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
+
+function redisWorkload(test: string, pipeline: number, count: number): Workload {
+  const options = `-t ${test} -P ${pipeline}`;
+  return {
+    name: `redis-benchmark ${options}`,
+    async run({ host, port, password = '' }) {
+      const args = `-h ${host} -p ${port} -n ${count} -r 10000 --csv ${options}`.split(' ');
+      const { stdout } = await execute('redis-benchmark', [...args, '-a', password], { timeout }).catch(
+        (error: Error) => {
+          throw new Error(error.message.replaceAll(password, '***'));
+        },
+      );
+      return { perSecond: Number(/,"([\d.]+)"/.exec(stdout)?.[1]), count };
+    },
+  };
+}
+
+async function pgbench({ host, port, user, password, database }: Endpoint, options: string): Promise<string> {
+  // Waiting for the disk would hide the cost of a proxy.
+  const env = {
+    ...process.env,
+    PGUSER: user,
+    PGPASSWORD: password,
+    PGDATABASE: database,
+    PGOPTIONS: '-c synchronous_commit=off',
+  };
+  return (await execute('pgbench', `-h ${host} -p ${port} ${options}`.split(' '), { env, timeout })).stdout;
+}
+
+function postgresWorkload(options: string): Workload {
+  return {
+    name: `pgbench ${options}`,
+    async run(endpoint) {
+      const output = await pgbench(endpoint, `-n -c 8 -T 1 ${options}`);
+      return {
+        perSecond: Number(/tps = ([\d.]+)/.exec(output)?.[1]),
+        count: Number(/processed: (\d+)/.exec(output)?.[1]),
+      };
+    },
+  };
+}
+
+const workloads = {
+  redis: [redisWorkload('set', 1, 40_000), redisWorkload('set', 16, 400_000), redisWorkload('get', 16, 400_000)],
+  postgres: [postgresWorkload('-b tpcb-like'), postgresWorkload('-S -M prepared')],
+};
+
+async function nodeContender(name: string, mode: string, target: Endpoint): Promise<Contender> {
+  const child = fork(join(import.meta.dirname, 'throughput-relay.ts'), [mode, String(target.port)]);
+  const receive = async <T>(): Promise<T> =>
+    (await once(child, 'message', { signal: AbortSignal.timeout(timeout) }))[0];
+  return {
+    name,
+    port: await receive<number>(),
+    async cpuMicroseconds() {
+      child.send('cpu');
+      const { user, system } = await receive<NodeJS.CpuUsage>();
+      return user + system;
+    },
+    stop: () => child.connected && child.disconnect(),
+  };
+}
+
+async function toxiproxy({ host, port }: Endpoint): Promise<Contender> {
+  const apiPort = await freePort();
+  const child = spawn('toxiproxy-server', ['-host', host, '-port', String(apiPort)], { stdio: 'ignore' });
+  const body = JSON.stringify({ name: 'benchmark', listen: `${host}:0`, upstream: `${host}:${port}` });
+  for (let attempt = 0; attempt < 100; attempt++) {
+    await sleep(100);
+    const response = await fetch(`http://${host}:${apiPort}/proxies`, { method: 'POST', body }).catch(() => undefined);
+    if (!response?.ok) continue;
+    const { listen } = (await response.json()) as { listen: string };
+    return { name: 'Toxiproxy', port: Number(listen.split(':').at(-1)), stop: () => child.kill() };
+  }
+  child.kill();
+  throw new Error('Toxiproxy did not start within 10 seconds.');
+}
+
+/** The first contender is the baseline. Round 0 is a warm-up, and the order rotates between rounds. */
+async function compare(
+  workload: Workload,
+  endpoint: Endpoint,
+  contenders: readonly Contender[],
+  rounds: number,
+): Promise<void> {
+  const results = contenders.map((contender) => ({ ...contender, rates: [] as number[], costs: [] as number[] }));
+  for (let round = 0; round <= rounds; round++) {
+    const first = round % results.length;
+    for (const { port, cpuMicroseconds, rates, costs } of [...results.slice(first), ...results.slice(0, first)]) {
+      const before = (await cpuMicroseconds?.()) ?? 0;
+      const { perSecond, count } = await workload.run({ ...endpoint, port });
+      if (round === 0) continue;
+      rates.push(perSecond);
+      if (cpuMicroseconds) costs.push(((await cpuMicroseconds()) - before) / count);
+    }
+  }
+  for (const { name, rates, costs } of results) {
+    const ratios = rates.map((rate, round) => rate / Number(results[0]?.rates[round]));
+    const ratio = `${median(ratios).toFixed(2)} (${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)})`;
+    const cost = costs.length > 0 ? median(costs).toFixed(2) : '';
+    console.log(`| ${workload.name} | ${name} | ${Math.round(median(rates))} | ${ratio} | ${cost} |`);
+  }
+}
+
+export async function run(rounds = 3): Promise<void> {
+  const hasToxiproxy = spawnSync('toxiproxy-server', ['-version']).status === 0;
+  if (!hasToxiproxy) console.log('toxiproxy-server is not on the PATH, so Toxiproxy is not measured.');
+  console.log(`Medians of ${rounds} interleaved rounds. The sandbox proxy's target is a ratio of 0.70.\n`);
+  console.log('| Workload | Through | Per second | Ratio to plain relay (range) | Relay CPU per operation, µs |');
+  console.log('| --- | --- | --- | --- | --- |');
+  const { runtime } = processesPlace();
+  for (const kind of ['redis', 'postgres'] as const) {
+    const node = await runtime.start(uniqueId(kind), kind, startOptions());
+    const contenders: Contender[] = [];
+    try {
+      if (kind === 'postgres') await pgbench(node.endpoint, '-i -q -s 4');
+      contenders.push(await nodeContender('plain relay', 'plain', node.endpoint));
+      contenders.push(await nodeContender('sandbox proxy', kind, node.endpoint));
+      if (hasToxiproxy) contenders.push(await toxiproxy(node.endpoint));
+      for (const workload of workloads[kind]) await compare(workload, node.endpoint, contenders, rounds);
+    } finally {
+      for (const contender of contenders) contender.stop();
+      await node.stop();
+    }
+  }
+}
+
+if (import.meta.main) await run();

@@ -64,8 +64,8 @@ export class PanelBrowser {
   }
 
   /** Bundles the panel as the build does and starts the browser. */
-  static async start(flags: readonly string[] = []): Promise<PanelBrowser> {
-    const files = await bundled({ panel: 'webview/main.ts', 'host-side': 'test/panel/browser/host-side.ts' });
+  static async start(flags: readonly string[] = [], entry = 'webview/main.ts'): Promise<PanelBrowser> {
+    const files = await bundled({ panel: entry, 'host-side': 'test/panel/browser/host-side.ts' });
     const server = createServer((request, response) => {
       const path = request.url ?? '/';
       const origin = `http://${request.headers.host}`;

@@ -5,6 +5,7 @@ import type { Inspection } from '../../src/protocol/inspector/state.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import type { SessionView, View } from './context.ts';
 import { Playback } from './model/playback.ts';
+import { Recording } from './model/recording.ts';
 import { StableRows } from './model/stable-rows.ts';
 import { Preferences } from './preferences.ts';
 import { SteadyLayout, settleTime } from './steady-layout.ts';
@@ -61,9 +62,15 @@ export class InspectorApp {
   }
 
   #load(inspection: Inspection): void {
-    if (this.#playback?.source.header.startedAt !== inspection.header.startedAt) this.#preferences = new Preferences();
-    this.#lists.clear();
     this.#clock = { now: inspection.now, receivedAt: performance.now() };
+    // The host sends the same session again after the panel was hidden.
+    if (this.#playback?.source.header.startedAt === inspection.header.startedAt) {
+      this.#playback.source = new Recording(inspection, this.#playback.source.colours);
+      this.#playback.advance(inspection.now);
+      return;
+    }
+    this.#preferences = new Preferences();
+    this.#lists.clear();
     this.#playback = new Playback(inspection);
     if (this.#post) return;
     this.#playback.pause();
@@ -130,6 +137,7 @@ export class InspectorApp {
       playback,
       preferences,
       isLive,
+      inUse: policy.inUse,
       moment: playback.recording.at(playback.at),
       width: this.#root.clientWidth - insets,
       change: (apply) => this.#change(apply),

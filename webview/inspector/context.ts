@@ -21,6 +21,8 @@ export interface SessionView extends View {
   readonly moment: Moment;
   /** The session is running and the view is not paused. */
   readonly isLive: boolean;
+  /** The `data-row` values of the live elements that have the pointer or the keyboard focus. */
+  readonly inUse: ReadonlySet<string>;
   /** The width inside a card, px. */
   readonly width: number;
   /** Applies a change that the user asked for, and redraws. */

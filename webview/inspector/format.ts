@@ -26,10 +26,9 @@ export function valueText(value: unknown, limit = 300): string {
   return line.length > limit ? `${line.slice(0, limit - 1)}…` : line;
 }
 
-export function commandLine({ operation, key, value }: Invoke): string {
+export function commandLine({ operation, key, value }: Invoke, argumentLimit: number): string {
   const args: readonly unknown[] = Array.isArray(value) ? value.slice(0, 20) : [key];
   if (isStatement(operation)) return args.map((arg) => valueText(arg)).join(' ');
-  // A script is shortened so that the keys after it stay visible.
-  const limitAt = (i: number): number => (i === 0 && operation.startsWith('redis.eval') ? 12 : 80);
-  return [commandName(operation), ...args.map((arg, i) => valueText(arg, limitAt(i)))].join(' ');
+  // Scripts and tokens are shortened so that the keys and options after them stay visible.
+  return [commandName(operation), ...args.map((arg) => valueText(arg, arg === key ? 200 : argumentLimit))].join(' ');
 }

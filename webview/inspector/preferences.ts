@@ -11,6 +11,8 @@ export class Preferences {
   /** Each dismissed warning's count at the time. The warning returns when it occurs again. */
   readonly dismissed = new Map<string, number>();
   laneOrder: readonly string[] = [];
+  /** The time of the command list, which stops scrolling while the user points at one of its links. */
+  commandsAt = 0;
   query = '';
   matches: Filter = filterFor('');
   readonly #limits = new Map([['warnings', 3]]);

@@ -12,7 +12,7 @@ export class SteadyLayout {
   /** @param redraw called when rows or space that were kept for the user can be released */
   constructor(root: HTMLElement, redraw: () => void) {
     this.#root = root;
-    root.addEventListener('pointermove', ({ target }) => {
+    root.addEventListener('pointerover', ({ target }) => {
       const row = this.#pointed?.closest('[data-row]');
       this.#pointed = (target as Element).closest('button, select, .timeline, [data-row], section') ?? undefined;
       if (row && !row.contains(target as Element)) redraw();

@@ -166,7 +166,7 @@ export const strings = {
     text(`Recorded by the Distributed Lab Inspector on ${time}.`, `由 Distributed Lab 检查器记录于 ${time}。`),
   valuesOmitted: text(
     'This file omits application values: command arguments, replies, error messages, lock tokens, evidence details, SQL literals and comments, and keys that are not locks. It still contains timings, command names, SQL structure, process, session and prepared transaction IDs, and the names of locks, clients, databases, tables and source files.',
-    '本文件已省略应用数据：命令参数、响应、错误信息、锁令牌、证据细节、SQL 字面量和注释，以及不属于锁的键。文件中仍包含时间、命令名、SQL 结构，进程、会话和预备事务的 ID，以及锁、客户端、数据库、表和源文件的名称。',
+    '本文件已省略应用数据：命令参数、响应、错误信息、锁令牌、证据细节、SQL 字面量和注释，以及不属于锁的键。文件中仍包含时间、命令名、SQL 结构，进程、会话和已准备事务的 ID，以及锁、客户端、数据库、表和源文件的名称。',
   ),
   valuesIncluded: text(
     'This file includes application values: keys, command arguments, replies, error messages, lock tokens and SQL literals. Home and workspace paths were removed.',

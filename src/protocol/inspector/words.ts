@@ -34,7 +34,7 @@ export const warningTitles: Readonly<Record<WarningName, Text>> = {
   'released-by-non-owner': text('Lock released by a non-owner', '锁被非持有者释放'),
   'released-before-commit': text('Lock released before commit', '事务提交前释放了锁'),
   'idle-blocker': text('Idle transaction blocks others', '空闲事务造成阻塞'),
-  'prepared-in-doubt': text('Prepared transaction in doubt', '预备事务悬而未决'),
+  'prepared-in-doubt': text('Prepared transaction in doubt', '已准备的事务悬而未决'),
   deadlock: text('Deadlock', '死锁'),
 };
 
@@ -58,7 +58,7 @@ export const transactionStates: Readonly<Record<TransactionRecord['state'], Text
   active: text('active', '执行中'),
   'idle-in-transaction': text('idle in transaction', '事务中空闲'),
   blocked: text('blocked', '被阻塞'),
-  prepared: text('prepared', '已预备'),
+  prepared: text('prepared', '已准备'),
 };
 
 export const changeCauses: Readonly<Record<ChangeCause, Text>> = {
@@ -70,7 +70,7 @@ export const changeCauses: Readonly<Record<ChangeCause, Text>> = {
   'session-ended': text('session ended', '会话已结束'),
   committed: text('committed', '已提交'),
   'rolled-back': text('rolled back', '已回滚'),
-  prepared: text('prepared', '已预备'),
+  prepared: text('prepared', '已准备'),
   seen: text('changed', '有变化'),
 };
 

@@ -34,8 +34,13 @@ export class CommandLog {
     for (const { invoke } of this.#commands.splice(0, limit / 10)) this.#pending.delete(invoke.op);
   }
 
-  /** Up to `count` matching commands, about a third of them after `time`. */
-  around(time: number, count: number, matches: Filter): { before: LoggedCommand[]; after: LoggedCommand[] } {
+  /** The matching commands nearest to `time`, at most `earlier` before it and `later` after it. */
+  around(
+    time: number,
+    earlier: number,
+    later: number,
+    matches: Filter,
+  ): { before: LoggedCommand[]; after: LoggedCommand[] } {
     const collect = (start: number, direction: 1 | -1, wanted: number): LoggedCommand[] => {
       const found: LoggedCommand[] = [];
       for (let i = start; found.length < wanted; i += direction) {
@@ -46,7 +51,6 @@ export class CommandLog {
       return found;
     };
     const last = lastIndex(this.#commands, time, timeOf);
-    const after = collect(last + 1, 1, Math.floor(count / 3));
-    return { before: collect(last, -1, count - after.length).reverse(), after };
+    return { before: collect(last, -1, earlier).reverse(), after: collect(last + 1, 1, later) };
   }
 }

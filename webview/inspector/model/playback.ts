@@ -20,7 +20,8 @@ interface Pause {
 const clamp = (value: number, low: number, high: number): number => Math.max(low, Math.min(value, high));
 
 export class Playback {
-  readonly source: Recording;
+  /** The recording that receives new events. Replacing it does not affect a paused view. */
+  source: Recording;
   #now: number;
   #length: number = lengths.initial;
   #pause: Pause | undefined;

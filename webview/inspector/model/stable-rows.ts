@@ -25,14 +25,16 @@ export class StableRows<T extends { readonly id: string }> {
    */
   update(items: readonly T[], { limit, now, linger, inUse }: RowPolicy): readonly (Row<T> | undefined)[] {
     const wanted = new Map(items.slice(0, limit).map((item) => [item.id, item]));
-    const rows = this.#rows.map((row) => {
+    // Removing a row would move the rows below it.
+    const lastInUse = this.#rows.findLastIndex((row) => row && inUse.has(row.item.id));
+    const rows = this.#rows.map((row, position) => {
       if (!row) return undefined;
       const { id } = row.item;
       const isWanted = wanted.has(id);
       const item = wanted.get(id) ?? items.find((one) => one.id === id);
       wanted.delete(id);
       if (item) return isWanted || inUse.has(id) ? { item, gone: false, seenAt: now } : undefined;
-      return inUse.has(id) || now - row.seenAt < linger ? { ...row, gone: true } : undefined;
+      return position <= lastInUse || now - row.seenAt < linger ? { ...row, gone: true } : undefined;
     });
     while (rows.length > 0 && rows.at(-1) === undefined) rows.pop();
     for (const item of wanted.values()) {

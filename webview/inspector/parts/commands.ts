@@ -8,11 +8,19 @@ import { strings } from '../strings.ts';
 import { actorName, type Content, sourceLink } from './elements.ts';
 import { section } from './section.ts';
 
+const commandLink = 'command link';
+
 export function commandsSection(view: SessionView): Content {
   const { playback, preferences, say, isLive } = view;
   if (playback.recording.header.mode === 'attach') return nothing;
   const body = (): TemplateResult => {
-    const { before, after } = playback.recording.commands.around(playback.at, isLive ? 5 : 10, preferences.matches);
+    if (!view.inUse.has(commandLink)) preferences.commandsAt = playback.at;
+    const { before, after } = playback.recording.commands.around(
+      preferences.commandsAt,
+      isLive ? 5 : 7,
+      isLive ? 0 : 3,
+      preferences.matches,
+    );
     return html`${before.length > 0 ? nothing : html`<p class="note overflow">${say(preferences.query ? strings.noMatches : strings.noCommands)}</p>`}
       <ol class="commands">${[...before, ...after].map((command, i) => commandRow(view, command, !isLive && i === before.length - 1))}</ol>`;
   };
@@ -21,16 +29,15 @@ export function commandsSection(view: SessionView): Content {
 
 function commandRow(view: SessionView, { invoke, completion }: LoggedCommand, isCurrent: boolean): TemplateResult {
   const { say, playback, change } = view;
-  const command = commandLine(invoke);
   const outcomes = { ok: strings.succeeded, fail: strings.failed, info: strings.noReply };
   const reply = completion
     ? valueText(completion.error ?? completion.value) || say(outcomes[completion.type])
     : say(strings.pending);
   return html`<li aria-current=${isCurrent} class=${invoke.time > playback.at ? 'dim' : ''} data-op=${invoke.op}>
-    <button class="link clock" title=${say(strings.goToCommand)} @click=${() => change(() => playback.seek(invoke.time))}>${clockTime(playback.recording.header, invoke.time)}</button>
+    <button class="link clock" data-row=${commandLink} title=${say(strings.goToCommand)} @click=${() => change(() => playback.seek(invoke.time))}>${clockTime(playback.recording.header, invoke.time)}</button>
     ${actorName(view, { client: invoke.process })}
-    <span class="mono request" title=${command}>${command}</span>
+    <span class="mono request" title=${commandLine(invoke, 300)}>${commandLine(invoke, 16)}</span>
     <span class="reply ${completion && completion.type !== 'ok' ? 'bad-words' : 'dim'}" title=${completion ? `${reply} (${formatDuration(completion.time - invoke.time)})` : reply}>→ ${reply}</span>
-    ${sourceLink(view, invoke.line ?? completion?.line)}
+    <span class="origin" data-row=${commandLink}>${sourceLink(view, invoke.line ?? completion?.line)}</span>
   </li>`;
 }

@@ -50,7 +50,7 @@ export function locksSection(view: SessionView): TemplateResult {
 function lockRow(view: SessionView, { item: lock, gone }: Row<LockRecord>): TemplateResult {
   const { say, post } = view;
   const { id, name, server, database, kind, holders, waiters } = lock;
-  const facts = [serviceName(server), database && say(strings.database(database)), say(lockKinds[kind])];
+  const facts = [serviceName(server), say(lockKinds[kind]), database && say(strings.database(database))];
   const ignore = (): void => post?.({ type: 'not-a-lock', name });
   const controls = html`<p class="link-row">
     ${faultButton(view, { kind: 'expire', lock: id }, { label: strings.expire, hint: strings.expireHint, isLink: true, disabled: gone || holders.length === 0 })}

@@ -46,10 +46,10 @@ function transactionRow(view: SessionView, { item, gone }: Row<TransactionRecord
         html`<li><span class="clock">${clockTime(playback.recording.header, time)}</span><span><span class="mono">${sql}</span> ${sourceLink(view, line)}</span></li>`,
     )}</ol>`;
   return html`<li class="timed ${gone ? 'gone' : ''}" data-row=${id} data-transaction=${gone ? nothing : id} data-state=${gone ? nothing : state}>
-    <div><p>${transactionOwner(view, item)} <b class="state">${say(gone ? strings.finished : transactionText(item))}</b> ${staleTag(view, server)}</p>
+    <span class="quantity">${gone ? '' : say(strings.openFor(elapsed(view, item.since)))}</span>
+    <p>${transactionOwner(view, item)} <b class="state">${say(gone ? strings.finished : transactionText(item))}</b> ${staleTag(view, server)}</p>
       <p class="link-row">${last ? detailsButton(view, id, strings.statements(statements.length)) : nothing} ${sourceLink(view, last?.line ?? item.line)}
         <span class="dim">${facts.filter(Boolean).join(' · ')}</span></p>
-      ${preferences.expanded.has(id) ? all() : last ? statementText(last.sql) : nothing}</div>
-    <span class="quantity">${gone ? '' : say(strings.openFor(elapsed(view, item.since)))}</span>
+      ${preferences.expanded.has(id) ? all() : last ? statementText(last.sql) : nothing}
   </li>`;
 }

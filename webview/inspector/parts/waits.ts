@@ -23,8 +23,7 @@ function flatten(root: WaitNode): Entry[] {
   return entries;
 }
 
-const recordOf = (party: Party): object =>
-  party.role === 'transaction' ? party.actor : party.lock;
+const recordOf = (party: Party): object => (party.role === 'transaction' ? party.actor : party.lock);
 
 export function waitsSection(view: SessionView): TemplateResult {
   const { preferences, moment } = view;
@@ -52,11 +51,11 @@ function partyRow(view: SessionView, { node, depth }: Entry): TemplateResult {
   const { party, edge, inCycle } = node;
   const statement = party.role === 'transaction' ? party.actor.statements.at(-1) : undefined;
   return html`<li class="timed depth-${Math.min(depth, 4)}" data-party=${party.id} data-depth=${depth} aria-level=${depth + 1}>
-    <div><p>${ownerOf(view, party)} ${view.say(partyText(party))}
+    <span class="quantity">${elapsed(view, stateSince(party))}</span>
+    <p>${ownerOf(view, party)} ${view.say(partyText(party))}
         ${inCycle ? tag(view, labels.cycle, 'bad-words') : depth === 0 ? tag(view, labels.rootBlocker, 'bad-words') : nothing}
         ${inferredTag(view, edge?.inferred)} ${staleTag(view, serverOf(party))} ${sourceLink(view, statement?.line ?? party.actor.line)}</p>
       ${statement ? statementText(statement.sql) : nothing}
-      ${edge && (depth === 0 || depth > 4) ? html`<p class="note">${view.say(strings.blockedBy)} ${ownerOf(view, edge.to)}</p>` : nothing}</div>
-    <span class="quantity">${elapsed(view, stateSince(party))}</span>
+      ${edge && (depth === 0 || depth > 4) ? html`<p class="note">${view.say(strings.blockedBy)} ${ownerOf(view, edge.to)}</p>` : nothing}
   </li>`;
 }

@@ -1,7 +1,7 @@
 /** The timeline's lanes and spans in words. */
 import { formatDuration } from '../../../src/protocol/duration.ts';
 import type { ChangeCause } from '../../../src/protocol/inspector/state.ts';
-import { changeCauses, labels, warningTitles } from '../../../src/protocol/inspector/words.ts';
+import { changeCauses, labels, lockKinds, warningTitles } from '../../../src/protocol/inspector/words.ts';
 import { serviceName } from '../../../src/protocol/servers.ts';
 import type { SessionView } from '../context.ts';
 import type { Span } from '../model/spans.ts';
@@ -11,7 +11,10 @@ import type { Lane } from './lanes.ts';
 export function laneText({ say }: SessionView, { group, members, spans }: Lane): string {
   if (members > 1) return say(group === 'lock' ? strings.otherLocks(members) : strings.otherSessions(members));
   const subject = spans.at(-1)?.subject;
-  if (subject?.group === 'lock') return subject.record.name;
+  if (subject?.group === 'lock') {
+    const { kind, name } = subject.record;
+    return kind === 'advisory' ? `${say(lockKinds.advisory)} ${name}` : name;
+  }
   if (subject?.group !== 'transaction') return say(group === 'fault' ? strings.faults : labels.warnings);
   const { gid, server, session = '' } = subject.record;
   return gid ?? `${serviceName(server)} ${session}`;

@@ -1,6 +1,6 @@
 /** Draws one lane: holds or transactions as bars, waits below them, and marks on top. */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
-import { fitText, pageFonts } from '../../timeline/measure.ts';
+import { fitText, pageFonts, textWidth } from '../../timeline/measure.ts';
 import { bar, box, cross, horizontal, Paths, vertical } from '../../timeline/paths.ts';
 import type { Scale } from '../../timeline/scale.ts';
 import type { SessionView } from '../context.ts';
@@ -42,7 +42,7 @@ export function drawLane(view: SessionView, scale: Scale, lane: Lane, top: numbe
   for (const x of endsOf(lane, scale, isLost)) add('killed', cross(x, middle, 4));
   const name = laneText(view, lane);
   return svg`<g data-lane=${name} transform="translate(0 ${top})">
-    <text class="key-name" y=${middle} dy=".34em">${fitText(name, mono, scale.left - 8)}<title>${name}</title></text>
+    <text class="key-name" y=${middle} dy=".34em">${fitName(name, mono, scale.left - 8)}<title>${name}</title></text>
     <path class="lane-ground" d=${horizontal(middle, scale.left, scale.right)}></path>
     ${paths.draw()}
     ${main
@@ -53,6 +53,14 @@ export function drawLane(view: SessionView, scale: Scale, lane: Lane, top: numbe
       )}
     ${selected && lane.spans.includes(selected) ? outline(barOf(selected, scale, end)) : nothing}
   </g>`;
+}
+
+/** Shortens a name in the middle, because related locks usually differ only at the end. */
+function fitName(name: string, font: string, width: number): string {
+  if (textWidth(name, font) <= width) return name;
+  const characters = [...name];
+  const ending = characters.splice(-Math.floor(width / 16)).join('');
+  return fitText(characters.join(''), font, width - textWidth(ending, font)) + ending;
 }
 
 /** Joins touching bars that look the same. */

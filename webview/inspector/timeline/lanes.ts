@@ -28,11 +28,13 @@ export function lanesOf(visible: readonly Span[], previous: readonly string[]): 
     const all = groups.get(group) ?? [];
     const byLane = Map.groupBy(all, ({ lane }) => lane);
     const own = new Set(previous.filter((id) => byLane.has(id)));
-    const ids = [...byLane.keys()];
-    // The newest lanes stay in view the longest.
-    for (const id of ids.length > limit ? ids.reverse() : ids) {
-      if (own.size >= limit) break;
-      own.add(id);
+    if (own.size < limit) {
+      const ids = [...byLane.keys()];
+      // Lanes with open spans, and then the newest lanes, stay in view the longest.
+      const open = all.filter(({ to }) => to === Infinity).map(({ lane }) => lane);
+      for (const id of ids.length > limit ? [...open, ...ids.slice(-limit)] : ids) {
+        if (own.size < limit) own.add(id);
+      }
     }
     const lanes = [...own].map((id) => ({ id, group, members: 1, spans: byLane.get(id) ?? [] }));
     const members = byLane.size - own.size;

@@ -15,7 +15,7 @@ const plotTop = 24;
 
 function currentScale({ playback, width }: SessionView): Scale {
   const { start, length } = playback.range;
-  return scaleOf(start + length, Math.round(Math.min(width * 0.26, 190)), width - 8, start);
+  return scaleOf(start + length, Math.round(Math.min(60 + width * 0.13, 190)), width - 8, start);
 }
 
 function currentLanes({ playback, preferences }: SessionView, { start, end }: Scale): Lane[] {

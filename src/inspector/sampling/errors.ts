@@ -41,7 +41,13 @@ export function failureOf(error: unknown): Failure {
   );
 }
 
-function passwordStep(kind: InspectedKind): Text {
+function passwordStep(kind: InspectedKind, { tls, password }: SecureEndpoint): Text {
+  if (kind === 'mariadb' && password && !tls) {
+    return text(
+      'Check both. MariaDB gives the same error when it requires TLS, so also try sslmode=verify-full.',
+      '请核对用户名和密码。MariaDB 要求 TLS 时也会返回同样的错误，可尝试 sslmode=verify-full。',
+    );
+  }
   const variable = passwordVariables[kind];
   return variable
     ? text(
@@ -105,7 +111,7 @@ export function explain(
       password
         ? text(`${en} rejected the user name or password.`, `${zh}拒绝了该用户名或密码。`)
         : text(`${en} requires a valid user and password.`, `${zh}需要有效的用户名和密码。`),
-      passwordStep(kind),
+      passwordStep(kind, endpoint),
     ],
     hostRule: [
       'host-denied',

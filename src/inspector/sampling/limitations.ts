@@ -22,8 +22,8 @@ const byKind: Record<InspectedKind, readonly Limitation[]> = {
     {
       code: 'by-name',
       text: text(
-        'Except for Redisson locks, a key is examined only if its name suggests a lock. Add a lock key pattern for other names.',
-        '除 Redisson 锁外，只检查名称像锁的键。其他名称请添加锁键匹配模式。',
+        'Except for Redisson locks, locks are recognized mainly by their names. Add a lock key pattern if one is missing.',
+        '除 Redisson 锁外，主要根据键名识别锁。如有遗漏，请添加锁键匹配模式。',
       ),
     },
   ],

@@ -4,6 +4,11 @@ import type { ReadCommands } from './sampler-commands.ts';
 
 const maxValueBytes = 256;
 const maxFields = 256;
+/** Size limits for reading the fields of a probable lock, and of any other hash. */
+const maxLockBytes = 32_768;
+const maxOtherBytes = 2048;
+/** A string whose name does not suggest a lock is read only if it expires this soon. */
+const maxLeaseMs = 60_000;
 
 type Content = Omit<RedisEntry, 'database' | 'key'>;
 const absent: Content = { type: 'none', ttlMs: null };
@@ -34,12 +39,17 @@ async function readFields(commands: ReadCommands, key: Buffer, type: string): Pr
   return pairs && Object.fromEntries(pairs);
 }
 
-/** @param maxBytes the fields of a larger hash or sorted set are left out */
-export async function readEntry(commands: ReadCommands, key: Buffer, maxBytes: number): Promise<Content> {
+/** @param probable the key is tracked or named like a lock; any other is reported as absent unless it could be one */
+export async function readEntry(commands: ReadCommands, key: Buffer, probable: boolean): Promise<Content> {
   const type = String((await commands.attempt<Buffer>('type', key)) ?? 'none');
+  if (!probable && type !== 'hash') {
+    // Unlike reading the value, TYPE and PTTL do not count as an access for the eviction policy.
+    const lease = type === 'string' ? await commands.attempt<number>('pttl', key) : undefined;
+    if (lease === undefined || lease < 0 || lease > maxLeaseMs) return absent;
+  }
   const size = type === 'hash' || type === 'zset' ? await sizeOf(commands, key, type) : undefined;
   if (type === 'none' || size === 0) return absent;
-  const small = size !== undefined && size <= maxBytes;
+  const small = size !== undefined && size <= (probable ? maxLockBytes : maxOtherBytes);
   // Sent together, so that the expiry belongs to the same holder as the content.
   const [value, fields, ttl, channel] = await Promise.all([
     type === 'string' ? commands.attempt<Buffer>('getrange', key, 0, maxValueBytes - 1) : undefined,

@@ -8,16 +8,13 @@ const pageSize = 250;
 const maxMatches = 200;
 
 export class KeyScan {
-  readonly #filter: readonly string[];
   readonly #wanted: (key: string) => boolean;
   readonly #intervalMs: number;
   #cursor = '0';
   #pass = { started: 0, visited: 0, steps: 0 };
   #previous: { readonly ms: number; readonly steps: number } | undefined;
 
-  /** @param filter further arguments of SCAN */
-  constructor(filter: readonly string[], wanted: (key: string) => boolean, intervalMs: number) {
-    this.#filter = filter;
+  constructor(wanted: (key: string) => boolean, intervalMs: number) {
     this.#wanted = wanted;
     this.#intervalMs = intervalMs;
   }
@@ -26,7 +23,8 @@ export class KeyScan {
     return this.#previous === undefined;
   }
 
-  async step(commands: ReadCommands): Promise<Buffer[]> {
+  /** @param filter further arguments of SCAN */
+  async step(commands: ReadCommands, filter: readonly string[] = []): Promise<Buffer[]> {
     if (this.#cursor === '0') this.#pass = { started: performance.now(), visited: 0, steps: 0 };
     const pass = this.#pass;
     pass.steps += 1;
@@ -40,7 +38,7 @@ export class KeyScan {
         this.#cursor,
         'COUNT',
         pageSize,
-        ...this.#filter,
+        ...filter,
       );
       this.#cursor = String(cursor);
       pass.visited += pageSize;

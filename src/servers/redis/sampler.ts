@@ -14,9 +14,10 @@ import { aclCommand, ReadCommands } from './sampler-commands.ts';
 import { readEntry } from './sampler-entry.ts';
 import { KeyScan } from './sampler-scan.ts';
 
-/** Size limits for reading the fields of a probable lock, and of any other hash. */
-const maxLockBytes = 32_768;
-const maxOtherBytes = 2048;
+/** In an attached database up to this size, the second scan also examines strings. */
+const smallDatabaseKeys = 500;
+/** The sandbox samples often, so its scans pause after finding many candidates. */
+const sandboxCandidatesPerSample = 50;
 
 interface Database {
   readonly byName: KeyScan;
@@ -24,6 +25,7 @@ interface Database {
   /** The bytes of names that are not UTF-8, such as those of Java's serializer. */
   readonly binaryNames: Map<string, Buffer>;
   found: readonly Buffer[];
+  samplesToSkip: number;
 }
 
 class RedisSampler implements Sampler {
@@ -65,7 +67,7 @@ class RedisSampler implements Sampler {
       if (!keyspace) this.#sizes.set(index, (await commands.attempt<number>('dbsize')) ?? 0);
       const database = this.#databases.get(index) ?? this.#newDatabase();
       this.#databases.set(index, database);
-      database.found = (await Promise.all([database.byName.step(commands), database.byType.step(commands)])).flat();
+      database.found = await this.#scan(database, this.#sizes.get(index) ?? 0);
     }
   }
 
@@ -133,14 +135,29 @@ class RedisSampler implements Sampler {
     this.#redis.disconnect();
   }
 
+  async #scan(database: Database, size: number): Promise<Buffer[]> {
+    if (database.samplesToSkip > 0) {
+      database.samplesToSkip -= 1;
+      return [];
+    }
+    const attached = this.#options.mode === 'attach';
+    // SCAN has no TYPE option before Redis 6.
+    const filter = (attached && size <= smallDatabaseKeys) || isOlder(this.version, '6') ? [] : ['TYPE', 'hash'];
+    const found = (
+      await Promise.all([database.byName.step(this.#commands), database.byType.step(this.#commands, filter)])
+    ).flat();
+    if (!attached) database.samplesToSkip = Math.floor(found.length / sandboxCandidatesPerSample);
+    return found;
+  }
+
   #newDatabase(): Database {
     const { scope, intervalMs } = this.#options;
-    const hashes = isOlder(this.version, '6') ? [] : ['TYPE', 'hash'];
     return {
-      byName: new KeyScan([], (key) => ['declared', 'likely'].includes(scope.priority(key)), intervalMs),
-      byType: new KeyScan(hashes, (key) => scope.priority(key) === 'possible', intervalMs),
+      byName: new KeyScan((key) => ['declared', 'likely'].includes(scope.priority(key)), intervalMs),
+      byType: new KeyScan((key) => scope.priority(key) === 'possible', intervalMs),
       binaryNames: new Map(),
       found: [],
+      samplesToSkip: 0,
     };
   }
 
@@ -155,7 +172,7 @@ class RedisSampler implements Sampler {
     return inBatches(keys, async (key) => {
       const probable = tracked.has(key) || this.#options.scope.priority(key) !== 'possible';
       const bytes = binaryNames.get(key) ?? Buffer.from(key);
-      return { database, key, ...(await readEntry(this.#commands, bytes, probable ? maxLockBytes : maxOtherBytes)) };
+      return { database, key, ...(await readEntry(this.#commands, bytes, probable)) };
     });
   }
 }

@@ -181,7 +181,7 @@ class ZooKeeperSampler implements Sampler {
 
 export async function openZooKeeperSampler(endpoint: SecureEndpoint, options: SamplerOptions): Promise<Sampler> {
   const session = await ZooKeeperSession.openOnce(endpoint);
-  const status = await fourLetterWord(endpoint, 'srvr', 2000).catch(() => '');
+  const status = await fourLetterWord(endpoint, 'srvr', 4000).catch(() => '');
   const version = /^Zookeeper version: ([\d.]+)/m.exec(status)?.[1] ?? '';
   return new ZooKeeperSampler(session, version, endpoint.database, options);
 }

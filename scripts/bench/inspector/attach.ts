@@ -1,0 +1,95 @@
+/** What attaching costs a Redis with a million keys. */
+
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import type { Redis } from 'ioredis';
+import { connectRedis } from '../../../src/servers/redis/connection.ts';
+import { connectionUrl } from '../../../src/servers/url.ts';
+import { inspectOnce, limitation, startOwnServer, whileAttached } from '../../../test/support/attached-server.ts';
+import { printTable } from '../locks/figures.ts';
+
+const keys = 1_000_000;
+const locks = 20;
+const rounds = 8;
+const roundMs = 3000;
+
+interface Round {
+  readonly perSecond: number;
+  /** The fractions of the round that Redis spent on the Inspector's commands, and that the Inspector used a core. */
+  readonly serverShare: number;
+  readonly inspectorShare: number;
+}
+
+/** Pipelined GETs keep the server busy, so that any time taken from it shows in the throughput. */
+async function measure(admin: Redis, url: string): Promise<Round> {
+  await admin.config('RESETSTAT');
+  const [started, cpuBefore] = [performance.now(), process.cpuUsage()];
+  const args = ['-u', url, '-q', '-n', '2000000000', '-c', '16', '-P', '32', 'GET', 'item:1'];
+  await promisify(execFile)('redis-benchmark', args, { timeout: roundMs }).catch((error: { killed?: boolean }) => {
+    if (!error.killed) throw error;
+  });
+  const statistics = [...(await admin.info('commandstats')).matchAll(/cmdstat_(\w+)\S*:calls=(\d+),usec=(\d+)/g)];
+  const micros = (performance.now() - started) * 1000;
+  const { user, system } = process.cpuUsage(cpuBefore);
+  const sampling = statistics.filter(([, name = '']) => !['get', 'auth', 'config'].includes(name));
+  return {
+    perSecond: (Number(statistics.find(([, name]) => name === 'get')?.[2]) / micros) * 1e6,
+    serverShare: sampling.reduce((sum, match) => sum + Number(match[3]), 0) / micros,
+    inspectorShare: (user + system) / micros,
+  };
+}
+
+function mean(results: readonly Round[], field: keyof Round): number {
+  return results.reduce((sum, round) => sum + round[field], 0) / results.length;
+}
+
+async function compare(admin: Redis, url: string): Promise<void> {
+  const alone: Round[] = [];
+  const attached: Round[] = [];
+  let pass = '';
+  const variants = [
+    async (): Promise<void> => void alone.push(await measure(admin, url)),
+    (): Promise<void> =>
+      whileAttached(url, async ({ inspector }) => {
+        attached.push(await measure(admin, url));
+        pass = limitation(inspector.snapshot(), 'slow-scan');
+      }),
+  ];
+  for (let round = 0; round < rounds; round += 1) for (const variant of variants.reverse()) await variant();
+  const row = (name: string, results: readonly Round[]): string[] => [
+    name,
+    mean(results, 'perSecond').toFixed(0),
+    [Math.min, Math.max]
+      .map((extreme) => extreme(...results.map(({ perSecond }) => perSecond)).toFixed(0))
+      .join(' to '),
+    (mean(results, 'perSecond') / mean(alone, 'perSecond')).toFixed(3),
+    `${(mean(results, 'serverShare') * 100).toFixed(1)}%`,
+    `${(mean(results, 'inspectorShare') * 100).toFixed(1)}%`,
+  ];
+  printTable(
+    [`${rounds} rounds`, 'GET/s', 'range', 'ratio', 'Redis time in sampling', 'Inspector CPU'],
+    [row('not attached', alone), row('attached', attached)],
+  );
+  console.log(pass);
+}
+
+export async function run(): Promise<void> {
+  const server = await startOwnServer('redis', (args) => [
+    ...args,
+    '--enable-debug-command',
+    'yes',
+    '--appendonly',
+    'no',
+  ]);
+  try {
+    const admin = await connectRedis(server.endpoint, true);
+    const url = connectionUrl('redis', server.endpoint);
+    await admin.call('DEBUG', 'POPULATE', keys, 'item');
+    for (let i = 0; i < locks; i += 1) await admin.set(`lock:${i}`, crypto.randomUUID(), 'EX', 600);
+    await compare(admin, url).finally(() => admin.disconnect());
+    const snapshot = await inspectOnce(url);
+    console.log(`--once found ${snapshot.locks.length} of ${locks} locks in ${(snapshot.time / 1e9).toFixed(1)} s.`);
+  } finally {
+    await server.close();
+  }
+}

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/cache.ts';
@@ -26,9 +26,38 @@ function isOurs(folder: string): boolean {
   return existsSync(readme) && [english, chinese].map(title).includes(title(readFileSync(readme, 'utf8')));
 }
 
+/** Copies the sample's drivers and their dependencies from this checkout, so that the sample needs no `npm install`. */
+function addDrivers(modules: string): void {
+  if (existsSync(modules)) return;
+  const partial = `${modules}.partial`;
+  rmSync(partial, { recursive: true, force: true });
+  const packages = new Set(['ioredis', 'pg']);
+  for (const path of packages) {
+    const source = join(root, 'node_modules', path);
+    cpSync(source, join(partial, path), { recursive: true, dereference: true });
+    const { dependencies = {} } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8')) as {
+      dependencies?: object;
+    };
+    for (const name of Object.keys(dependencies)) {
+      packages.add(existsSync(join(source, 'node_modules', name)) ? join(path, 'node_modules', name) : name);
+    }
+  }
+  renameSync(partial, modules);
+}
+
+function addSampleProgram(folder: string): void {
+  const shop = join(folder, 'shop');
+  // Something else named 'shop' belongs to the user.
+  if (existsSync(shop) && !existsSync(join(shop, 'shop.mjs'))) return;
+  for (const file of ['shop/shop.mjs', '.vscode/launch.json']) {
+    cpSync(join(root, 'sample', file), join(folder, file), { force: false });
+  }
+  addDrivers(join(shop, 'node_modules'));
+}
+
 /**
  * The folder that opens at the start: `distributed-lab` in the person's home, or in the cache where that name is taken.
- * What is in it is theirs: where our README is gone it is added, and none is ever changed.
+ * Missing sample files are added; existing files are never changed.
  */
 export function sampleWorkspace(
   home: string = homedir(),
@@ -39,6 +68,7 @@ export function sampleWorkspace(
   const free = !existsSync(wanted) || readdirSync(wanted).length === 0 || isOurs(wanted);
   const folder = free ? wanted : join(cache, 'workspace');
   mkdirSync(folder, { recursive: true });
+  addSampleProgram(folder);
   if (existsSync(join(folder, 'README.md'))) return folder;
   for (const [name, text] of Object.entries(readmes(first))) {
     if (!existsSync(join(folder, name))) writeFileSync(join(folder, name), text);

@@ -17,17 +17,17 @@ describe('the sample workspace', () => {
   it('is made in the home folder, with a page in both languages', () => {
     const folder = sampleWorkspace(home, cache, 'en');
     assert.equal(folder, join(home, 'distributed-lab'));
-    assert.deepEqual(readdirSync(folder).sort(), ['README.md', 'README.zh-cn.md']);
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.md', 'README.zh-cn.md', 'shop']);
   });
 
   it('opens with a page in Chinese where that is the language', () => {
     const folder = sampleWorkspace(home, cache, 'zh-cn');
-    assert.deepEqual(readdirSync(folder).sort(), ['README.en.md', 'README.md']);
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'shop']);
     const [first, other] = ['README.md', 'README.en.md'].map((name) => readFileSync(join(folder, name), 'utf8'));
     assert.match(first ?? '', /\(README\.en\.md\).*开始实验/s);
     assert.match(other ?? '', /\(README\.md\).*Start a Lab/s);
     assert.equal(sampleWorkspace(home, cache, 'en'), folder);
-    assert.deepEqual(readdirSync(folder).sort(), ['README.en.md', 'README.md']);
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'shop']);
   });
 
   it('is never changed: what the person wrote stays', () => {
@@ -41,12 +41,24 @@ describe('the sample workspace', () => {
     assert.equal(readFileSync(join(folder, 'mine.ts'), 'utf8'), 'export {};\n');
   });
 
+  it('adds the sample program to an older workspace and keeps edited files', () => {
+    const folder = sampleWorkspace(home, cache, 'en');
+    const [program, launch] = [join(folder, 'shop', 'shop.mjs'), join(folder, '.vscode', 'launch.json')];
+    rmSync(join(folder, 'shop'), { recursive: true });
+    writeFileSync(launch, '{}');
+    sampleWorkspace(home, cache, 'en');
+    assert.deepEqual(readdirSync(join(folder, 'shop')).sort(), ['node_modules', 'shop.mjs']);
+    writeFileSync(program, '// mine');
+    sampleWorkspace(home, cache, 'en');
+    assert.deepEqual([readFileSync(program, 'utf8'), readFileSync(launch, 'utf8')], ['// mine', '{}']);
+  });
+
   it('leaves a folder of the same name that is another thing alone', () => {
     const other = join(home, 'distributed-lab');
     mkdirSync(other);
     writeFileSync(join(other, 'thesis.txt'), 'about locks');
     assert.equal(sampleWorkspace(home, cache, 'en'), join(cache, 'workspace'));
     assert.deepEqual(readdirSync(other), ['thesis.txt']);
-    assert.deepEqual(readdirSync(join(cache, 'workspace')).sort(), ['README.md', 'README.zh-cn.md']);
+    assert.deepEqual(readdirSync(join(cache, 'workspace')).sort(), ['.vscode', 'README.md', 'README.zh-cn.md', 'shop']);
   });
 });

@@ -1,0 +1,86 @@
+// Two worker processes sell the same product. A Redis lock keeps them from overwriting each other's stock update.
+// 两个工作进程销售同一件商品，用 Redis 锁防止库存更新互相覆盖。
+//
+// Run "Distributed Lab: Start Services", then in the sandbox terminal / 启动服务后，在沙箱终端中运行：
+//   node shop/shop.mjs
+//   node shop/shop.mjs --unlock-early
+import { fork } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import Redis from 'ioredis';
+import pg from 'pg';
+
+const { values: options } = parseArgs({
+  options: {
+    'unlock-early': { type: 'boolean', default: false },
+    orders: { type: 'string', default: '4' },
+    'step-ms': { type: 'string', default: '1500' },
+    worker: { type: 'string' },
+  },
+});
+const orders = Number(options.orders);
+const stepMs = Number(options['step-ms']);
+const lockKey = 'lock:stock:book';
+
+async function lock(redis) {
+  const token = randomUUID();
+  while (!(await redis.set(lockKey, token, 'PX', 30_000, 'NX'))) await sleep(100);
+  return token;
+}
+
+async function unlock(redis, token) {
+  const deleteIfOwner = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";
+  await redis.eval(deleteIfOwner, 1, lockKey, token);
+}
+
+async function sellOne(redis, db) {
+  const token = await lock(redis);
+  await db.query('BEGIN');
+  const { rows } = await db.query("SELECT quantity FROM sample_stock WHERE product = 'book'");
+  const left = rows[0].quantity - 1;
+  await sleep(stepMs);
+  await db.query("UPDATE sample_stock SET quantity = $1 WHERE product = 'book'", [left]);
+
+  // The bug: the other worker gets the lock and reads the old quantity.
+  // 错误写法：另一个进程拿到锁后，读到的仍是旧库存。
+  if (options['unlock-early']) await unlock(redis, token);
+
+  await sleep(stepMs);
+  await db.query('COMMIT');
+  if (!options['unlock-early']) await unlock(redis, token);
+  return left;
+}
+
+async function runWorker(db) {
+  const redis = new Redis(process.env.REDIS_URL);
+  for (let order = 0; order < orders; order++) {
+    console.log(`${options.worker}: stock / 库存 = ${await sellOne(redis, db)}`);
+    await sleep(stepMs / 2);
+  }
+  await redis.quit();
+}
+
+async function runShop(db) {
+  await db.query('CREATE TABLE IF NOT EXISTS sample_stock (product text PRIMARY KEY, quantity integer NOT NULL)');
+  await db.query("INSERT INTO sample_stock VALUES ('book', 100) ON CONFLICT (product) DO UPDATE SET quantity = 100");
+  const workers = ['A', 'B'].map((name) => fork(process.argv[1], [...process.argv.slice(2), '--worker', name]));
+  const exits = await Promise.all(workers.map((worker) => once(worker, 'exit')));
+  if (exits.some(([code]) => code !== 0)) process.exit(1);
+  const { rows } = await db.query("SELECT quantity FROM sample_stock WHERE product = 'book'");
+  console.log(`stock / 库存 = ${rows[0].quantity}, expected / 预期 = ${100 - workers.length * orders}`);
+}
+
+// Outside the sandbox, DATABASE_URL could point to a real database.
+// 在沙箱之外，DATABASE_URL 可能指向真实的数据库。
+if (!process.env.DISTRIBUTED_LAB_SOURCE_LINES || !process.env.REDIS_URL || !process.env.DATABASE_URL) {
+  console.error('Run "Distributed Lab: Start Services", then start this program in the sandbox terminal.');
+  console.error('请先运行“Distributed Lab: 启动服务”，再在沙箱终端中运行本程序。');
+  process.exit(1);
+}
+
+const db = new pg.Client({ connectionString: process.env.DATABASE_URL });
+await db.connect();
+await (options.worker ? runWorker(db) : runShop(db));
+await db.end();

@@ -10,8 +10,8 @@ const maxFrames = 40;
 
 /** Stack captures are limited for each category, so that a flood of cache reads leaves the lines of locks intact. */
 const budgets = {
-  lock: budget(1000, 2000),
-  sql: budget(1000, 2000),
+  lock: budget(500, 2000),
+  sql: budget(500, 2000),
   other: budget(200, 1000),
 };
 

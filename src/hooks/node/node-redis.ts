@@ -6,16 +6,24 @@ import { type Chunk, expectCommand } from './sockets.ts';
 
 const origins = new WeakMap<object, Origin>();
 
+/** The program may send one array from several lines, so each call gets a copy. */
+function withOrigin(command: unknown): unknown {
+  if (!Array.isArray(command)) return command;
+  const origin = redisOrigin(String(command[0]), command.slice(1));
+  if (!origin) return command;
+  const copy = Object.assign([], command);
+  origins.set(copy, origin);
+  return copy;
+}
+
 function hookQueue({ default: { prototype } }: { default: Class }): void {
   beforeMethod(prototype, 'addCommand', (_queue, args) => {
-    const [command] = args;
-    if (!Array.isArray(command)) return;
-    const origin = redisOrigin(String(command[0]), command.slice(1));
-    if (!origin) return;
-    // The program may send one array from several lines, so each call gets a copy.
-    const copy = Object.assign([], command);
-    origins.set(copy, origin);
-    args[0] = copy;
+    args[0] = withOrigin(args[0]);
+  });
+  beforeMethod(prototype, 'addBatch', (_queue, args) => {
+    args[0] = (args[0] as { args?: unknown }[]).map((entry) =>
+      entry.args ? { ...entry, args: withOrigin(entry.args) } : entry,
+    );
   });
 }
 

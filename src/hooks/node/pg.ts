@@ -2,7 +2,7 @@
 import type { Origin } from '../channel.ts';
 import { captureOrigin } from './capture.ts';
 import { beforeMethod, type Class, type Method, type ModuleHook, safely, wrapMethod } from './patch.ts';
-import { describingWrites } from './sockets.ts';
+import { type Chunk, describingWrites } from './sockets.ts';
 import { boundToTask } from './tasks.ts';
 
 interface Client {
@@ -24,6 +24,15 @@ function sqlOf(query: unknown): unknown {
   return typeof query === 'string' ? query : safely(() => (query as { text?: unknown }).text);
 }
 
+/** A lone Parse, Bind, Describe or Sync message needs no record: the proxy locates a statement by its Query or Execute. */
+function isAuxiliary(chunk: Chunk): boolean {
+  return (
+    typeof chunk !== 'string' &&
+    'PBDS'.includes(chunk.toString('latin1', 0, 1)) &&
+    chunk.readInt32BE(1) + 1 === chunk.length
+  );
+}
+
 /** Wraps the instance, because cursors and COPY streams have their own `submit`. */
 function trackQuery(query: object, origin: Origin | undefined): void {
   const wrapped = queryOrigins.has(query);
@@ -33,7 +42,9 @@ function trackQuery(query: object, origin: Origin | undefined): void {
     const stream = (args[0] as { stream?: unknown } | undefined)?.stream;
     return describingWrites(
       (socket, chunk) =>
-        socket === stream ? [{ bytes: Buffer.byteLength(chunk), origin: queryOrigins.get(query) }] : undefined,
+        socket === stream && !isAuxiliary(chunk)
+          ? [{ bytes: Buffer.byteLength(chunk), origin: queryOrigins.get(query) }]
+          : undefined,
       () => submit.apply(self, args),
     );
   });
@@ -84,12 +95,12 @@ function hookPool({ prototype }: Class): void {
   });
 }
 
-/** The BEGIN and COMMIT that Knex sends by itself point at the call of `transaction()`. */
+/** A COMMIT or ROLLBACK that Knex sends by itself has the origin of its BEGIN: the call of `transaction()`. */
 function hookKnexTransaction({ prototype }: Class): void {
   const starts = new WeakMap<object, Origin | undefined>();
-  beforeMethod<object>(prototype, '_evaluateContainer', (transaction) => starts.set(transaction, captureOrigin('sql')));
   beforeMethod<object>(prototype, 'query', (transaction, [client, sql]) => {
     const origin = captureOrigin('sql');
+    if (!starts.has(transaction)) starts.set(transaction, origin);
     delegated.set(client as object, { sql, origin: origin?.file ? origin : starts.get(transaction) });
   });
 }

@@ -1,0 +1,93 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import fc from 'fast-check';
+import { channelVariable, maxRecordBytes, segmentBytes } from '../../../src/hooks/channel.ts';
+import { budget } from '../../../src/hooks/node/budget.ts';
+import { OriginWriter } from '../../../src/hooks/node/origin-writer.ts';
+import { OriginReader } from '../../../src/inspector/origins/origin-reader.ts';
+import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
+
+describe('source line channel', () => {
+  const line = { file: '/应用/shop.mjs', line: 7 };
+  const header = '{"version":1,"pid":5}\n';
+  const record = (changes: object = {}): string => `${JSON.stringify({ from: 0, to: 9, ...line, ...changes })}\n`;
+  let folder: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'origin channel '));
+  });
+  afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+  function firstOrigin(content: string): unknown {
+    writeFileSync(join(folder, '1.0'), content);
+    const reader = new OriginReader(folder, 1, 5);
+    const origin = reader.originAt(0);
+    reader.close();
+    return origin;
+  }
+
+  it('joins exactly, whichever commands the hook and the proxy leave out', () => {
+    const commands = fc.array(fc.record({ recorded: fc.boolean(), reported: fc.boolean() }));
+    const property = fc.property(commands, (all) => {
+      const [writer, reader] = [new OriginWriter(folder, 1), new OriginReader(folder, 1, process.pid)];
+      const lines = all.map(({ recorded }, i) => (recorded ? { ...line, line: i + 1 } : undefined));
+      for (const [i, origin] of lines.entries()) if (origin) writer.write(i * 10, i * 10 + 10, origin);
+      writer.close();
+      for (const [i, { reported }] of all.entries())
+        if (reported) assert.deepEqual(reader.originAt(i * 10)?.line, lines[i]);
+      reader.close();
+    });
+    fc.assert(property, { seed: 1 });
+  });
+
+  it('stops writing while nobody reads, then continues in new segments and leaves no files', () => {
+    const [writer, reader] = [new OriginWriter(folder, 1), new OriginReader(folder, 1, process.pid)];
+    const long = { file: `/${'x'.repeat(2000)}`, line: 1 };
+    for (let i = 0; i < 1000; i++) writer.write(i, i + 1, long);
+    assert.deepEqual(readdirSync(folder), ['1.0']);
+    assert.ok(statSync(join(folder, '1.0')).size < segmentBytes + maxRecordBytes);
+    assert.equal(reader.originAt(999), undefined);
+    for (let i = 1000; i < 2000; i++) {
+      writer.write(i, i + 1, long);
+      assert.deepEqual(reader.originAt(i), { line: long });
+    }
+    writer.close();
+    reader.close();
+    assert.deepEqual(readdirSync(folder), []);
+  });
+
+  it('rejects invalid records, other versions and files of other processes', () => {
+    assert.deepEqual(firstOrigin(header + record()), { line });
+    const files = ['relative.js', '/a\u001b[2J', `/${'x'.repeat(maxRecordBytes)}`].map((file) => ({ file }));
+    for (const changes of [...files, { line: 0 }, { task: '<b>' }, { from: -1 }]) {
+      assert.equal(firstOrigin(header + record(changes)), undefined);
+    }
+    for (const digit of ['1', '5']) assert.equal(firstOrigin(header.replace(digit, '2') + record()), undefined);
+    const garbage = fc.oneof(fc.json(), fc.string({ unit: 'binary' }));
+    fc.assert(
+      fc.property(garbage, (text) => firstOrigin(`${header}${text}\n`) === undefined),
+      { seed: 1 },
+    );
+  });
+
+  it('refuses stack captures beyond the burst', () => {
+    const allowed = budget(0, 2);
+    assert.deepEqual([allowed(), allowed(), allowed()], [true, true, false]);
+  });
+
+  it('is private, keeps NODE_OPTIONS, and leaves a working environment after it closes', async () => {
+    const lines = await SourceLines.open({ cache: folder });
+    await lines.listen('redis', 1234);
+    const env = lines.environment({ NODE_OPTIONS: '--stack-trace-limit=33' });
+    await lines.close();
+    assert.deepEqual((await SourceLines.open({ cache: folder })).environment(env), env);
+    const channel = env[channelVariable] ?? '';
+    assert.equal(statSync(channel).mode & 0o077, 0);
+    assert.deepEqual(readdirSync(channel), ['node-preload-1.cjs']);
+    const output = await promisify(execFile)(process.execPath, ['-p', 'require("pg"), Error.stackTraceLimit'], { env });
+    assert.deepEqual({ ...output }, { stdout: '33\n', stderr: '' });
+  });
+});

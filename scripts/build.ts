@@ -9,6 +9,7 @@ import { basename, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import type { BuildOptions, BuildResult, Metafile, Plugin } from 'esbuild';
 import * as esbuild from 'esbuild';
+import { preloadBundle } from '../src/hooks/node/bundle.ts';
 import { writeLibrary } from './library.ts';
 import { fingerprint } from './setup/fingerprint.ts';
 import { root } from './setup/places.ts';
@@ -163,6 +164,7 @@ const programs: BuildOptions = {
   ...oldestNode,
   entryPoints: {
     'lab-process': 'src/lab-process/main.ts',
+    'inspector-process': 'src/inspector-process/main.ts',
     dlab: 'src/cli/main.ts',
     'client-watchdog': 'src/clients/watchdog.ts',
     'client-typescript': 'src/clients/typescript-hooks.ts',
@@ -204,9 +206,22 @@ const client: BuildOptions = {
   define: { 'import.meta.dirname': '__dirname', 'import.meta.filename': '__filename', 'import.meta.url': '__filename' },
 };
 
+/** The driver hooks that run inside users' Node programs. */
+const nodePreload: BuildOptions = {
+  ...common,
+  ...preloadBundle,
+  entryPoints: ['src/hooks/node/preload.ts'],
+  outfile: 'dist/node-preload.cjs',
+};
+
 const webview: BuildOptions = {
   ...common,
-  entryPoints: { panel: 'webview/main.ts', shared: 'webview/shared/main.ts' },
+  entryPoints: {
+    panel: 'webview/main.ts',
+    shared: 'webview/shared/main.ts',
+    inspector: 'webview/inspector/main.ts',
+    'inspector-shared': 'webview/inspector/shared-main.ts',
+  },
   outdir: 'dist/webview',
   format: 'iife',
   platform: 'browser',
@@ -249,7 +264,9 @@ async function removeStale(results: readonly BuildResult[]): Promise<void> {
 
 async function buildOnce(): Promise<void> {
   await mkdir(dist, { recursive: true });
-  const bundles = Promise.all([extension, programs, client, webview].map((options) => esbuild.build(options)));
+  const bundles = Promise.all(
+    [extension, programs, client, nodePreload, webview].map((options) => esbuild.build(options)),
+  );
   const others = [copySources(), writeCatalogue(), writeTypes(join(dist, 'types')), writeLibrary()];
   await Promise.all([bundles, ...others]);
   await removeStale(await bundles);
@@ -270,7 +287,7 @@ async function keepBuilding(): Promise<void> {
       });
     },
   };
-  for (const options of [extension, programs, client, webview]) {
+  for (const options of [extension, programs, client, nodePreload, webview]) {
     const context = await esbuild.context({ ...options, plugins: [...(options.plugins ?? []), announce] });
     await context.watch();
   }

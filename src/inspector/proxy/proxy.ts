@@ -36,6 +36,18 @@ interface Route {
 /** A session outlives its connection, so passwords are kept for this many of the most recent sessions. */
 const maxSessions = 10_000;
 
+const readBuffer = Buffer.allocUnsafe(64 * 1024);
+
+/** Copying each reply out of one shared buffer is cheaper than Node's default of a native allocation per read. */
+function connectToServer({ host, port }: Address): Socket {
+  const callback = (length: number): boolean => {
+    socket.emit('data', Buffer.from(readBuffer.subarray(0, length)));
+    return true;
+  };
+  const socket = connect({ host, port, noDelay: true, allowHalfOpen: true, onread: { buffer: readBuffer, callback } });
+  return socket;
+}
+
 export class SandboxProxy {
   readonly port: number;
   readonly #options: ProxyOptions;
@@ -90,8 +102,7 @@ export class SandboxProxy {
       return { id: 'unknown' };
     });
     if (client.destroyed) return;
-    const { host, port } = options.target();
-    const server = connect({ host, port, noDelay: true, allowHalfOpen: true });
+    const server = connectToServer(options.target());
     this.#track(server);
     const { link, budget } = this.#joinRoute(identity.id, [client, server]);
     const reporter = new Reporter({

@@ -47,6 +47,16 @@ const protocols: Record<string, Protocol> = {
       };
     },
   },
+  'RESP scalars': {
+    Decoder: RedisDecoder,
+    handshake: ['PING\r\n', '+PONG\r\n'],
+    exchange: (text, index) => ({
+      request: resp(['GET', text]),
+      response: [resp([text]).slice(4), '$-1\r\n', ':-7\r\n'][index % 3] ?? '',
+      args: [text],
+      value: [text, null, -7][index % 3],
+    }),
+  },
   'inline commands of a RESP2 subscriber': {
     Decoder: RedisDecoder,
     handshake: ['SUBSCRIBE a\r\n', '*3\r\n+subscribe\r\n+a\r\n:1\r\n'],

@@ -1,7 +1,7 @@
 /** Matches what a Redis server sends to the requests that wait for replies. */
 import { PendingQueue } from '../../../clients/programs/pending-queue.ts';
 import { subscriptionCommands } from './commands.ts';
-import { pushType, Refusal, RespParser } from './resp.ts';
+import { pushType, Refusal, RespParser, skipScalar } from './resp.ts';
 
 interface Expected {
   readonly name: string;
@@ -49,6 +49,14 @@ export class ReplyReader {
     for (let at = 0; at < chunk.length; ) {
       if (!parser.isInMessage) {
         const oldest = this.#pending.first;
+        if (oldest && 'count' in oldest && !this.#isMonitor) {
+          const end = skipScalar(chunk, at);
+          if (end >= 0) {
+            if (--oldest.count === 0) this.#pending.shift();
+            at = end;
+            continue;
+          }
+        }
         this.#oldest = oldest;
         parser.begin(oldest !== undefined && (!('count' in oldest) || this.#isResp2Subscriber || this.#isMonitor));
       }

@@ -3,7 +3,8 @@ import { tlsHandshake } from '../../../clients/programs/decoder.ts';
 import { type CommandTraits, traitsAt, traitsOf } from './commands.ts';
 import { maxString, RespParser } from './resp.ts';
 
-const [LF, ASTERISK] = [10, 42];
+const [LF, CR, DOLLAR, ASTERISK, ZERO] = [10, 13, 36, 42, 48];
+const maxOffsetWords = 32;
 const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
 function unquote(_: string, double: string | undefined, single = ''): string {
@@ -32,7 +33,9 @@ export class RequestReader {
   readonly #parser = new RespParser();
   readonly #onRequest: () => void;
   #chunk: Buffer = Buffer.alloc(0);
-  /** Set when the words cannot be read from the parser's offsets. */
+  /** The start and end of each word in the chunk. */
+  readonly #offsets = new Int32Array(2 * maxOffsetWords);
+  /** Set instead of the offsets when the fast path does not apply. */
   #words: string[] | undefined;
   #inline = '';
 
@@ -46,7 +49,7 @@ export class RequestReader {
     this.#chunk = chunk;
     for (let at = 0; at < chunk.length; ) {
       if (this.#parser.isInMessage) at = this.#readWords(at);
-      else if (this.#inline === '' && chunk[at] === ASTERISK) at = this.#readOffsets(at);
+      else if (this.#inline === '' && chunk[at] === ASTERISK) at = this.#readArray(at);
       else at = this.#readInline(at);
       if (at < 0) return;
       this.offset = base + at - 1;
@@ -56,33 +59,57 @@ export class RequestReader {
   }
 
   traits(): CommandTraits {
-    const { offsets } = this.#parser;
+    const offsets = this.#offsets;
     return this.#words ? traitsOf(this.word(0)) : traitsAt(this.#chunk, offsets[0] as number, offsets[1] as number);
   }
 
   word(index: number): string {
     if (index >= this.length) return '';
     if (this.#words) return this.#words[index] ?? '';
-    const { offsets } = this.#parser;
-    const start = offsets[2 * index] as number;
-    return this.#chunk.toString('utf8', start, Math.min(offsets[2 * index + 1] as number, start + maxString));
+    return this.#chunk.toString(undefined, this.#offsets[2 * index], this.#offsets[2 * index + 1]);
   }
 
   args(): string[] {
-    return this.#words?.slice(1) ?? Array.from({ length: this.length - 1 }, (_, index) => this.word(index + 1));
+    if (this.#words) return this.#words.slice(1);
+    const args: string[] = [];
+    for (let index = 1; index < this.length; index++) args.push(this.word(index));
+    return args;
   }
 
-  #readOffsets(start: number): number {
-    const parser = this.#parser;
-    parser.begin(false);
-    const end = parser.read(this.#chunk, start);
-    if (end < 0 || 2 * parser.strings > parser.offsets.length) {
-      parser.begin(true);
-      return this.#readWords(start);
-    }
+  #readArray(start: number): number {
     this.#words = undefined;
-    this.length = parser.strings;
-    return end;
+    const end = this.#readOffsets(this.#chunk, start);
+    if (end >= 0) return end;
+    this.#parser.begin(true);
+    return this.#readWords(start);
+  }
+
+  /** The fast path, which allocates nothing. Returns -1 unless a short, well-formed request ends in this chunk. */
+  #readOffsets(bytes: Buffer, start: number): number {
+    const size = bytes.length;
+    const offsets = this.#offsets;
+    let at = start;
+    let count = 0;
+    // Index -1 is the array's own header.
+    for (let index = -1; index < count; index++) {
+      if (at >= size || (index >= 0 && bytes[at] !== DOLLAR)) return -1;
+      let length = 0;
+      for (at++; at < size && bytes[at] !== CR; at++) {
+        const digit = (bytes[at] as number) - ZERO;
+        if (digit < 0 || digit > 9) return -1;
+        length = length * 10 + digit;
+      }
+      at += 2;
+      if (length > (index < 0 ? maxOffsetWords : maxString)) return -1;
+      if (index < 0) count = length;
+      else {
+        offsets[2 * index] = at;
+        offsets[2 * index + 1] = at + length;
+        at += length + 2;
+      }
+    }
+    this.length = count;
+    return at <= size ? at : -1;
   }
 
   #readWords(start: number): number {

@@ -92,8 +92,6 @@ export class RespParser {
   type = 0;
   /** The number of bulk strings read so far. */
   strings = 0;
-  /** The start and end offsets of the first bulk strings. Valid only if the message lies in one chunk. */
-  readonly offsets = new Int32Array(64);
   #builder: ValueBuilder | undefined;
   #missingElements = 0;
   #hasType = false;
@@ -166,7 +164,7 @@ export class RespParser {
       const byte = bytes[at++] as number;
       if (byte >= ZERO && byte <= ZERO + 9) length = length * 10 + byte - ZERO;
       else if (byte === LF) {
-        this.#beginContent(length, at);
+        this.#beginContent(length);
         return at;
       } else if (byte === MINUS) this.#isNull = true;
       else if (byte !== CR) throw new Error('A RESP length is not an integer.');
@@ -175,16 +173,12 @@ export class RespParser {
     return size;
   }
 
-  #beginContent(length: number, at: number): void {
+  #beginContent(length: number): void {
     const layout = layouts[this.#element];
     if (this.#isNull) this.#builder?.add(null);
     else if (layout === BULK) {
       this.#missingBytes = length + 2;
-      const slot = 2 * this.strings++;
-      if (slot < this.offsets.length) {
-        this.offsets[slot] = at;
-        this.offsets[slot + 1] = at + length;
-      }
+      this.strings++;
       return;
     } else {
       const count = layout === LIST ? length : 2 * length;
@@ -207,6 +201,24 @@ export class RespParser {
     this.#builder?.endText(this.#element);
     this.#element = 0;
   }
+}
+
+/**
+ * A fast path for replies whose value is not needed.
+ * @returns the offset after the message at `from`, or -1 unless it is a scalar that ends in this chunk
+ */
+export function skipScalar(bytes: Buffer, from: number): number {
+  const size = bytes.length;
+  const layout = layouts[bytes[from] as number];
+  if (layout !== LINE && layout !== BULK) return -1;
+  let at = from + 1;
+  let length = 0;
+  if (layout === LINE || bytes[at] === MINUS) while (at < size && bytes[at] !== CR) at++;
+  else {
+    for (; at < size && bytes[at] !== CR; at++) length = length * 10 + ((bytes[at] as number) & 15);
+    length += 2;
+  }
+  return at + 2 + length <= size ? at + 2 + length : -1;
 }
 
 export const pushType = '>'.charCodeAt(0);

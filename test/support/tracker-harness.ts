@@ -38,7 +38,7 @@ export class TrackerHarness {
     });
   }
 
-  /** 'a' and 'a/2' are two connections of the client 'a'. */
+  /** 'a' and 'a/2' are two connections of the client 'a'. ZooKeeper clients and those named 'unknown…' have no process. */
   connection(name: string): Connection {
     const known = this.#connections.get(name);
     if (known) return known;
@@ -47,7 +47,7 @@ export class TrackerHarness {
     const connection = {
       server: kind,
       kind,
-      client: { id },
+      client: { id, pid: kind === 'redis' && !id.startsWith('unknown') ? process.pid : undefined },
       clientPort: 1,
       ...(kind === 'zookeeper' && { session: `0x${id}` }),
     };

@@ -1,6 +1,6 @@
 /** Clients, time units and limits that the Redis and ZooKeeper trackers share. */
 import type { Waiter } from '../../protocol/inspector/records.ts';
-import type { Command, Connection } from '../traffic.ts';
+import type { Command, Connection, TrafficSink } from '../traffic.ts';
 
 export const millisecond = 1e6;
 export const second = 1e9;
@@ -8,6 +8,7 @@ export const second = 1e9;
 /** Limits per server. A lock beyond the limit replaces those that have been unchanged for longest. */
 export const lockLimits = { locks: 2000, partiesPerLock: 200, nameLength: 1024 } as const;
 
+export type GapReason = Parameters<TrafficSink['gap']>[1];
 export type Actor = Pick<Waiter, 'client' | 'task' | 'session' | 'line'>;
 
 export function actorOf({ connection, origin }: Command): Actor {
@@ -17,6 +18,7 @@ export function actorOf({ connection, origin }: Command): Actor {
 /** Knows which clients are connected, and for which period all their traffic was reported. */
 export class Coverage {
   readonly #connections = new Map<string | undefined, Set<Connection>>();
+  #reducedUntil = Number.NEGATIVE_INFINITY;
   #incompleteUntil = Number.NEGATIVE_INFINITY;
 
   opened(connection: Connection): void {
@@ -35,8 +37,14 @@ export class Coverage {
   }
 
   /** The proxy repeats a gap every second, so one report also covers the second that follows. */
-  gap(now: number): void {
-    this.#incompleteUntil = now + 1.5 * second;
+  gap(reason: GapReason, now: number): void {
+    this.#reducedUntil = now + 1.5 * second;
+    if (reason !== 'detail') this.#incompleteUntil = this.#reducedUntil;
+  }
+
+  /** With reduced detail the proxy skips reads, and an EXPIRE that is pipelined behind the first SETNX of a key. */
+  hasAllDetailSince(time: number): boolean {
+    return time > this.#reducedUntil;
   }
 
   isCompleteSince(time: number): boolean {

@@ -51,6 +51,7 @@ export function applyEffect(lock: RedisLock, effect: Effect, call: Call): void {
     case 'delete':
       return deleteUnchecked(lock, call);
     case 'increment':
+      lock.isCounter = !hasLockWord(lock.name);
       lock.looksLikeLock = false;
       for (const hold of lock.holds) lock.remove(hold, 'seen', call.time);
   }
@@ -126,7 +127,7 @@ function renew(lock: RedisLock, { token, ttlMs }: Pick<EffectOf<'renew'>, 'token
 function releaseByOwner(lock: RedisLock, hold: Hold, { actor, connection, time }: Call): void {
   const hadNoExpiry =
     lock.holds.includes(hold) && lock.withoutExpirySince !== undefined && hold.owner.kind !== 'semaphore';
-  if (hadNoExpiry && !hold.reportedNoExpiry && lock.isCertain(hold))
+  if (hadNoExpiry && !hold.reportedNoExpiry && lock.isCertain(hold) && lock.coverage.hasAllDetailSince(hold.since))
     lock.warn(lockWithoutExpiry(lock, holderOf(hold), 'released', time));
   lock.releasedBy = actor.client;
   lock.pooled ||= hold.connection !== connection;
@@ -134,7 +135,9 @@ function releaseByOwner(lock: RedisLock, hold: Hold, { actor, connection, time }
 }
 
 /** The hold that a successful release ended, if the next acquisition was seen before the reply to that release. */
-function overtaken(lock: RedisLock, { actor, sent }: Call, token?: string): Hold | undefined {
+function overtaken(lock: RedisLock, { actor, connection, sent }: Call, token?: string): Hold | undefined {
+  // Replies on one connection are always in order.
+  if (lock.holds.some((hold) => hold.connection === connection)) return undefined;
   return lock.unreleased.find(
     (hold) =>
       (hold.endedAt ?? 0) >= sent &&
@@ -196,10 +199,13 @@ function isNonOwner(lock: RedisLock, hold: Hold, lost: Hold | undefined, { actor
     (other) => other.actor.client === actor.client && other.actor.task === actor.task,
   );
   if (hold.actor.client !== actor.client) {
+    // Connections whose process is unknown may belong to one pool.
+    if (connection.client.pid === undefined || (hold.connection && hold.connection.client.pid === undefined))
+      return lost?.loss !== undefined;
     if (lost || refusals.length > 0) return true;
     // A shell script runs each command in a new process, and a worker may be handed a token that it verifies.
     const isNextCommand = !lock.coverage.isConnected(hold.actor.client) && programOf(hold.actor) === programOf(actor);
-    return !isNextCommand && hold.readBy !== actor.client;
+    return !isNextCommand && hold.readBy !== actor.client && lock.coverage.hasAllDetailSince(hold.since);
   }
   if (areDifferentTasks(hold.actor, actor)) return lost?.actor.task === actor.task || refusals.length > 0;
   if (actor.task !== undefined && actor.task === hold.actor.task) return false;

@@ -23,6 +23,8 @@ function senderOf(lock: RedisLock, token: string): Actor {
 
 /** @param isInitial the key was found by the first samples of an attached server */
 export function applySample(lock: RedisLock, content: Content, { from, to }: SampleTime, isInitial: boolean): void {
+  // The sampler leaves out the fields of a large key.
+  if (/^(hash|zset)$/.test(content.type) && !content.fields && lock.holds.length > 0) return;
   const owners = ownersOf(content);
   let cause: ChangeCause | undefined;
   for (const hold of lock.holds) if (!owners.some(({ token }) => token === hold.owner.token)) lock.lose(hold, to);

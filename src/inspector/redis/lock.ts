@@ -1,5 +1,5 @@
 /** The tracked state of one Redis key that is, or may be, a lock. */
-import { type Holder, type LockRecord, recordId } from '../../protocol/inspector/records.ts';
+import { type Holder, type LockRecord, recordId, type Waiter } from '../../protocol/inspector/records.ts';
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import { overrideFor } from '../key-patterns.ts';
 import { type Actor, type Coverage, lockLimits, millisecond } from '../locks/actors.ts';
@@ -48,6 +48,8 @@ export class RedisLock {
   readonly name: string;
   readonly coverage: Coverage;
   readonly contenders = new Contenders();
+  /** In attach mode, one waiter for each subscriber to the unlock channel. */
+  subscribers: readonly Waiter[] = [];
   holds: Hold[] = [];
   /** Holds that ended without a release by their owner, newest first. A late release is matched with these. */
   unreleased: Hold[] = [];
@@ -57,6 +59,8 @@ export class RedisLock {
   renewals = 0;
   /** The guess, which the user's patterns override. */
   looksLikeLock = false;
+  /** A rate limiter creates its counter with NX again in every window. */
+  isCounter = false;
   /** The time of the last change that traffic showed. Older samples are ignored. */
   changedAt = Number.NEGATIVE_INFINITY;
   usedAt = 0;
@@ -85,7 +89,7 @@ export class RedisLock {
 
   get isLock(): boolean {
     const override = overrideFor(this.#context.patterns(), this.name);
-    return override ? override === 'declared' : this.looksLikeLock;
+    return override ? override === 'declared' : this.looksLikeLock && !this.isCounter;
   }
 
   get isPublished(): boolean {
@@ -120,6 +124,14 @@ export class RedisLock {
       ttlMs === null
         ? undefined
         : { from: time, earliest: sent + (ttlMs - 2) * millisecond, until: time + ttlMs * millisecond };
+  }
+
+  /** Returns whether the number changed. */
+  countSubscribers(count: number, time: number): boolean {
+    const length = Math.min(count, lockLimits.partiesPerLock);
+    if (length === this.subscribers.length) return false;
+    this.subscribers = Array.from({ length }, (_, at) => this.subscribers[at] ?? { since: time, inferred: true });
+    return true;
   }
 
   add(hold: Hold): void {
@@ -165,7 +177,7 @@ export class RedisLock {
   }
 
   publish(cause: ChangeCause, time: number): void {
-    const waiters = this.contenders.waiters(time);
+    const waiters = [...this.contenders.waiters(time), ...(this.holds.length > 0 ? this.subscribers : [])];
     if (!this.isLock || this.holds.length + waiters.length === 0) return this.withdraw(cause, time);
     const { id, server, name, database, lease, renewals } = this;
     this.#published = true;

@@ -19,7 +19,8 @@ interface Script {
 
 function parse(source: string): Chunk | null {
   try {
-    return luaparse.parse(source, { comments: false, luaVersion: '5.1' });
+    // Redis runs Lua 5.1, but luaparse rejects `break;` in that mode.
+    return luaparse.parse(source, { comments: false, luaVersion: '5.2' });
   } catch {
     return null;
   }

@@ -3,26 +3,20 @@ import type { KeyPatterns } from '../../protocol/inspector/controls.ts';
 import type { LockRecord } from '../../protocol/inspector/records.ts';
 import type { Sample, SampleScope } from '../../servers/sample.ts';
 import { hasLockWord, overrideFor } from '../key-patterns.ts';
-import { actorOf, Coverage, lockLimits, second } from '../locks/actors.ts';
-import { BoundedMap } from '../locks/bounded-map.ts';
+import { actorOf, Coverage, type GapReason, lockLimits, second } from '../locks/actors.ts';
 import type { SampleTime, Tracker, TrackerContext } from '../tracker.ts';
 import type { Command, Connection, Reply } from '../traffic.ts';
 import { applyEffect, park } from './apply-effect.ts';
 import { applySample } from './apply-sample.ts';
+import { argsOf, databaseOf, isNx, nameOf, scriptCalls } from './command-fields.ts';
 import { isLockContent, isRedissonField, judgeName } from './content.ts';
 import { type Effect, translations } from './effects.ts';
 import type { RedisLock } from './lock.ts';
 import { LockTable } from './lock-table.ts';
+import { PendingCommands } from './pending-commands.ts';
 import { keysOfCall, Scripts } from './scripts.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { type Transaction, Transactions } from './transactions.ts';
-
-const argsOf = ({ args }: Command): string[] => args.map(String);
-const nameOf = ({ operation }: Command): string => operation.slice('redis.'.length);
-const databaseOf = ({ database }: Connection): number => Number(database ?? 0);
-const isNx = (arg: unknown, at: number): boolean =>
-  at > 1 && typeof arg === 'string' && arg.length === 2 && arg.toLowerCase() === 'nx';
-const scriptCalls: ReadonlySet<string> = new Set(['eval', 'evalsha', 'fcall']);
 
 /** Samples normally confirm an expiry. Without them, a lock is removed this long after the end of its lease. */
 const unconfirmedExpiry = 2 * second;
@@ -40,15 +34,14 @@ export class RedisTracker implements Tracker {
   readonly #scripts = new Scripts();
   readonly #subscriptions = new Subscriptions();
   readonly #transactions = new Transactions();
-  readonly #pending = new BoundedMap<Command, RedisLock[]>(10_000, (locks) => {
-    for (const lock of locks) lock.pending--;
-  });
+  readonly #pending: PendingCommands;
   #patterns: KeyPatterns | undefined;
   #firstSample: number | undefined;
 
   constructor(context: TrackerContext) {
     this.#context = context;
     this.#table = new LockTable(context, this.#coverage);
+    this.#pending = new PendingCommands(this.#table);
   }
 
   isLockKey(key: string): boolean {
@@ -64,15 +57,15 @@ export class RedisTracker implements Tracker {
   closed(connection: Connection): void {
     this.#coverage.closed(connection);
     this.#transactions.delete(connection);
-    this.#abandon((command) => command.connection === connection);
+    this.#pending.abandon((command) => command.connection === connection);
     this.#unsubscribe(connection, []);
   }
 
-  gap(connection: Connection, reason: 'detail' | 'overload' | 'unreadable'): void {
+  gap(connection: Connection, reason: GapReason): void {
+    this.#coverage.gap(reason, this.#context.now());
     if (reason === 'detail') return;
-    this.#coverage.gap(this.#context.now());
     this.#transactions.delete(connection);
-    this.#abandon((command) => command.connection === connection);
+    this.#pending.abandon((command) => command.connection === connection);
     this.#unsubscribe(connection, []);
   }
 
@@ -92,37 +85,7 @@ export class RedisTracker implements Tracker {
       case 'redis.eval':
         this.#scripts.load(String(command.args[0]));
     }
-    if (command.key === undefined || !this.#table.named(command.key)) return;
-    const locks = this.#locksAtRisk(command);
-    for (const lock of locks) lock.pending++;
-    if (locks.length > 0) this.#pending.set(command, locks);
-  }
-
-  /** The locks that a command may release or renew. Attempts to acquire are left out, or contention would block all samples. */
-  #locksAtRisk(command: Command): RedisLock[] {
-    const name = nameOf(command);
-    const args = argsOf(command);
-    const find = (keys: string[]): RedisLock[] =>
-      keys.flatMap((key) => this.#table.get(databaseOf(command.connection), key) ?? []);
-    if (scriptCalls.has(name))
-      return find(keysOfCall(args)).filter(({ holds }) => holds.some(({ owner }) => args.includes(owner.token)));
-    if (!translations.has(name) || name.endsWith('setnx') || (name === 'set' && args.some(isNx))) return [];
-    return find(name === 'del' || name === 'unlink' ? args : args.slice(0, 1));
-  }
-
-  #settle(command: Command): RedisLock[] | undefined {
-    const locks = this.#pending.size > 0 ? this.#pending.get(command) : undefined;
-    if (!locks) return undefined;
-    this.#pending.delete(command);
-    for (const lock of locks) lock.pending--;
-    return locks;
-  }
-
-  #abandon(hasNoReply: (command: Command) => boolean): void {
-    for (const command of this.#pending.keys()) {
-      if (!hasNoReply(command)) continue;
-      for (const hold of this.#settle(command)?.flatMap(({ holds }) => holds) ?? []) hold.uncertain = true;
-    }
+    this.#pending.add(command);
   }
 
   reply(command: Command, { value, error, time }: Reply): void {
@@ -134,11 +97,11 @@ export class RedisTracker implements Tracker {
       transaction.length++;
       return;
     }
-    this.#settle(command);
+    this.#pending.settle(command);
     if (transaction && /^redis\.(exec|discard|unwatch|reset)$/.test(operation)) {
       this.#transactions.delete(connection);
       for (const [at, queued] of transaction.queued) {
-        this.#settle(queued);
+        this.#pending.settle(queued);
         if (Array.isArray(value)) this.#executed(queued, value[at], command.time, time, transaction);
       }
     } else if (error) return;
@@ -278,12 +241,13 @@ export class RedisTracker implements Tracker {
       const wasPublished = lock.isPublished;
       lock.looksLikeLock = looksLikeLock;
       applySample(lock, entry, time, isInitial);
+      if (isAttached && lock.countSubscribers(entry.subscribers ?? 0, time.to)) lock.publish('seen', time.to);
       if (!wasPublished || !lock.isPublished) this.#table.update(lock);
     }
   }
 
   tick(now: number): void {
-    this.#abandon(({ time }) => now - time > maxPendingAge);
+    this.#pending.abandon(({ time }) => now - time > maxPendingAge);
     if (this.#patterns !== this.#context.patterns()) {
       this.#patterns = this.#context.patterns();
       for (const lock of this.#table.all()) this.#refresh(lock, now);

@@ -3,7 +3,7 @@ import type { KeyPatterns } from '../../protocol/inspector/controls.ts';
 import type { LockRecord } from '../../protocol/inspector/records.ts';
 import type { Sample, SampledZnode, SampleScope } from '../../servers/sample.ts';
 import { hasLockWord, overrideFor } from '../key-patterns.ts';
-import { actorOf, Coverage, lockLimits, second } from '../locks/actors.ts';
+import { actorOf, Coverage, type GapReason, lockLimits, second } from '../locks/actors.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import { expiredWhileHeld, type Loss, lockWithoutExpiry, releasedByNonOwner } from '../locks/findings.ts';
 import type { SampleTime, Tracker, TrackerContext } from '../tracker.ts';
@@ -55,9 +55,9 @@ export class ZooKeeperTracker implements Tracker {
     this.#coverage.closed(connection);
   }
 
-  gap(connection: Connection, reason: 'detail' | 'overload' | 'unreadable'): void {
+  gap(connection: Connection, reason: GapReason): void {
     this.#identify(connection);
-    if (reason !== 'detail') this.#coverage.gap(this.#context.now());
+    this.#coverage.gap(reason, this.#context.now());
   }
 
   #identify({ session, client }: Connection): void {

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { attach } from '../../../src/inspector/attach.ts';
+import { acquireZooKeeperLock } from '../../../src/patterns/zookeeper-lock.ts';
+import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open.ts';
 import { untilLock, untilParties, versionsOf, warningsAbout } from '../../support/lock-assertions.ts';
 import { type LockProgram, startLockProgram } from '../../support/lock-programs.ts';
 import { itInProof } from '../../support/proving.ts';
@@ -81,7 +83,11 @@ describe('Lock libraries in the sandbox', function () {
     void writer.acquire('/catalog');
     await untilParties(sandbox, '/catalog', [a, b], [writer]);
     const patterns = { lockKeys: [], ignoreKeys: [] };
-    const attached = await attach({ urls: [sandbox.url('zookeeper')], patterns, signal: new AbortController().signal });
+    const attached = await attach({
+      urls: [`zookeeper://${sandbox.url('zookeeper')}`],
+      patterns,
+      signal: new AbortController().signal,
+    });
     try {
       const locks = [
         await untilLock(attached, '/catalog', ({ waiters }) => waiters.length),
@@ -107,6 +113,36 @@ describe('Lock libraries in the sandbox', function () {
     await Promise.all([untilParties(sandbox, '/paused', []), untilParties(sandbox, '/killed', [])]);
     assert.deepEqual(await warningsAbout(sandbox, '/paused'), ['expired-while-held']);
     assert.deepEqual(await warningsAbout(sandbox, '/killed'), []);
+  });
+
+  it('follows single nodes and the queue pattern, and warns when another session deletes a lock', async () => {
+    const open = () => openZooKeeper(sandbox.url('zookeeper'), 30_000);
+    const [a, b] = [await open(), await open()];
+    try {
+      await Promise.all(
+        [a, a, b, b].map(async (client) => {
+          for (let round = 0; round < 10; round++)
+            await (await acquireZooKeeperLock(client, '/single-queue')).release();
+        }),
+      );
+      await untilParties(sandbox, '/single-queue', []);
+      assert.ok(versionsOf(sandbox, '/single-queue').some(({ waiters }) => waiters.length > 0));
+      await a.create('/single', '', 'ephemeral');
+      await assert.rejects(b.create('/single', '', 'ephemeral'));
+      await b.exists('/single', () => {});
+      await untilParties(sandbox, '/single', [process], [process]);
+      await a.delete('/single');
+      await b.create('/single', '', 'ephemeral');
+      assert.deepEqual(await warningsAbout(sandbox, '/single'), []);
+      await a.delete('/single');
+      assert.deepEqual(await warningsAbout(sandbox, '/single'), ['released-by-non-owner']);
+      await a.create('/closing-lock', '', 'ephemeral');
+      await untilLock(sandbox, '/closing-lock');
+    } finally {
+      await Promise.all([a.close(), b.close()]);
+    }
+    await untilParties(sandbox, '/closing-lock', []);
+    assert.deepEqual(await warningsAbout(sandbox, '/closing-lock'), []);
   });
 
   it('warns about a forced expiry', async () => {

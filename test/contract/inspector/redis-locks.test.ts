@@ -136,7 +136,7 @@ describe('Redis locks in the sandbox', () => {
       return { ...lease, release: () => releaseRedisLock(redis, lease) };
     },
     fenced: (redis) => (key) => acquireFencedLock(redis, key, { ttl, retry: 20 }),
-    quorum: (redis) => (key) => acquireRedlock([redis], key, { ttl }),
+    quorum: (redis) => (key) => acquireRedlock([redis], key, { ttl, nodeLimit: 30_000, retry: 50 }),
     queue: (redis) => {
       const locks = new QueueLocks(redis, connect());
       return async (key) => {

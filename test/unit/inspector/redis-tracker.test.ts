@@ -278,6 +278,60 @@ describe('RedisTracker', () => {
     assert.deepEqual([redis.state, redis.warnings], ['', []]);
   });
 
+  it('does not report a missing expiry when the EXPIRE may have been skipped', () => {
+    redis.tracker.gap?.(redis.connection('a'), 'detail');
+    for (const expected of [[], ['lock-without-expiry']]) {
+      redis.send('a', 'setnx lock:x 1')(1);
+      redis.send('a', 'del lock:x')(1);
+      assert.deepEqual(redis.warnings, expected);
+      redis.advance(2000);
+    }
+  });
+
+  it('stops showing a key that turns out to be a counter', () => {
+    redis.send('a', 'set api:7 1 NX EX 1')('OK');
+    redis.send('a', 'incr api:7')(2);
+    redis.advance(1500);
+    redis.send('a', 'set api:7 1 NX EX 1')('OK');
+    assert.equal(redis.state, '');
+  });
+
+  it('reports a DEL from another client only when it is known to be another process', () => {
+    for (const [holder, deleter, expected] of [
+      ['unknown-1', 'unknown-2', []],
+      ['a', 'b', ['released-by-non-owner']],
+    ] as const) {
+      tryLock(holder)('OK');
+      redis.send(deleter, 'del lock:x')(1);
+      assert.deepEqual(redis.warnings, expected);
+    }
+  });
+
+  it('keeps the lease when a script copies the TTL of an untracked key', () => {
+    tryLock('a')('OK');
+    const lease = redis.first?.lease;
+    const source = "local t = redis.call('pttl', KEYS[2]) if t > 0 then return redis.call('pexpire', KEYS[1], t) end";
+    redis.send('a', ['eval', source, '2', 'lock:x', 'other'])(1);
+    assert.deepEqual(redis.first?.lease, lease);
+  });
+
+  it("follows a watchdog's renewals of a Redisson hash", () => {
+    const run = (source: string) => redis.send('a', ['eval', source, '1', 'stock', `${uuid}:41`]);
+    run("while true do break; end; redis.call('hincrby', KEYS[1], ARGV[1], 1) redis.call('pexpire', KEYS[1], 900)")(
+      null,
+    );
+    run("if redis.call('hexists', KEYS[1], ARGV[1]) == 1 then return {redis.call('pexpire', KEYS[1], 900)} end")([1]);
+    assert.deepEqual([redis.first?.holders[0]?.task, redis.first?.renewals], ['thread:41', 1]);
+  });
+
+  it('infers waiters from subscribers in attach mode', () => {
+    redis = new TrackerHarness('redis', RedisTracker, 'attach');
+    for (const subscribers of [2, 0]) {
+      sample({ type: 'hash', ttlMs: 9000, fields: { [`${uuid}:1`]: '1' }, subscribers });
+      assert.equal(redis.first?.waiters.length, subscribers);
+    }
+  });
+
   it('reports an expiry at once only for a client that normally releases the lock', () => {
     tryLock('a', 100)('OK');
     redis.advance(5000);

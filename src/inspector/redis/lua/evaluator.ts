@@ -179,7 +179,8 @@ class Evaluator {
           : (library.get(name) ?? unknown);
       }
       case 'IndexExpression': {
-        const [table, index] = [this.#value(node.base, scope), this.#value(node.index, scope)];
+        const table: Value = this.#value(node.base, scope);
+        const index: Value = this.#value(node.index, scope);
         return table instanceof Table && index !== unknown ? table.get(index) : unknown;
       }
       case 'CallExpression':

@@ -26,6 +26,8 @@ export class SimulatedKey {
   readonly readFields = new Set<string>();
   /** Undefined while unchanged. */
   ttlMs: number | null | undefined;
+  /** The script set a TTL that the simulation cannot calculate. */
+  hasUnknownTtl = false;
   written = false;
   /** The script wrote something that the simulation cannot represent. */
   opaque = false;
@@ -107,6 +109,8 @@ export class Keyspace {
   readonly keys = new Map<string, SimulatedKey>();
   /** What the script appended to lists. */
   readonly enqueued: string[] = [];
+  /** The script has read a number that is not tracked, so estimates are only placeholders. */
+  #hasPlaceholders = false;
   readonly #assumptions: Assumptions;
 
   constructor(assumptions: Assumptions) {
@@ -120,9 +124,12 @@ export class Keyspace {
   }
 
   call(values: readonly Value[]): Value {
-    const [name = '', ...args] = values.map(stringOf);
+    const [name = '', ...args] = values.map((value) =>
+      value instanceof Estimate && this.#hasPlaceholders ? undefined : stringOf(value),
+    );
     const command = name.toLowerCase();
     if (args[0] === undefined || command.endsWith('publish')) return unknown;
+    this.#hasPlaceholders ||= command === 'incr' || (command.endsWith('ttl') && !this.#key(args[0]).tracked);
     switch (command) {
       case 'exists':
         return args.filter((key) => this.#key(key).isPresent()).length;
@@ -182,7 +189,7 @@ function callOnKey(command: string, key: SimulatedKey, args: readonly (string | 
       if (!key.isPresent()) return 0;
       key.ttlMs = command === 'persist' ? null : ttlOf(command, args[0]);
       if ((key.ttlMs ?? 1) <= 0) key.delete();
-      key.opaque ||= key.ttlMs === undefined;
+      key.hasUnknownTtl = key.ttlMs === undefined;
       key.written = true;
       return 1;
     case 'ttl':

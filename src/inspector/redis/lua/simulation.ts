@@ -37,6 +37,14 @@ function mismatch(result: Value, reply: unknown): number {
   return result === reply || (typeof result !== 'string' && Math.trunc(Number(result)) === reply) ? 0 : impossible;
 }
 
+interface Run {
+  readonly keyspace: Keyspace;
+  readonly result: Value;
+  /** The number of options of each choice that the run met. */
+  readonly widths: readonly number[];
+  readonly guesses: number;
+}
+
 class Simulation {
   readonly #call: ScriptCall;
   #steps = 0;
@@ -45,8 +53,8 @@ class Simulation {
     this.#call = call;
   }
 
-  /** Follows `choices`, then the defaults. `widths` has the number of options of each choice that the run met. */
-  run(contentOf: Assumptions['contentOf'], choices: readonly number[], guessed = false) {
+  /** Follows `choices`, then the defaults. `guessed` is the default for unknown conditions. */
+  run(contentOf: Assumptions['contentOf'], choices: readonly number[], guessed = false): Run {
     const { tree, keys, args } = this.#call;
     const widths: number[] = [];
     let guesses = 0;
@@ -125,6 +133,7 @@ export function simulate(
     if (!actual) return undefined;
     let ifFree: Keyspace | undefined;
     return [...actual.keys].flatMap(([key, state]): Effect[] => {
+      if (state.hasUnknownTtl) return [...changesOf(key, state, tokens), { type: 'unknown', key, tokens }];
       if (state.written) return changesOf(key, state, tokens);
       // A script that would have acquired a free lock was refused.
       ifFree ??= simulation.run(() => undefined, [], true).keyspace;

@@ -1,0 +1,53 @@
+/** Counts the unanswered commands of each lock. A sample could show their result before the reply explains it. */
+import { BoundedMap } from '../locks/bounded-map.ts';
+import type { Command } from '../traffic.ts';
+import { argsOf, databaseOf, isNx, nameOf, scriptCalls } from './command-fields.ts';
+import { translations } from './effects.ts';
+import type { RedisLock } from './lock.ts';
+import type { LockTable } from './lock-table.ts';
+import { keysOfCall } from './scripts.ts';
+
+export class PendingCommands {
+  readonly #pending = new BoundedMap<Command, RedisLock[]>(10_000, (locks) => {
+    for (const lock of locks) lock.pending--;
+  });
+  readonly #table: LockTable;
+
+  constructor(table: LockTable) {
+    this.#table = table;
+  }
+
+  add(command: Command): void {
+    if (command.key === undefined || !this.#table.named(command.key)) return;
+    const locks = this.#locksAtRisk(command);
+    for (const lock of locks) lock.pending++;
+    if (locks.length > 0) this.#pending.set(command, locks);
+  }
+
+  /** The locks that a command may release or renew. Attempts to acquire are left out, or contention would block all samples. */
+  #locksAtRisk(command: Command): RedisLock[] {
+    const name = nameOf(command);
+    const args = argsOf(command);
+    const find = (keys: string[]): RedisLock[] =>
+      keys.flatMap((key) => this.#table.get(databaseOf(command.connection), key) ?? []);
+    if (scriptCalls.has(name))
+      return find(keysOfCall(args)).filter(({ holds }) => holds.some(({ owner }) => args.includes(owner.token)));
+    if (!translations.has(name) || name.endsWith('setnx') || (name === 'set' && args.some(isNx))) return [];
+    return find(name === 'del' || name === 'unlink' ? args : args.slice(0, 1));
+  }
+
+  settle(command: Command): RedisLock[] | undefined {
+    const locks = this.#pending.size > 0 ? this.#pending.get(command) : undefined;
+    if (!locks) return undefined;
+    this.#pending.delete(command);
+    for (const lock of locks) lock.pending--;
+    return locks;
+  }
+
+  abandon(hasNoReply: (command: Command) => boolean): void {
+    for (const command of this.#pending.keys()) {
+      if (!hasNoReply(command)) continue;
+      for (const hold of this.settle(command)?.flatMap(({ holds }) => holds) ?? []) hold.uncertain = true;
+    }
+  }
+}

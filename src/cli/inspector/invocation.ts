@@ -2,6 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { constants } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isatty } from 'node:tty';
 import { Output } from './output.ts';
 
 const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -28,6 +29,7 @@ export async function invoke(work: (invocation: Invocation) => Promise<number>):
   const { signal } = controller;
   const stopped = Promise.withResolvers<void>();
   const requests: Invocation['requests'] = new EventEmitter();
+  const terminals = [0, 1, 2].filter(isatty);
   let received: NodeJS.Signals | undefined;
   const stop = (name: NodeJS.Signals): void => {
     received ??= name;
@@ -51,5 +53,7 @@ export async function invoke(work: (invocation: Invocation) => Promise<number>):
     const timeout = received ? [delay(flushTimeoutMs, false, { ref: false })] : [];
     // process.exit would wait for a blocked write.
     if (!(await Promise.race([flushed, ...timeout]))) process.kill(process.pid, 'SIGTERM');
+    // On a normal exit, Node 20 aborts if it cannot restore the settings of a terminal that has been closed.
+    if (process.platform !== 'win32' && !terminals.every(isatty)) process.kill(process.pid, 'SIGHUP');
   }
 }

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { releaseAll } from '../../src/runtimes/leftovers.ts';
+import { hands } from '../contract/support/hands.ts';
+import { addressFor } from '../contract/support/places.ts';
+import { open, theServer } from '../support/editor.ts';
+import { externalServers } from '../support/external-servers.ts';
+import { PanelPage } from '../support/panel-page.ts';
+import type { Window } from '../support/vscode.ts';
+
+describe('external servers in the editor', function () {
+  this.timeout(300_000);
+  const servers = externalServers();
+  let window: Window | undefined;
+
+  after(async () => {
+    await window?.close();
+    await releaseAll();
+  });
+
+  it('recovers from a failed start, then switches runtime without deleting data', async () => {
+    const server = await theServer();
+    const folder = server.folder('external');
+    const settings = (runtime: string): string =>
+      JSON.stringify({
+        'distributedLab.runtime': runtime,
+        'distributedLab.external.redis': addressFor('redis', servers.redis),
+        'distributedLab.external.postgres': addressFor('postgres', servers.postgres),
+      });
+    const editor = await open(folder, { '.vscode/settings.json': settings('external') });
+    window = editor;
+    const start = (): Promise<void> => editor.command('Distributed Lab: Start The Pause Past the Lease');
+    const redisRow = editor.treeRow(/^redis.*127\.0\.0\.1:\d+/);
+    const externalPort = `:${servers.redis.port}`;
+    await editor.openView();
+    await start();
+    await editor.status(/ · ready$/).waitFor();
+
+    await editor.command('Distributed Lab: Start Two-Phase Commit');
+    const failure = (await editor.panel()).locator('.failure-note');
+    await failure.waitFor();
+    await editor.message('There is no address').first().waitFor();
+    await start();
+    await editor.status(/ · ready$/).waitFor();
+    await failure.waitFor({ state: 'detached' });
+    await redisRow.filter({ hasText: externalPort }).waitFor();
+
+    for (const kind of ['redis', 'postgres'] as const) await hands[kind].put(servers[kind], 'precious');
+    await writeFile(join(folder, '.vscode', 'settings.json'), settings('processes'));
+    // VS Code gives no sign when it has read the changed file.
+    await editor.insist(start, redisRow.filter({ hasNotText: externalPort }), 4000);
+    await editor.status(/ · ready$/).waitFor();
+    const panel = new PanelPage(editor);
+    await panel.run();
+    await panel.verdict('It broke');
+    await editor.command('Distributed Lab: Stop Services');
+    await redisRow.waitFor({ state: 'detached' });
+    for (const kind of ['redis', 'postgres'] as const) assert.equal(await hands[kind].get(servers[kind]), 'precious');
+  });
+});

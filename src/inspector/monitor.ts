@@ -17,6 +17,8 @@ const pace = {
 } as const;
 /** The pause after a slow sample, as a multiple of its duration. */
 const restFactor = 4;
+/** In a full scan, each sample does the work that is usually spread over this time. */
+const fullScanStepMs = 5000;
 
 type Sink = Pick<Inspector, 'now' | 'scopeOf' | 'sample' | 'updateServer'>;
 
@@ -29,7 +31,7 @@ export interface MonitoredServer extends Target {
 export class ServerMonitor {
   readonly #inspector: Sink;
   readonly #server: MonitoredServer;
-  readonly #options: SamplerOptions;
+  #options: SamplerOptions;
   readonly #closed = new AbortController();
   #connected: Connected | undefined;
   #everSampled = false;
@@ -61,6 +63,7 @@ export class ServerMonitor {
   /** Samples without pausing until the whole server has been scanned, or the time is up. @throws HumanError */
   async scanFully(limitMs: number): Promise<void> {
     this.#scanLimitMs = limitMs;
+    this.#options = { ...this.#options, intervalMs: fullScanStepMs };
     const deadline = performance.now() + limitMs;
     do await this.sample();
     while (this.#connected?.sampler.inFirstPass && performance.now() < deadline);
@@ -121,7 +124,7 @@ export class ServerMonitor {
 
   #limitations({ sampler }: Connected): Limitation[] {
     const { kind, mode, limitations = [] } = this.#server;
-    const general = mode === 'attach' ? attachLimitations(kind, this.#options.intervalMs) : [];
+    const general = mode === 'attach' ? attachLimitations(kind, pace.attach.intervalMs) : [];
     const all = [...sampler.limitations(), ...limitations, ...general];
     if (this.#scanLimitMs === undefined) return all;
     const unfinished = sampler.inFirstPass ? [incompleteScan(this.#scanLimitMs)] : [];

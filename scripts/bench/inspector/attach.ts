@@ -15,13 +15,21 @@ const roundMs = 3000;
 
 interface Round {
   readonly perSecond: number;
+  /** Per second of the server's CPU time, which other work on the machine disturbs less. */
+  readonly perCpuSecond: number;
   /** The fractions of the round that Redis spent on the Inspector's commands, and that the Inspector used a core. */
   readonly serverShare: number;
   readonly inspectorShare: number;
 }
 
+async function cpuSeconds(admin: Redis): Promise<number> {
+  const times = [...(await admin.info('cpu')).matchAll(/^used_cpu_(?:sys|user):([\d.]+)/gm)];
+  return times.reduce((sum, [, seconds]) => sum + Number(seconds), 0);
+}
+
 /** Pipelined GETs keep the server busy, so that any time taken from it shows in the throughput. */
 async function measure(admin: Redis, url: string): Promise<Round> {
+  const serverCpuBefore = await cpuSeconds(admin);
   await admin.config('RESETSTAT');
   const [started, cpuBefore] = [performance.now(), process.cpuUsage()];
   const args = ['-u', url, '-q', '-n', '2000000000', '-c', '16', '-P', '32', 'GET', 'item:1'];
@@ -32,8 +40,10 @@ async function measure(admin: Redis, url: string): Promise<Round> {
   const micros = (performance.now() - started) * 1000;
   const { user, system } = process.cpuUsage(cpuBefore);
   const sampling = statistics.filter(([, name = '']) => !['get', 'auth', 'config'].includes(name));
+  const gets = Number(statistics.find(([, name]) => name === 'get')?.[2]);
   return {
-    perSecond: (Number(statistics.find(([, name]) => name === 'get')?.[2]) / micros) * 1e6,
+    perSecond: (gets / micros) * 1e6,
+    perCpuSecond: gets / ((await cpuSeconds(admin)) - serverCpuBefore),
     serverShare: sampling.reduce((sum, match) => sum + Number(match[3]), 0) / micros,
     inspectorShare: (user + system) / micros,
   };
@@ -63,11 +73,12 @@ async function compare(admin: Redis, url: string): Promise<void> {
       .map((extreme) => extreme(...results.map(({ perSecond }) => perSecond)).toFixed(0))
       .join(' to '),
     (mean(results, 'perSecond') / mean(alone, 'perSecond')).toFixed(3),
+    (mean(results, 'perCpuSecond') / mean(alone, 'perCpuSecond')).toFixed(3),
     `${(mean(results, 'serverShare') * 100).toFixed(1)}%`,
     `${(mean(results, 'inspectorShare') * 100).toFixed(1)}%`,
   ];
   printTable(
-    [`${rounds} rounds`, 'GET/s', 'range', 'ratio', 'Redis time in sampling', 'Inspector CPU'],
+    [`${rounds} rounds`, 'GET/s', 'range', 'ratio', 'ratio by CPU time', 'Redis time in sampling', 'Inspector CPU'],
     [row('not attached', alone), row('attached', attached)],
   );
   console.log(pass);

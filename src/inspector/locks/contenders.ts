@@ -18,7 +18,10 @@ export interface Contender {
   parkedUntil: number;
 }
 
-const idOf = ({ client, task }: Actor, token?: string): string => `${client}\0${task}\0${token}`;
+/** A Redisson token identifies its thread, even on pooled connections whose process is unknown. */
+const isThread = ({ task }: Actor): boolean => task?.startsWith('thread:') ?? false;
+const idOf = (actor: Actor, token?: string): string =>
+  `${isThread(actor) ? '' : actor.client}\0${actor.task}\0${token}`;
 
 export class Contenders {
   readonly #all = new BoundedMap<string, Contender>(lockLimits.partiesPerLock);
@@ -29,7 +32,7 @@ export class Contenders {
 
   refused(actor: Actor, token: string, time: number): Contender {
     if (this.#all.has(idOf(actor, token))) this.#all.delete(idOf(actor));
-    else this.#count(actor, undefined, time);
+    else if (!isThread(actor)) this.#count(actor, undefined, time);
     return this.#count(actor, token, time);
   }
 
@@ -50,6 +53,7 @@ export class Contenders {
   acquired(actor: Actor, token: string): void {
     if (this.size === 0) return;
     this.#all.delete(idOf(actor));
+    this.#all.delete(idOf(actor, token));
     this.remove(
       (other) => other.actor.client === actor.client && other.token === token && !areDifferentTasks(other.actor, actor),
     );

@@ -3,9 +3,10 @@ import type { KeyPatterns } from '../../protocol/inspector/controls.ts';
 import type { LockRecord } from '../../protocol/inspector/records.ts';
 import type { Sample, SampledZnode, SampleScope } from '../../servers/sample.ts';
 import { hasLockWord, overrideFor } from '../key-patterns.ts';
-import { actorOf, Coverage, type GapReason, lockLimits, second } from '../locks/actors.ts';
+import { type Actor, actorOf, Coverage, type GapReason, lockLimits, second } from '../locks/actors.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import { expiredWhileHeld, type Loss, lockWithoutExpiry, releasedByNonOwner } from '../locks/findings.ts';
+import { isRunning } from '../origins/client-identifier.ts';
 import type { SampleTime, Tracker, TrackerContext } from '../tracker.ts';
 import type { ClientIdentity, Command, Connection, Reply } from '../traffic.ts';
 import { holderOf, type LockNode, type ZooKeeperLock } from './lock.ts';
@@ -15,14 +16,6 @@ import { judgePath, looksSequential, parentOf } from './paths.ts';
 type Step = Pick<Command, 'operation' | 'args'>;
 const stepsOf = (command: Command): readonly Step[] =>
   command.operation === 'zookeeper.multi' ? (command.args as Step[]) : [command];
-
-function isRunning(pid: number | undefined): boolean {
-  try {
-    return pid !== undefined && process.kill(pid, 0);
-  } catch {
-    return false;
-  }
-}
 
 export class ZooKeeperTracker implements Tracker {
   readonly scope: SampleScope = {
@@ -172,6 +165,11 @@ export class ZooKeeperTracker implements Tracker {
     else if (!this.#targets.has(command)) node.removal = 'removed-by-other';
   }
 
+  #isAlive({ client, session }: Actor): boolean {
+    const pid = this.#clients.get(session)?.pid;
+    return this.#coverage.isConnected(client) || (pid !== undefined && isRunning(pid));
+  }
+
   #isKnownHolder({ lock, heldSince, actor, createdAt }: LockNode): boolean {
     return (
       lock.isLock && heldSince !== undefined && actor.client !== undefined && this.#coverage.isCompleteSince(createdAt)
@@ -192,8 +190,7 @@ export class ZooKeeperTracker implements Tracker {
     if (expired) {
       const loss: Loss = { reason: forced ? 'forced' : 'session', time };
       // Freeing the lock of a process that has exited is what a session timeout is for.
-      if (forced || this.#coverage.isConnected(actor.client) || isRunning(this.#clients.get(actor.session)?.pid))
-        this.#context.warn(expiredWhileHeld(node.lock, holderOf(node), loss));
+      if (forced || this.#isAlive(actor)) this.#context.warn(expiredWhileHeld(node.lock, holderOf(node), loss));
       else this.#lost.set(`${actor.client}\0${node.path}`, { node, loss });
     }
     this.#table.remove(node, expired ? 'expired' : (node.removal ?? 'seen'), time);
@@ -255,9 +252,7 @@ export class ZooKeeperTracker implements Tracker {
     this.#patterns = this.#context.patterns();
     for (const lock of changed ? this.#table.all() : [...this.#table.active.values()]) {
       if (!changed && !lock.hasContenders) continue;
-      lock.contenders.remove(
-        ({ actor }) => !this.#coverage.isConnected(actor.client) && !isRunning(this.#clients.get(actor.session)?.pid),
-      );
+      lock.contenders.remove(({ actor }) => !this.#isAlive(actor));
       this.#table.publish(lock, 'seen', now);
     }
   }

@@ -18,7 +18,7 @@ function platformFinder(): FindOwners {
   return process.platform === 'win32' ? windowsOwnerFinder() : findOwnersWithLsof;
 }
 
-function isRunning(pid: number): boolean {
+export function isRunning(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch {

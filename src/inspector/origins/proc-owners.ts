@@ -1,12 +1,14 @@
 /** Finds the owners of connections on Linux. Source: proc_net(5), proc_pid_fd(5) and proc_pid_stat(5). */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
-import { type FindOwners, type ProcessInfo, portPair } from './process-table.ts';
+import { type FindOwners, type OwnerSearch, type ProcessInfo, portPair } from './process-table.ts';
 import { programName } from './program-name.ts';
 
-/** The longest stretch of synchronous reads. They are much cheaper than a thread pool round trip per descriptor. */
-const sliceMs = 4;
+/**
+ * The CPU time between two turns of the event loop. Reads are synchronous because /proc returns one page or link at a
+ * time, and hundreds of thread pool round trips take seconds on a busy machine.
+ */
+const sliceMicroseconds = 8000;
 
 /** Processes and descriptors disappear at any time, and those of other users are unreadable. */
 function ifReadable<T>(read: () => T): T | undefined {
@@ -26,15 +28,36 @@ export function parseProcNet(table: string): [pair: string, inode: number][] {
   ]);
 }
 
-/** Maps descriptor link targets to port pairs. */
-async function socketsOf(pairs: ReadonlySet<string>): Promise<Map<string, string>> {
+/** Yields the complete lines of each read. */
+function* pagesOf(file: string): Generator<string> {
+  const descriptor = ifReadable(() => openSync(file, 'r'));
+  if (descriptor === undefined) return;
+  try {
+    const buffer = Buffer.allocUnsafe(16 * 1024);
+    let rest = '';
+    for (let size = readSync(descriptor, buffer); size > 0; size = readSync(descriptor, buffer)) {
+      const text = rest + buffer.toString('latin1', 0, size);
+      const end = text.lastIndexOf('\n') + 1;
+      rest = text.slice(end);
+      yield text.slice(0, end);
+    }
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Returns a map from descriptor link targets to port pairs. */
+function* socketsOf(pairs: ReadonlySet<string>): Generator<void, Map<string, string>> {
   const sockets = new Map<string, string>();
   // Java uses IPv6 sockets for IPv4 too. The kernel can skip a row while the table changes, hence the second pass.
   for (const table of ['tcp', 'tcp6', 'tcp', 'tcp6']) {
-    for (const [pair, inode] of parseProcNet(await readFile(`/proc/net/${table}`, 'latin1').catch(() => ''))) {
-      if (inode !== 0 && pairs.has(pair)) sockets.set(`socket:[${inode}]`, pair);
+    for (const page of pagesOf(`/proc/net/${table}`)) {
+      for (const [pair, inode] of parseProcNet(page)) {
+        if (inode !== 0 && pairs.has(pair)) sockets.set(`socket:[${inode}]`, pair);
+      }
+      if (sockets.size >= pairs.size) return sockets;
+      yield;
     }
-    if (sockets.size >= pairs.size) break;
   }
   return sockets;
 }
@@ -49,7 +72,11 @@ function highestFirst(folder: string): number[] {
 
 function* candidates(knownPids: readonly number[]): Generator<number> {
   yield* knownPids;
-  yield* highestFirst('/proc').filter((pid) => !knownPids.includes(pid));
+  const others = highestFirst('/proc').filter((pid) => !knownPids.includes(pid));
+  // Pids wrap around, so the newest processes are those just below the last assigned pid.
+  const newest = Number(ifReadable(() => readFileSync('/proc/loadavg', 'latin1').split(' ')[4])) || 0;
+  yield* others.filter((pid) => pid <= newest);
+  yield* others.filter((pid) => pid > newest);
 }
 
 function describeProcess(pid: number): ProcessInfo {
@@ -64,10 +91,10 @@ function originalOwner(pid: number, descriptor: number, socket: string): number 
   return ifReadable(() => readlinkSync(`/proc/${parent}/fd/${descriptor}`)) === socket ? Number(parent) : pid;
 }
 
-export const findOwnersInProc: FindOwners = async ({ pairs, knownPids, signal, found }) => {
-  const sockets = await socketsOf(pairs);
+/** Yields wherever the search can pause. */
+function* searchSteps({ pairs, knownPids, found }: OwnerSearch): Generator<void> {
+  const sockets = yield* socketsOf(pairs);
   if (sockets.size === 0) return;
-  let sliceStart = performance.now();
   for (const pid of candidates(knownPids)) {
     for (const descriptor of highestFirst(`/proc/${pid}/fd`)) {
       const target = ifReadable(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`)) ?? '';
@@ -78,10 +105,17 @@ export const findOwnersInProc: FindOwners = async ({ pairs, knownPids, signal, f
         sockets.delete(target);
         if (sockets.size === 0) return;
       }
-      if (performance.now() - sliceStart > sliceMs) {
-        await setImmediate(undefined, { signal });
-        sliceStart = performance.now();
-      }
+      yield;
     }
+  }
+}
+
+export const findOwnersInProc: FindOwners = async (search) => {
+  let sliceStart = process.cpuUsage();
+  for (const _step of searchSteps(search)) {
+    const { user, system } = process.cpuUsage(sliceStart);
+    if (user + system < sliceMicroseconds) continue;
+    await setImmediate(undefined, { signal: search.signal });
+    sliceStart = process.cpuUsage();
   }
 };

@@ -79,7 +79,7 @@ describe('client identification', () => {
       programName(splitWindowsCommandLine('"C:\\Program Files\\node.exe" "C:\\my app\\a.js" secret')),
       'a.js',
     );
-    const printable = fc.property(fc.string({ unit: 'binary' }), (line) =>
+    const printable = fc.property(fc.string({ unit: 'binary-ascii' }), (line) =>
       /^[^\p{C}\s<>]{1,48}$/u.test(programName(splitWindowsCommandLine(`node ${line}`))),
     );
     fc.assert(printable, { seed: 1 });

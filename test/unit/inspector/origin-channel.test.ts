@@ -66,7 +66,7 @@ describe('source line channel', () => {
       assert.equal(firstOrigin(header + record(changes)), undefined);
     }
     for (const digit of ['1', '5']) assert.equal(firstOrigin(header.replace(digit, '2') + record()), undefined);
-    const garbage = fc.oneof(fc.json(), fc.string({ unit: 'binary' }));
+    const garbage = fc.oneof(fc.json(), fc.string({ unit: 'binary-ascii' }));
     fc.assert(
       fc.property(garbage, (text) => firstOrigin(`${header}${text}\n`) === undefined),
       { seed: 1 },

@@ -31,7 +31,7 @@ export class InspectorApp {
   #preferences = new Preferences();
   /** The inspection's time in the last message, ns, and when that message arrived, ms. */
   #clock = { now: 0, receivedAt: 0 };
-  #drawnAt = 0;
+  #nextFrameAt = 0;
   #isScheduled = false;
   #changedByUser = false;
   #tick: ReturnType<typeof setTimeout> | undefined;
@@ -87,11 +87,14 @@ export class InspectorApp {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     const onFrame = (time: number): void => {
-      if (!this.#changedByUser && time - this.#drawnAt < intervals.busy) requestAnimationFrame(onFrame);
+      if (!this.#changedByUser && time < this.#nextFrameAt) requestAnimationFrame(onFrame);
       else {
         this.#isScheduled = false;
-        this.#drawnAt = time;
+        const began = performance.now();
         if (this.#status) this.#draw(this.#status);
+        // A slow machine draws less often. Otherwise drawing would starve the messages, and the view would fall behind.
+        this.#nextFrameAt =
+          time + Math.min(Math.max(intervals.busy, 3 * (performance.now() - began)), intervals.recent);
       }
     };
     requestAnimationFrame(onFrame);

@@ -1,5 +1,6 @@
 /** How the user has arranged the view of one session. */
 import { type Filter, filterFor } from './model/filter.ts';
+import { LaneCache } from './timeline/lane-cache.ts';
 
 /** No list grows beyond this; the filter finds the remaining rows. */
 export const maximumRows = 200;
@@ -10,7 +11,7 @@ export class Preferences {
   readonly expanded = new Set<string>();
   /** Each dismissed warning's count at the time. The warning returns when it occurs again. */
   readonly dismissed = new Map<string, number>();
-  laneOrder: readonly string[] = [];
+  readonly lanes = new LaneCache();
   /** The time of the command list, which stops scrolling while the user points at one of its links. */
   commandsAt = 0;
   query = '';

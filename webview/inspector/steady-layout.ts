@@ -3,6 +3,8 @@
 /** A section keeps its height this long after its content has shrunk, ms. */
 export const settleTime = 1500;
 
+const controls = 'button, select, .timeline';
+
 export class SteadyLayout {
   readonly #root: HTMLElement;
   readonly #heights = new WeakMap<Element, { readonly height: number; readonly at: number }>();
@@ -12,17 +14,25 @@ export class SteadyLayout {
   /** @param redraw called when rows or space that were kept for the user can be released */
   constructor(root: HTMLElement, redraw: () => void) {
     this.#root = root;
-    root.addEventListener('pointerover', ({ target }) => {
-      const row = this.#pointed?.closest('[data-row]');
-      this.#pointed = (target as Element).closest('button, select, .timeline, [data-row], section') ?? undefined;
-      if (row && !row.contains(target as Element)) redraw();
-    });
-    root.addEventListener('pointerleave', () => {
+    let resting: ReturnType<typeof setTimeout> | undefined;
+    const release = (): void => {
       this.#pointed = undefined;
       this.#setSpaceAbove(0);
       document.body.style.minHeight = '';
       redraw();
-    });
+    };
+    const follow = ({ target }: Event): void => {
+      const row = this.#pointed?.closest('[data-row]');
+      this.#pointed = (target as Element).closest(`${controls}, [data-row], section`) ?? undefined;
+      if (row && !row.contains(target as Element)) redraw();
+      // A pointer that merely rests on the page must not scroll new warnings out of view.
+      clearTimeout(resting);
+      if (!this.#pointed?.matches(controls)) resting = setTimeout(release, settleTime);
+    };
+    root.addEventListener('pointermove', follow);
+    root.addEventListener('pointerdown', follow);
+    root.addEventListener('wheel', release, { passive: true });
+    root.addEventListener('pointerleave', release);
     root.addEventListener('focusout', redraw);
   }
 

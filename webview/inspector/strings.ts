@@ -156,6 +156,7 @@ export const strings = {
   commandsAtPlayhead: text('Commands around the playhead', '播放头前后的命令'),
   noCommands: text('No commands are retained from before this moment.', '没有这一刻之前的命令记录。'),
   goToCommand: text('Move the playhead to this command', '把播放头移到这条命令'),
+  rows: (count: number): Text => text(counted(count, 'row'), `${count} 行`),
   succeeded: text('done', '完成'),
   failed: text('failed', '失败'),
   noReply: text('no reply', '无响应'),

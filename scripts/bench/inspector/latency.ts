@@ -55,8 +55,8 @@ export async function measurePackagedExtension(): Promise<void> {
   cleanup.defer(() => server.close());
   const browser = await startBrowser();
   cleanup.defer(() => browser.close());
-  // Tall enough to show the locks, the timeline and the commands together.
-  const window = await Window.open(browser, server.url, { width: 1400, height: 1200 });
+  // The panel is as wide as it would be beside an editor, and shows the locks, the timeline and the commands together.
+  const window = await Window.open(browser, server.url, { width: 1000, height: 1100 });
   await window.ready();
   const editor = new InspectorEditor(window);
   const panel = await editor.start();

@@ -4,6 +4,7 @@ import { filterFor } from '../../../webview/inspector/model/filter.ts';
 import { Playback } from '../../../webview/inspector/model/playback.ts';
 import { Recording } from '../../../webview/inspector/model/recording.ts';
 import { StableRows } from '../../../webview/inspector/model/stable-rows.ts';
+import { LaneCache } from '../../../webview/inspector/timeline/lane-cache.ts';
 import { barsOf, lanesOf, spanNear } from '../../../webview/inspector/timeline/lanes.ts';
 import { scaleOf } from '../../../webview/timeline/scale.ts';
 import { blockedShop, InspectionFixture } from '../../support/inspection-fixture.ts';
@@ -64,6 +65,27 @@ describe('the Inspector view model', () => {
     assert.equal(lanes.filter(({ group }) => group === 'lock').length, 8);
     assert.equal(lanes.flatMap((lane) => lane.spans).length, spans.all.length);
     assert.ok(barsOf(spans.all, scaleOf(shop.now, 0, 500), shop.now).length <= 500);
+  });
+
+  it('thins dense live lanes without losing an expiry, a new span or a new lane', () => {
+    const shop = new InspectionFixture();
+    for (let i = 0; i < 1000; i++)
+      shop
+        .acquire('a', 'shop')
+        .after(1)
+        .release('a', i === 500 ? 'expired' : 'released');
+    const recording = new Recording(shop.inspection());
+    const [cache, everything] = [new LaneCache(), filterFor('')];
+    const drawn = (): string[][] => {
+      recording.add(shop.batch());
+      const lanes = cache.live(recording.spans.all, scaleOf(30e9, 0, 90), everything, shop.now);
+      return lanes.map(({ spans }) => spans.map(({ cause }) => cause || 'open'));
+    };
+    assert.deepEqual(drawn(), [['released', 'expired']]);
+    shop.acquire('a', 'shop');
+    assert.deepEqual(drawn(), [['released', 'expired', 'open']]);
+    shop.acquire('b', 'shop');
+    assert.deepEqual(drawn(), [['released', 'expired', 'open'], ['open']]);
   });
 
   it('draws and selects a 1 ms hold between two long holds', () => {

@@ -1,6 +1,7 @@
 /** The commands around the playhead. Attached servers are only sampled, so they have none. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { formatDuration } from '../../../src/protocol/duration.ts';
+import type { Completion } from '../../../src/protocol/history.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime, commandLine, valueText } from '../format.ts';
 import type { LoggedCommand } from '../model/command-log.ts';
@@ -29,15 +30,19 @@ export function commandsSection(view: SessionView): Content {
 
 function commandRow(view: SessionView, { invoke, completion }: LoggedCommand, isCurrent: boolean): TemplateResult {
   const { say, playback, change } = view;
-  const outcomes = { ok: strings.succeeded, fail: strings.failed, info: strings.noReply };
-  const reply = completion
-    ? valueText(completion.error ?? completion.value) || say(outcomes[completion.type])
-    : say(strings.pending);
+  const reply = completion ? replyText(view, completion) : say(strings.pending);
   return html`<li aria-current=${isCurrent} class=${invoke.time > playback.at ? 'dim' : ''} data-op=${invoke.op}>
     <button class="link clock" data-row=${commandLink} title=${say(strings.goToCommand)} @click=${() => change(() => playback.seek(invoke.time))}>${clockTime(playback.recording.header, invoke.time)}</button>
     ${actorName(view, { client: invoke.process })}
     <span class="mono request" title=${commandLine(invoke, 300)}>${commandLine(invoke, 16)}</span>
-    <span class="reply ${completion && completion.type !== 'ok' ? 'bad-words' : 'dim'}" title=${completion ? `${reply} (${formatDuration(completion.time - invoke.time)})` : reply}>→ ${reply}</span>
+    <span class="reply ${completion && completion.type !== 'ok' ? 'bad-words' : 'dim'}" title=${completion ? `${valueText(completion.error ?? completion.value) || reply} (${formatDuration(completion.time - invoke.time)})` : reply}>→ ${reply}</span>
     <span class="origin" data-row=${commandLink}>${sourceLink(view, invoke.line ?? completion?.line)}</span>
   </li>`;
+}
+
+function replyText({ say }: SessionView, { type, error, value }: Completion): string {
+  if (typeof value === 'object' && value !== null && 'rowCount' in value) {
+    return say(typeof value.rowCount === 'number' ? strings.rows(value.rowCount) : strings.succeeded);
+  }
+  return valueText(error ?? value) || say({ ok: strings.succeeded, fail: strings.failed, info: strings.noReply }[type]);
 }

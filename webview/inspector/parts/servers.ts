@@ -20,7 +20,7 @@ export function serverList(view: SessionView): TemplateResult {
     );
     return html`<li class=${dotStyles[state]} data-server=${id} data-state=${state} title=${address}>
       <i class="state-dot" role="img" aria-label=${say(serverStates[state])}></i><b>${serviceName(id)}</b>
-      <span class="dim">${state === 'connected' ? version : say(serverStates[state])} ${view.status.mode === 'attach' ? address : ''}</span>
+      <span class="dim">${state === 'connected' ? version : say(serverStates[state])} ${view.status.mode === 'attach' && address ? `· ${address}` : ''}</span>
       ${offersFaults(view) ? html`<span data-restart=${id}>${restart}</span>` : nothing}
     </li>`;
   })}</ul>`;

@@ -6,7 +6,7 @@ import type { Scale } from '../../timeline/scale.ts';
 import type { SessionView } from '../context.ts';
 import type { Span } from '../model/spans.ts';
 import { barText, laneText } from './describe.ts';
-import { type Bar, barOf, barsOf, type Lane } from './lanes.ts';
+import { type Bar, barOf, barsOf, type Lane, minimumWidth } from './lanes.ts';
 
 /** px from the top of a lane */
 export const laneHeight = 27;
@@ -30,11 +30,10 @@ export function drawLane(view: SessionView, scale: Scale, lane: Lane, top: numbe
   const paths = new Paths();
   // The whole lane scrolls in every frame, so splitting its paths by position would only add elements.
   const add = (style: string, piece: string): void => paths.add(style, 0, piece);
-  for (const { span, left, right } of merged(main)) {
-    add(
-      styleOf(span),
-      span.kind === 'warning' ? warningMark(left, middle) : bar(left, barTop, right - left, barHeight, span.to > end),
-    );
+  for (const { span, left, right, isDense } of merged(main)) {
+    if (span.kind === 'warning') add(styleOf(span), warningMark(left, middle));
+    else if (isDense) add(`${styleOf(span)} dense`, horizontal(middle, left, right));
+    else add(styleOf(span), bar(left, barTop, right - left, barHeight, span.to > end));
   }
   for (const { span, left, right } of merged(waits)) add(styleOf(span), horizontal(waitTop + 3, left, right));
   for (const x of endsOf(lane, scale, ({ kind }) => kind === 'renewal'))
@@ -63,14 +62,18 @@ function fitName(name: string, font: string, width: number): string {
   return fitText(characters.join(''), font, width - textWidth(ending, font)) + ending;
 }
 
-/** Joins touching bars that look the same. */
-function merged(bars: readonly Bar[]): Bar[] {
-  const joined: Bar[] = [];
-  for (const next of bars) {
+/** Joins a client's adjacent short bars. They are drawn as stripes, so that they do not look like one long hold. */
+function merged(bars: readonly Bar[]): (Bar & { isDense: boolean })[] {
+  const joined: (Bar & { isDense: boolean })[] = [];
+  let followsShort = false;
+  for (const { span, left, right } of bars) {
     const last = joined.at(-1);
-    if (last?.right === next.left && last.span.client === next.span.client && next.span.kind !== 'warning')
-      last.right = next.right;
-    else joined.push({ ...next });
+    const isShort = right - left <= minimumWidth && span.kind !== 'warning';
+    if (last && isShort && followsShort && left - last.right <= 1 && last.span.client === span.client) {
+      last.right = right;
+      last.isDense = true;
+    } else joined.push({ span, left, right, isDense: false });
+    followsShort = isShort;
   }
   return joined;
 }

@@ -7,7 +7,7 @@ export interface Lane {
   readonly group: Group;
   /** How many locks or sessions share the lane. */
   readonly members: number;
-  readonly spans: readonly Span[];
+  readonly spans: Span[];
 }
 
 /** Each group has one more lane, for everything beyond its limit. */
@@ -17,6 +17,8 @@ const limits: readonly (readonly [Group, number])[] = [
   ['fault', 1],
   ['warning', 1],
 ];
+
+export const sharedLaneId = (group: Group): string => `${group}-others`;
 
 /** Even the shortest span is this wide, px. */
 export const minimumWidth = 3;
@@ -28,7 +30,7 @@ export function lanesOf(visible: readonly Span[], previous: readonly string[]): 
     const all = groups.get(group) ?? [];
     const byLane = Map.groupBy(all, ({ lane }) => lane);
     const own = new Set(previous.filter((id) => byLane.has(id)));
-    if (own.size < limit) {
+    if (own.size < Math.min(limit, byLane.size)) {
       const ids = [...byLane.keys()];
       // Lanes with open spans, and then the newest lanes, stay in view the longest.
       const open = all.filter(({ to }) => to === Infinity).map(({ lane }) => lane);
@@ -39,7 +41,7 @@ export function lanesOf(visible: readonly Span[], previous: readonly string[]): 
     const lanes = [...own].map((id) => ({ id, group, members: 1, spans: byLane.get(id) ?? [] }));
     const members = byLane.size - own.size;
     if (members > 0)
-      lanes.push({ id: `${group}-others`, group, members, spans: all.filter(({ lane }) => !own.has(lane)) });
+      lanes.push({ id: sharedLaneId(group), group, members, spans: all.filter(({ lane }) => !own.has(lane)) });
     return lanes;
   });
 }
@@ -62,6 +64,7 @@ export function barsOf(spans: readonly Span[], scale: Scale, end: number): Bar[]
   const pixels = new Int32Array(scale.right).fill(-1);
   const short = pixels.slice();
   spans.forEach((span, i) => {
+    if (span.to < scale.start) return;
     const { left, right } = barOf(span, scale, end);
     if (right - left > minimumWidth) pixels.fill(i, left, right);
     else for (let x = left; x < right; x++) short[x] = i;

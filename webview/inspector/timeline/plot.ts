@@ -9,7 +9,7 @@ import { clockTime } from '../format.ts';
 import { strings } from '../strings.ts';
 import { spanText } from './describe.ts';
 import { drawLane, laneHeight, tracksOf, waitTop } from './lane.ts';
-import { type Lane, lanesOf, spanNear } from './lanes.ts';
+import { type Lane, spanNear } from './lanes.ts';
 
 const plotTop = 24;
 
@@ -18,13 +18,12 @@ function currentScale({ playback, width }: SessionView): Scale {
   return scaleOf(start + length, Math.round(Math.min(60 + width * 0.13, 190)), width - 8, start);
 }
 
-function currentLanes({ playback, preferences }: SessionView, { start, end }: Scale): Lane[] {
-  const visible = playback.recording.spans.all.filter(
-    (span) => span.to >= start && span.from <= end && preferences.matches(span.subject.record),
-  );
-  const lanes = lanesOf(visible, preferences.laneOrder);
-  preferences.laneOrder = lanes.map(({ id }) => id);
-  return lanes;
+function currentLanes({ playback, preferences, isLive }: SessionView, scale: Scale): readonly Lane[] {
+  const { lanes, matches } = preferences;
+  const spans = playback.recording.spans.all;
+  return isLive && !playback.isPaused
+    ? lanes.live(spans, scale, matches, playback.end)
+    : lanes.exact(spans, scale, matches);
 }
 
 export function plot(view: SessionView): TemplateResult {
@@ -91,7 +90,8 @@ function pointerDown(event: PointerEvent, view: SessionView): void {
   event.preventDefault();
   surface.querySelector<SVGElement>('.scrubber')?.focus({ preventScroll: true });
   playback.pause();
-  const lane = currentLanes(view, scale)[Math.floor(y / laneHeight)];
+  const drawn = view.preferences.lanes.current[Math.floor(y / laneHeight)];
+  const lane = currentLanes(view, scale).find(({ id }) => id === drawn?.id);
   const { main, waits } = tracksOf(lane?.spans ?? [], scale, playback.end);
   const span = (y % laneHeight >= waitTop ? spanNear(waits, downX) : undefined) ?? spanNear(main, downX);
   drag(event, (x) =>

@@ -77,6 +77,10 @@ function judgeValue(token: string): 'random' | 'owner' | 'flag' | 'number' | 'wo
   return /^(tok|owner|holder|worker|client|node|host|thread|pid|instance)/i.test(value) ? 'owner' : 'word';
 }
 
+/** A lock that names its owner is meant to be released. A plain flag may be left to expire on purpose. */
+export const expectsRelease = (key: string, { kind, token }: Owner): boolean =>
+  kind === 'redisson' || (judgeName(key) === 'lock' && judgeValue(token) !== 'flag');
+
 const minuteMs = 60_000;
 
 /** Judges a key that was written on condition that it did not exist. */

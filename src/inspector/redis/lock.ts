@@ -7,7 +7,7 @@ import { Contenders } from '../locks/contenders.ts';
 import { expiredWhileHeld, type Loss } from '../locks/findings.ts';
 import type { Finding, TrackerContext } from '../tracker.ts';
 import type { Connection } from '../traffic.ts';
-import type { Content, Owner } from './content.ts';
+import { type Content, expectsRelease, type Owner } from './content.ts';
 
 export interface Hold {
   owner: Owner;
@@ -158,7 +158,8 @@ export class RedisLock {
       hold.loss = { reason: 'lease', time: Math.min(time, lease.until) };
     hold.endedAt = time;
     const { client } = hold.actor;
-    const releaseWasDue = this.pending === 0 && this.releasedBy === client && this.coverage.isConnected(client);
+    const releases = this.releasedBy === client || expectsRelease(this.name, hold.owner);
+    const releaseWasDue = this.pending === 0 && releases && this.coverage.isConnected(client);
     if (hold.forced || releaseWasDue) this.reportLoss(hold);
     // Another client's reply can overtake the reply to the release.
     this.remove(hold, cause ?? (hold.loss ? 'expired' : this.pending > 0 ? 'released' : 'seen'), time);

@@ -332,13 +332,20 @@ describe('RedisTracker', () => {
     }
   });
 
-  it('reports an expiry at once only for a client that normally releases the lock', () => {
+  it('reports the expiry of a first hold with an owner token while the holder is paused', () => {
     tryLock('a', 100)('OK');
     redis.advance(5000);
-    tryLock('a', 100)('OK');
-    release('a')(1);
+    assert.deepEqual(redis.warnings, ['expired-while-held']);
+  });
+
+  it('reports the expiry of a plain flag only for a client that normally releases it', () => {
+    const setFlag = () => redis.send('a', 'set lock:x 1 nx px 100')('OK');
+    setFlag();
+    redis.advance(5000);
+    setFlag();
+    redis.send('a', 'del lock:x')(1);
     assert.deepEqual(redis.warnings, []);
-    tryLock('a', 100)('OK');
+    setFlag();
     redis.advance(5000);
     assert.deepEqual(redis.warnings, ['expired-while-held']);
   });

@@ -64,8 +64,7 @@ export class Inspector {
     },
     gap: (connection, reason) => {
       this.#servers.get(connection.server)?.status.gap(reason, this.now());
-      if (reason !== 'detail' || connection.kind === 'postgres')
-        this.#earlyReleases.gap(connection.client.id, this.now());
+      if (reason !== 'detail') this.#earlyReleases.gap(connection.client.id, this.now());
       this.#tracker(connection.server)?.gap?.(connection, reason);
     },
     closed: (connection) => {

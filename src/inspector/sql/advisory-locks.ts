@@ -151,7 +151,8 @@ export class AdvisoryLocks {
   }
 }
 
+/** Each row is JSON text. A row with more than one column is left to the samples. */
 function returnedTrue(result: unknown): boolean {
-  const [row] = (result as { rows?: object[] } | undefined)?.rows ?? [];
-  return Object.values(row ?? {}).some((value) => value === true || value === 't');
+  const [row = ''] = (result as { rows?: string[] } | undefined)?.rows ?? [];
+  return /^\{"[^"]*":(true|"t")\}$/.test(row);
 }

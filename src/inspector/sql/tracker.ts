@@ -40,8 +40,8 @@ export class SqlTracker implements Tracker {
     if (hasEnded) this.#advisory.release(session.id, 'transaction', reply.time);
   }
 
-  gap(connection: Connection): void {
-    this.#sessionOf(connection)?.gap(this.#context.now());
+  gap(connection: Connection, reason: string): void {
+    if (reason !== 'detail') this.#sessionOf(connection)?.gap(this.#context.now());
   }
 
   closed(connection: Connection): void {

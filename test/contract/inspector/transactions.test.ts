@@ -233,6 +233,7 @@ describe('transactions in the Inspector', () => {
   it('shows the holder and waiter of an advisory lock with a computed key', async () => {
     await a.sql('SELECT pg_advisory_lock(hashtext($1))', 'job');
     await b.sql('SELECT pg_try_advisory_lock(hashtext($1))', 'job');
+    assert.ok(changes('lock').every(({ value }) => value === null || JSON.parse(value).holders[0].client === idOf(a)));
     const waiting = b.sql('SELECT pg_advisory_xact_lock(hashtext($1))', 'job');
     const { locks } = await until((each) => each.locks.some(({ waiters }) => waiters.length > 0));
     await Promise.all([a.sql('SELECT pg_advisory_unlock(hashtext($1))', 'job'), waiting]);

@@ -70,7 +70,11 @@ async function watch(
   const reporter = new Reporter(inspector, reports === stdout ? displayFor(values) : besideCommand, reports);
   try {
     messages.write(introduction(sandbox, command !== undefined, values));
-    reporter.start({ runtime: inspector.header.runtime, environment: variables }, reports === stdout && stdout.isPipe);
+    // A command receives the passwords in its environment. Printing them would put them in CI logs.
+    reporter.start(
+      { runtime: inspector.header.runtime, environment: command ? undefined : variables },
+      reports === stdout && stdout.isPipe,
+    );
     let exitCode = 0;
     if (command) {
       await Promise.race([Promise.all([stdout.flushed(), stderr.flushed()]), stopped]);
@@ -92,7 +96,7 @@ function introduction({ variables, notices }: StartedSandbox, hasCommand: boolea
   const main = all.filter(([name]) => mainVariables.includes(name));
   const others = all.filter(([name]) => !mainVariables.includes(name));
   // The main variables come last, where they stay on the screen.
-  const assignments = hasCommand ? main.map(assignment) : [...others.map(assignment), '', ...main.map(assignment), ''];
+  const assignments = [...others.map(assignment), '', ...main.map(assignment), ''];
   const lifetime = hasCommand
     ? text(
         'The sandbox stops when the command exits. Stopping discards its data.',
@@ -103,7 +107,7 @@ function introduction({ variables, notices }: StartedSandbox, hasCommand: boolea
         '沙箱已启动。按 Ctrl+C 停止；停止后数据会被丢弃。',
       );
   const sentences = [...notices, lifetime].map((sentence) => printable(sentence[language]));
-  return `${[...(json ? [] : assignments), ...sentences].join('\n')}\n`;
+  return `${[...(json || hasCommand ? [] : assignments), ...sentences].join('\n')}\n`;
 }
 
 /** A line to paste into a shell. No value contains a quote. */

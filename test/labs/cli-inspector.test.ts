@@ -98,8 +98,9 @@ describe('dlab up and dlab inspect', function () {
     );
     const page = await readFile(join(folder, 'page.html'), 'utf8');
     assert.deepEqual([page.includes('lock:brief'), page.includes('private-token')], [true, false]);
-    const password = lines[0]?.environment?.['REDIS_PASSWORD'] ?? '';
-    assert.ok(![JSON.stringify(lines.slice(1)), call.err, page].join().includes(password));
+    const echo = dlab(...up, '--', 'printenv', 'REDIS_PASSWORD');
+    assert.equal(await echo.code, 0);
+    assert.ok(![call.out, call.err, echo.err, page].join().includes(echo.out.trim()));
   });
 
   it('writes its own text to stderr, translated and escaped, and includes values on request', async () => {

@@ -128,10 +128,21 @@ export class Run {
       // In one turn: a client that is kept closes its sessions, and no server is to hear of that.
       await Promise.all([cast.dismiss(), ...[...links.values()].map((link) => link.close())]);
       for (const observation of this.#observations.values()) await observation.close().catch(() => {});
-      for (const [id, run] of this.#claimed)
-        await run.end().catch((error) => log(`${id}: could not record the lab's data: ${error}`));
+      failure = (await this.#endClaimedRuns()) ?? failure;
     }
     return this.#judge(failure);
+  }
+
+  /** @returns the reason, if foreign data makes the run's result meaningless */
+  async #endClaimedRuns(): Promise<HumanError | undefined> {
+    let reason: HumanError | undefined;
+    for (const [id, run] of this.#claimed) {
+      await run.end().catch((error: unknown) => {
+        if (error instanceof HumanError) reason = error;
+        else this.#options.log(`${id}: could not record the lab's data: ${error}`);
+      });
+    }
+    return reason;
   }
 
   #stage(cast: Cast, recorder: Recorder, signal: AbortSignal): Stage {

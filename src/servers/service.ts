@@ -32,13 +32,13 @@ export interface Observation {
 export interface ClaimedRun {
   /** The lab's clients connect here. Only data written through this address belongs to the lab. */
   readonly address: Address;
-  /** Closes the run's connections and records what they created. */
+  /** Closes the run's connections and records what they created. @throws HumanError if foreign data disturbed the run */
   end(): Promise<void>;
 }
 
 /** An external server, reserved for one window. It deletes only data that the lab is known to have created. */
 export interface Claim {
-  /** Where the lab's data is. For Postgres this is a scratch database. */
+  /** Where the lab's data is. For Postgres this is usually a scratch database. */
   readonly endpoint: Endpoint;
   /** Deletes the lab's data. @throws HumanError 'not-empty', without deleting anything, if foreign data is mixed with it */
   reset(): Promise<void>;

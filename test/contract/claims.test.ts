@@ -183,7 +183,6 @@ describe('a claim on an external server', () => {
   it("postgres: recognizes every lab's objects, as a user with only CREATEDB", async () => {
     const login = { user: 'learner', password: 'learner' };
     await serviceOf('postgres').admit?.(servers.postgres, login);
-    await assert.rejects(take('postgres', login), { code: 'server-refused', message: /CREATEDB/ });
     await sql(servers.postgres, 'ALTER ROLE learner CREATEDB');
     const claim = await take('postgres', login);
     const databases = labs
@@ -196,11 +195,47 @@ describe('a claim on an external server', () => {
     ]);
   });
 
-  it('redis: refuses a user who cannot run MONITOR, and leaves no keys', async () => {
+  it('postgres: works in the configured database without CREATEDB, and keeps foreign data there', async () => {
+    const login = { user: 'learner', password: 'learner', database: 'app' };
+    await serviceOf('postgres').admit?.(servers.postgres, login);
+    await sql(servers.postgres, 'CREATE DATABASE app OWNER learner');
+    const claim = await take('postgres', login);
+    assert.equal(claim.endpoint.database, 'app');
+    await postgres(claim.endpoint, async (user) => {
+      const run = duringRun(claim, async (lab) => {
+        await hands.postgres.put(lab, 'lab');
+        await sql(lab, `BEGIN; PREPARE TRANSACTION 'lab'`);
+        // The lab's table has a column with this name.
+        await user.query('CREATE TABLE owner ()');
+        await user.query(`BEGIN; PREPARE TRANSACTION 'precious'`);
+        await sql(lab, 'SELECT gid FROM pg_prepared_xacts');
+        await sql(lab, `ROLLBACK PREPARED 'precious'`);
+      });
+      await assert.rejects(run, { ...notEmpty, message: /precious/ });
+      await user.query(`COMMIT PREPARED 'precious'`);
+      await assert.rejects(claim.reset(), { ...notEmpty, message: /table owner/ });
+      await releaseClaims();
+      await user.query('DROP TABLE owner');
+      await (await take('postgres', login)).release();
+      assert.equal(await hands.postgres.get(claim.endpoint), null);
+      assert.equal((await user.query('TABLE pg_prepared_xacts')).rowCount, 0);
+    });
+  });
+
+  it('redis: works without MONITOR, and keeps foreign keys', async () => {
     await redis(servers.redis, (client) =>
       client.acl('SETUSER', 'limited', 'on', '>limited', '~*', '+@all', '-monitor'),
     );
-    await assert.rejects(take('redis', { user: 'limited', password: 'limited' }), /MONITOR: NOPERM/);
-    assert.deepEqual(await keys(), []);
+    const claim = await take('redis', { user: 'limited', password: 'limited' });
+    await duringRun(claim, (endpoint) =>
+      withRedis(endpoint, async (lab) => {
+        await redis(servers.redis, (user) => user.set('mine', 1));
+        await lab.multi().get('mine').set('锁', 1).exec();
+        await lab.eval(`redis.call('incr', KEYS[1]) redis.call('incr', 'literal')`, 1, 'declared');
+      }),
+    );
+    await assert.rejects(claim.reset(), notEmpty);
+    await claim.release();
+    assert.deepEqual(await keys(), ['mine']);
   });
 });

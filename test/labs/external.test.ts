@@ -119,6 +119,24 @@ describe('a lab on external servers', function () {
     });
   }
 
+  it('runs scenes with accounts that lack CREATEDB and MONITOR', async () => {
+    const login = { user: 'limited', password: 'limited', database: 'app' };
+    await redis(servers.redis, (admin) =>
+      admin.acl('SETUSER', 'limited', 'on', '>limited', '~*', '&*', '+@all', '-monitor'),
+    );
+    await postgres(servers.postgres, async (admin) => {
+      await admin.query(`CREATE ROLE limited LOGIN PASSWORD 'limited'`);
+      await admin.query('CREATE DATABASE app OWNER limited');
+    });
+    const url = (kind: 'redis' | 'postgres'): string => addressFor(kind, { ...servers[kind], ...login });
+    laboratory.configure(settings({ redis: url('redis'), postgres: url('postgres') }));
+    await open('lease-pause');
+    const empty = await laboratory.fingerprint();
+    await runToEnd('frozen-writer');
+    await laboratory.reset();
+    assert.equal(await laboratory.fingerprint(), empty);
+  });
+
   it('keeps foreign tables, prepared transactions and connections, and removes its own data', async () => {
     await open('lease-pause');
     await postgres(servers.postgres, async (user) => {

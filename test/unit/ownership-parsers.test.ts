@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { RunTraffic } from '../../src/servers/postgres/run-traffic.ts';
+import { readRequests } from '../../src/servers/redis/requests.ts';
 import { parseMonitorLine } from '../../src/servers/redis/write-log.ts';
 import { writeTap } from '../../src/servers/zookeeper/write-tap.ts';
 
@@ -33,6 +34,24 @@ describe('ownership parsers', () => {
     fc.assert(property, options);
   });
 
+  it('read Redis requests, however the stream is split', () => {
+    const command = fc.array(fc.string({ unit: fc.constantFrom(...'*$1a\r\n') }), { minLength: 1 });
+    const property = fc.property(fc.array(command), chunkSize, (commands, size) => {
+      const read: string[][] = [];
+      const parts = commands.flatMap((args) => [
+        `*${args.length}\r\n`,
+        ...args.map((arg) => `$${arg.length}\r\n${arg}\r\n`),
+      ]);
+      feed(
+        parts,
+        size,
+        readRequests((args) => read.push(args)),
+      );
+      assert.deepEqual(read, commands);
+    });
+    fc.assert(property, options);
+  });
+
   it('collect only successful ZooKeeper writes, however the stream is split', () => {
     const calls = fc.array(fc.record({ write: fc.boolean(), error: fc.nat(1) }));
     const property = fc.property(calls, chunkSize, (all, size) => {
@@ -57,9 +76,13 @@ describe('ownership parsers', () => {
       const traffic = new RunTraffic('');
       const tap = traffic.tap();
       feed([declined, 'R', ints(8, 0), 'S', ints(8), 'K\0K\0', 'K', ints(12, pid, 1)], size, tap.reply);
-      feed([`PREPARE TRANSACTION '订单/${pid}'`], size, tap.request);
+      feed([`PREPARE TRANSACTION '订单/${pid}'; CREATE TABLE IF NOT EXISTS public.Stock (id int)`], size, tap.request);
       assert.deepEqual([...traffic.backends], [pid]);
-      assert.deepEqual([traffic.mentions(`订单/${pid}`), traffic.mentions('mine')], [true, false]);
+      assert.ok(traffic.created({ kind: 'prepared transaction', name: `订单/${pid}` }));
+      assert.deepEqual(
+        ['stock', 'sto', 'id'].filter((name) => traffic.created({ kind: 'table', name })),
+        ['stock'],
+      );
     });
     fc.assert(property, options);
   });

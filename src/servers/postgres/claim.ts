@@ -1,10 +1,9 @@
-/** An external Postgres. The configured database only holds the claim's advisory lock; labs run in a scratch database. */
+/** An external Postgres. The claim is an advisory lock in the configured database. */
 import type { Client } from 'pg';
-import { claimMark, inUse, Loss, notEmpty } from '../claims.ts';
+import { claimMark, inUse, Loss } from '../claims.ts';
 import type { Claim, Endpoint } from '../service.ts';
 import { connectPostgres, disconnect } from './connection.ts';
-import { listObjects } from './content.ts';
-import { ScratchDatabase } from './scratch-database.ts';
+import { LabDatabase } from './lab-database.ts';
 
 const claimName = `${claimMark} claim`;
 /** 'dlab' in ASCII. */
@@ -28,18 +27,16 @@ async function removeLegacyMark(client: Client): Promise<void> {
   if (rowCount) await client.query(`COMMENT ON SCHEMA public IS 'standard public schema'`);
 }
 
-async function acquire(client: Client, endpoint: Endpoint): Promise<ScratchDatabase> {
+async function acquire(client: Client, endpoint: Endpoint): Promise<LabDatabase> {
   const { rows } = await client.query<{ taken: boolean }>('SELECT pg_try_advisory_lock($1) AS taken', [claimLock]);
   if (!rows[0]?.taken) throw inUse('Postgres', endpoint, await holderOf(client));
-  const found = (await listObjects(client)).map(({ kind, name }) => `${kind} ${name}`);
-  if (found.length > 0) throw notEmpty('Postgres', endpoint, found);
   await removeLegacyMark(client);
-  return ScratchDatabase.open(client, endpoint);
+  return LabDatabase.open(client, endpoint);
 }
 
 export async function claimPostgres(endpoint: Endpoint, owner: string): Promise<Claim> {
   const client = await connectPostgres(endpoint, `${claimName} ${owner}`);
-  const scratch = await acquire(client, endpoint).catch(async (error: unknown) => {
+  const database = await acquire(client, endpoint).catch(async (error: unknown) => {
     await disconnect(client);
     throw error;
   });
@@ -47,12 +44,12 @@ export async function claimPostgres(endpoint: Endpoint, owner: string): Promise<
   const loss = new Loss();
   client.on('end', () => loss.lose('no answer'));
   return {
-    endpoint: scratch.endpoint,
+    endpoint: database.endpoint,
     onLost: loss.onLost,
-    reset: () => scratch.reset(),
-    beginRun: (setup = '') => scratch.beginRun(setup),
+    reset: () => database.reset(),
+    beginRun: (setup = '') => database.beginRun(setup),
     release: async () => {
-      if (loss.giveUp()) await scratch.drop().finally(() => disconnect(client));
+      if (loss.giveUp()) await database.drop().finally(() => disconnect(client));
     },
   };
 }

@@ -9,6 +9,8 @@ import { withPostgres } from './connection.ts';
 export const ownSchemas = `nspname <> 'information_schema' AND nspname NOT LIKE 'pg\\_%'`;
 /** Starts the name of the database that labs create on an external server. */
 export const scratchPrefix = 'distributed_lab_scratch_';
+/** Without a scratch database, this empty schema's comment records the lab's objects. */
+export const ledgerSchema = 'distributed_lab_claim';
 /** Roles that are not the system's, nor the one we are. */
 const otherRoles = `SELECT rolname AS name FROM pg_roles WHERE rolname NOT LIKE 'pg\\_%' AND rolname <> current_user ORDER BY 1`;
 const otherDatabases = `SELECT datname AS name FROM pg_database WHERE NOT datistemplate AND datname <> current_database() ORDER BY 1`;
@@ -64,7 +66,7 @@ async function dropRole(client: Client, role: string): Promise<void> {
   await client.query(`DROP ROLE ${client.escapeIdentifier(role)}`);
 }
 
-export async function emptyDatabase(client: Client): Promise<void> {
+async function emptyDatabase(client: Client): Promise<void> {
   await client.query('BEGIN');
   for (const schema of await names(client, `SELECT nspname AS name FROM pg_namespace WHERE ${ownSchemas}`)) {
     await client.query(`DROP SCHEMA ${client.escapeIdentifier(schema)} CASCADE`);
@@ -80,20 +82,24 @@ export interface ListedObject {
   /** 'table', 'function', 'prepared transaction', and so on. */
   readonly kind: string;
   readonly name: string;
+  /** The quoted, qualified name that DROP accepts. */
+  readonly identity: string;
 }
 
 /** Everything that a new database does not have, except the parts of other objects, such as a table's indexes. */
 export async function listObjects(client: Client): Promise<ListedObject[]> {
   const { rows } = await client.query<ListedObject>(`
-    SELECT d.classid || '/' || d.objid AS id, a.type AS kind, coalesce(o.name, a.object_names[cardinality(a.object_names)]) AS name
+    SELECT d.classid || '/' || d.objid AS id, a.type AS kind, coalesce(CASE WHEN a.type = 'type' THEN o.name END, a.object_names[cardinality(a.object_names)]) AS name,
+      o.identity
     FROM pg_depend d JOIN pg_namespace n ON d.refclassid = 'pg_namespace'::regclass AND d.refobjid = n.oid,
       pg_identify_object(d.classid, d.objid, 0) o, pg_identify_object_as_address(d.classid, d.objid, 0) a
     WHERE ${ownSchemas} AND NOT EXISTS (
       SELECT FROM pg_depend part WHERE (part.classid, part.objid, part.objsubid) = (d.classid, d.objid, 0)
         AND part.deptype IN ('a', 'i', 'e'))
-    UNION ALL SELECT 'schema/' || oid, 'schema', nspname::text FROM pg_namespace WHERE ${ownSchemas} AND nspname <> 'public'
-    UNION ALL SELECT 'lo/' || oid, 'large object', oid::text FROM pg_largeobject_metadata
-    UNION ALL SELECT 'xid/' || transaction, 'prepared transaction', gid FROM pg_prepared_xacts WHERE database = current_database()`);
+    UNION ALL SELECT 'schema/' || oid, 'schema', nspname::text, quote_ident(nspname) FROM pg_namespace
+      WHERE ${ownSchemas} AND nspname NOT IN ('public', '${ledgerSchema}')
+    UNION ALL SELECT 'lo/' || oid, 'large object', oid::text, '' FROM pg_largeobject_metadata
+    UNION ALL SELECT 'xid/' || transaction, 'prepared transaction', gid, '' FROM pg_prepared_xacts WHERE database = current_database()`);
   return rows;
 }
 

@@ -74,8 +74,6 @@ async function acquire(redis: Redis, endpoint: Endpoint, owner: string): Promise
   if (holder !== null) throw inUse('Redis', endpoint, holder);
   const legacy = await hasLegacyMark(redis);
   await refuseForeignKeys(redis, endpoint, legacy ? [claimMark] : []);
-  // Reports a missing permission now, instead of in the first scene.
-  (await WriteLog.open(endpoint, redis)).close();
   const taken = await redis.set(claimKey, owner, 'PX', claimLeaseMs, 'NX');
   if (taken === null) throw inUse('Redis', endpoint, (await redis.get(claimKey)) ?? '?');
   if (legacy) await redis.del(claimMark);

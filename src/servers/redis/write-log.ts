@@ -1,5 +1,6 @@
 /**
  * Finds out who writes which key during a run. MONITOR is the only source that also covers the commands inside Lua scripts.
+ * If the server denies MONITOR, the keys are taken from the commands that the lab's clients send.
  * Source: https://redis.io/docs/latest/commands/monitor/
  */
 import { randomUUID } from 'node:crypto';
@@ -10,6 +11,7 @@ import type { Command, Redis } from 'ioredis';
 import { NoAnswer, within } from '../limit.ts';
 import type { Tap } from '../relay.ts';
 import type { Endpoint } from '../service.ts';
+import { readRequests } from './requests.ts';
 
 const replyLimitMs = 5000;
 const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', a: '\x07', b: '\b' };
@@ -48,6 +50,7 @@ export class WriteLog {
   readonly #foreignKeys = new Set<string>();
   /** A script's commands follow the command that started it. */
   #lastWasLab = false;
+  #monitoring = false;
   #onEcho: ((message: string) => void) | undefined;
 
   private constructor(endpoint: Endpoint, redis: Redis, command: typeof Command, writeCommands: ReadonlySet<string>) {
@@ -59,7 +62,6 @@ export class WriteLog {
     this.#socket = connect({ host: endpoint.host, port: endpoint.port }).on('error', () => {});
   }
 
-  /** @throws the server's error if it refuses MONITOR */
   static async open(endpoint: Endpoint, redis: Redis): Promise<WriteLog> {
     const { Command } = (await import('ioredis')).default as unknown as typeof import('ioredis');
     const commands = (await redis.call('COMMAND')) as [name: string, arity: number, flags: string[]][];
@@ -69,8 +71,7 @@ export class WriteLog {
       .on('error', () => {})
       .on('line', (line) => log.#read(line));
     try {
-      const refusal = (await log.#send(log.#socket, [['MONITOR']])).find((reply) => reply.startsWith('-'));
-      if (refusal) throw new Error(`MONITOR: ${refusal.slice(1)}`);
+      log.#monitoring = !(await log.#send(log.#socket, [['MONITOR']])).some((reply) => reply.startsWith('-'));
       return log;
     } catch (error) {
       log.close();
@@ -80,6 +81,7 @@ export class WriteLog {
 
   /** Registers a connection as the lab's. The client still has to supply the password itself. */
   tap(): Tap {
+    if (!this.#monitoring) return { request: readRequests((command) => this.#noteRequest(command)) };
     let requiredPassword: string | undefined;
     return {
       handshake: async (server) => {
@@ -96,6 +98,7 @@ export class WriteLog {
 
   /** The keys (latin1) that the lab, and nobody else, has written up to now. */
   async labKeys(): Promise<Set<string>> {
+    if (!this.#monitoring) return this.#labKeys;
     const marker = randomUUID();
     const seen = new Promise<void>((resolve) => {
       this.#onEcho = (message) => message === marker && resolve();
@@ -119,6 +122,21 @@ export class WriteLog {
     if (parsed.source !== 'lua') this.#lastWasLab = this.#labSources.has(parsed.source);
     if (parsed.database !== 0) return;
     for (const key of this.#writtenKeys(name, args)) (this.#lastWasLab ? this.#labKeys : this.#foreignKeys).add(key);
+  }
+
+  #noteRequest([command = '', ...args]: string[]): void {
+    const name = command.toLowerCase();
+    const keys = /^(eval|evalsha|fcall)$/.test(name)
+      ? args.slice(2, 2 + Number(args[1]))
+      : this.#writtenKeys(name, args);
+    const script = /^(eval|script)$/.test(name) ? args.slice(0, 2).join(' ') : '';
+    // Keys that a script names literally instead of declaring them.
+    for (const [, called = '', key = ''] of script.matchAll(
+      /redis\.p?call\(\s*['"](\w+)['"]\s*,\s*['"]([^'"]+)['"]\s*[,)]/g,
+    )) {
+      if (this.#writeCommands.has(called.toLowerCase())) keys.push(key);
+    }
+    for (const key of keys) this.#labKeys.add(key);
   }
 
   #writtenKeys(name: string, args: string[]): string[] {

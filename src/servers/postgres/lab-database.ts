@@ -1,0 +1,177 @@
+/**
+ * The database that labs use on an external Postgres: a scratch database, so that the user can keep working in the configured one,
+ * or the configured database itself if no other can be created.
+ */
+import type { Client, QueryConfig } from 'pg';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import { addressOf, claimMark, notEmpty } from '../claims.ts';
+import { untilAnswered } from '../limit.ts';
+import { openRelay } from '../relay.ts';
+import type { ClaimedRun, Endpoint } from '../service.ts';
+import { withPostgres } from './connection.ts';
+import { type ListedObject, ledgerSchema, listObjects, scratchPrefix } from './content.ts';
+import { RunTraffic } from './run-traffic.ts';
+
+/** Starts the comment on the scratch database or ledger schema. The IDs of the lab's objects follow, so that ownership survives a crash. */
+const signature = 'Created by Distributed Lab. Objects:';
+
+/** Creating or dropping a database can wait for a checkpoint. */
+function slow(sql: string): QueryConfig {
+  return { text: sql, query_timeout: 60_000 } as QueryConfig;
+}
+
+function hasCode(error: unknown, sqlState: string): boolean {
+  return (error as { code?: unknown }).code === sqlState;
+}
+
+export class LabDatabase {
+  readonly endpoint: Endpoint;
+  readonly #admin: Client;
+  /** Undefined if the lab uses the configured database. */
+  readonly #scratch: string | undefined;
+  #owned: ReadonlySet<string>;
+
+  private constructor(admin: Client, server: Endpoint, scratch: string | undefined, comment: string) {
+    this.endpoint = scratch ? { ...server, database: scratch } : server;
+    this.#admin = admin;
+    this.#scratch = scratch;
+    if (!comment.startsWith(signature)) throw notEmpty('Postgres', server, [this.#ledger]);
+    this.#owned = new Set(comment.slice(signature.length).split(' '));
+  }
+
+  get #ledger(): string {
+    return this.#scratch ? `DATABASE ${this.#scratch}` : `SCHEMA ${ledgerSchema}`;
+  }
+
+  /**
+   * Creates the database, or takes over the one that an earlier window left.
+   * @param admin is connected to the configured database, and holds the claim
+   */
+  static async open(admin: Client, server: Endpoint): Promise<LabDatabase> {
+    const { rows } = await admin.query<{ name: string; onScratch: string | null; onSchema: string | null }>(
+      `SELECT $1::text || d.oid AS name,
+         (SELECT coalesce(shobj_description(oid, 'pg_database'), '') FROM pg_database WHERE datname = $1::text || d.oid) AS "onScratch",
+         (SELECT coalesce(obj_description(oid, 'pg_namespace'), '') FROM pg_namespace WHERE nspname = $2) AS "onSchema"
+       FROM pg_database d WHERE datname = current_database()`,
+      [scratchPrefix, ledgerSchema],
+    );
+    const { name, onScratch, onSchema } = rows[0] ?? {};
+    const configured = new LabDatabase(admin, server, undefined, onSchema ?? signature);
+    await configured.#labObjects(admin);
+    if (onSchema) return configured;
+    const scratch = new LabDatabase(admin, server, name, onScratch ?? signature);
+    if (onScratch) await scratch.reset();
+    if (onScratch || (await scratch.#createScratch())) return scratch;
+    await admin.query(`CREATE SCHEMA ${ledgerSchema}`);
+    await configured.#own([]);
+    return configured;
+  }
+
+  /** @throws HumanError 'not-empty' if the database also has other objects */
+  async #labObjects(client: Client): Promise<ListedObject[]> {
+    const objects = await listObjects(client);
+    const foreign = objects.filter(({ id }) => !this.#owned.has(id)).map(({ kind, name }) => `${kind} ${name}`);
+    if (foreign.length > 0) throw notEmpty('Postgres', this.endpoint, foreign);
+    return objects;
+  }
+
+  /** @throws HumanError 'not-empty' or 'locked' */
+  reset(): Promise<void> {
+    return withPostgres(this.endpoint, async (client) => {
+      const objects = await this.#labObjects(client);
+      // An open transaction may contain objects that are not visible yet.
+      if ((await this.#sessions('backend_xid IS NOT NULL')).length > 0) throw locked(this.endpoint);
+      const drops: string[] = [];
+      for (const { kind, name, identity } of objects) {
+        if (kind === 'prepared transaction') await client.query(`ROLLBACK PREPARED ${client.escapeLiteral(name)}`);
+        else drops.push(`DROP ${kind} IF EXISTS ${identity} CASCADE`);
+      }
+      await client.query(`SET lock_timeout = '2s'`);
+      await client.query(drops.join(';')).catch((error: unknown) => {
+        throw hasCode(error, '55P03') ? locked(this.endpoint) : error;
+      });
+    });
+  }
+
+  async beginRun(setup: string): Promise<ClaimedRun> {
+    await this.reset();
+    const traffic = new RunTraffic(setup);
+    const record = async (): Promise<void> => {
+      const objects = await withPostgres(this.endpoint, listObjects);
+      await this.#own(objects.filter((object) => traffic.created(object)).map(({ id }) => id));
+    };
+    await withPostgres(this.endpoint, (client) => client.query(setup)).finally(record);
+    const relay = await openRelay(this.endpoint, () => traffic.tap());
+    const end = async (): Promise<void> => {
+      await relay.close(0);
+      // A backend that waits for a lock does not notice that its client is gone.
+      await this.#terminate([...traffic.backends]).finally(record);
+      const gids = [...traffic.protectedGids].map((gid) => `prepared transaction ${gid}`);
+      if (gids.length > 0) throw notEmpty('Postgres', this.endpoint, gids);
+    };
+    return { address: relay.address, end };
+  }
+
+  /** A scratch database stays if it contains foreign objects, or if another client is connected to it. */
+  async drop(): Promise<void> {
+    await this.reset();
+    if (!this.#scratch) return void (await this.#admin.query(`DROP ${this.#ledger}`));
+    // The observer's idle connections.
+    await this.#terminate(await this.#sessions(`application_name = '${claimMark}'`));
+    if ((await this.#sessions()).length === 0) await this.#admin.query(slow(`DROP ${this.#ledger}`));
+  }
+
+  /** @returns false if the user lacks CREATEDB, or if pg_hba.conf or a connection pooler rejects the new database */
+  async #createScratch(): Promise<boolean> {
+    const succeeds = (work: Promise<unknown>): Promise<boolean> =>
+      work.then(
+        () => true,
+        () => false,
+      );
+    if (!(await succeeds(this.#admin.query(slow(`CREATE ${this.#ledger} TEMPLATE template0`))))) return false;
+    await this.#own([]);
+    if (await succeeds(this.reset())) return true;
+    await this.#admin.query(slow(`DROP ${this.#ledger}`));
+    return false;
+  }
+
+  async #own(ids: readonly string[]): Promise<void> {
+    this.#owned = new Set(ids);
+    await this.#admin.query(
+      `COMMENT ON ${this.#ledger} IS ${this.#admin.escapeLiteral([signature, ...ids].join(' '))}`,
+    );
+  }
+
+  /** Process IDs of the database's client sessions. Autovacuum workers have no user. */
+  async #sessions(condition = 'true'): Promise<number[]> {
+    const { rows } = await this.#admin.query<{ pid: number }>(
+      `SELECT pid FROM pg_stat_activity WHERE datname = $1 AND usesysid IS NOT NULL
+         AND coalesce(backend_type, 'client backend') = 'client backend' AND ${condition}`,
+      [this.endpoint.database],
+    );
+    return rows.map(({ pid }) => pid);
+  }
+
+  #terminate(pids: readonly number[]): Promise<void> {
+    return untilAnswered(AbortSignal.timeout(5000), 10, async () => {
+      const { rowCount } = await this.#admin.query(
+        'SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = $1 AND pid = ANY ($2)',
+        [this.endpoint.database, pids],
+      );
+      if (rowCount) throw new Error('Some backends are still running.');
+    });
+  }
+}
+
+function locked(endpoint: Endpoint): HumanError {
+  const at = `${addressOf(endpoint)}/${endpoint.database}`;
+  return new HumanError(
+    'locked',
+    text(
+      `The lab cannot reset its database ${at}, because another client has an open transaction there.`,
+      `实验无法重置数据库 ${at}，因为其他客户端在其中有未结束的事务。`,
+    ),
+    text('Commit or roll back that transaction, then try again.', '请提交或回滚该事务后重试。'),
+  );
+}

@@ -31,7 +31,10 @@ export const strings = {
   stop: text('Stop', '停止'),
   detach: text('Detach', '断开连接'),
   stopDiscards: text('Stopping discards all data on these servers.', '停止后，这些服务器上的数据会全部丢弃。'),
-  neverWrites: text('The Inspector never writes to these servers.', '检查器不会向这些服务器写入任何内容。'),
+  neverWrites: text(
+    'The Inspector never writes to these servers. It samples them, so it can miss short locks and transactions.',
+    '检查器不会向这些服务器写入任何内容。它只做采样，可能遗漏短暂的锁和事务。',
+  ),
   restart: (server: string): Text => text(`Restart ${server}`, `重启 ${server}`),
   limitations: text('What the Inspector cannot see', '检查器看不到的内容'),
   stale: text('stale', '可能已过时'),

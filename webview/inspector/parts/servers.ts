@@ -34,7 +34,12 @@ export function serverNotices({ say, moment }: SessionView): TemplateResult {
   const limitations = moment.servers.flatMap(({ id, limitations: all }) =>
     all.map((one) => ({ ...one, server: serviceName(id) })),
   );
-  const routine = limitations.filter((one) => !isUrgent(one));
+  const routine = [
+    ...Map.groupBy(
+      limitations.filter((one) => !isUrgent(one)),
+      ({ text }) => say(text),
+    ),
+  ];
   return html`<section><div>
     <div role="alert">
       ${moment.servers.map(({ id, error }) =>
@@ -47,8 +52,8 @@ export function serverNotices({ say, moment }: SessionView): TemplateResult {
     ${
       routine.length === 0
         ? nothing
-        : html`<details class="note" open><summary>${say(strings.limitations)}</summary>
-      ${routine.map(({ server, code, text }) => html`<p data-limitation=${code}><b>${server}</b> · ${say(text)}</p>`)}</details>`
+        : html`<details class="note"><summary>${say(strings.limitations)} (${routine.length})</summary>
+      ${routine.map(([sentence, same]) => html`<p data-limitation=${same[0]?.code}><b>${same.map(({ server }) => server).join(', ')}</b> · ${sentence}</p>`)}</details>`
     }
   </div></section>`;
 }

@@ -13,6 +13,8 @@ type Endpoint = ServerNode['endpoint'];
 interface Contender {
   readonly name: string;
   readonly port: number;
+  /** After a pause, the sandbox proxy decodes a burst of commands in full. That run is reported separately. */
+  readonly hasBurst?: boolean;
   cpuMicroseconds?(): Promise<number>;
   stop(): void;
 }
@@ -78,6 +80,7 @@ async function nodeContender(name: string, mode: string, target: Endpoint): Prom
     (await once(child, 'message', { signal: AbortSignal.timeout(timeout) }))[0];
   return {
     name,
+    hasBurst: mode !== 'plain',
     port: await receive<number>(),
     async cpuMicroseconds() {
       child.send('cpu');
@@ -103,29 +106,42 @@ async function toxiproxy({ host, port }: Endpoint): Promise<Contender> {
   throw new Error('Toxiproxy did not start within 10 seconds.');
 }
 
-/** The first contender is the baseline. Round 0 is a warm-up, and the order rotates between rounds. */
+/** The first contender is the baseline. The Node contenders warm up first, and the order rotates between rounds. */
 async function compare(
   workload: Workload,
   endpoint: Endpoint,
   contenders: readonly Contender[],
   rounds: number,
 ): Promise<void> {
-  const results = contenders.map((contender) => ({ ...contender, rates: [] as number[], costs: [] as number[] }));
-  for (let round = 0; round <= rounds; round++) {
+  const results = contenders.map((contender) => ({
+    ...contender,
+    rates: [] as number[],
+    burstRates: [] as number[],
+    costs: [] as number[],
+  }));
+  for (const { port, cpuMicroseconds } of results) if (cpuMicroseconds) await workload.run({ ...endpoint, port });
+  for (let round = 0; round < rounds; round++) {
     const first = round % results.length;
-    for (const { port, cpuMicroseconds, rates, costs } of [...results.slice(first), ...results.slice(0, first)]) {
+    for (const { port, hasBurst, cpuMicroseconds, rates, burstRates, costs } of [
+      ...results.slice(first),
+      ...results.slice(0, first),
+    ]) {
+      if (hasBurst) burstRates.push((await workload.run({ ...endpoint, port })).perSecond);
       const before = (await cpuMicroseconds?.()) ?? 0;
       const { perSecond, count } = await workload.run({ ...endpoint, port });
-      if (round === 0) continue;
       rates.push(perSecond);
       if (cpuMicroseconds) costs.push(((await cpuMicroseconds()) - before) / count);
     }
   }
-  for (const { name, rates, costs } of results) {
+  const printRow = (name: string, rates: readonly number[], costs: readonly number[]): void => {
     const ratios = rates.map((rate, round) => rate / Number(results[0]?.rates[round]));
     const ratio = `${median(ratios).toFixed(2)} (${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)})`;
     const cost = costs.length > 0 ? median(costs).toFixed(2) : '';
     console.log(`| ${workload.name} | ${name} | ${Math.round(median(rates))} | ${ratio} | ${cost} |`);
+  };
+  for (const { name, hasBurst, rates, burstRates, costs } of results) {
+    if (hasBurst) printRow(`${name}, first run after a pause`, burstRates, []);
+    printRow(hasBurst ? `${name}, sustained` : name, rates, costs);
   }
 }
 

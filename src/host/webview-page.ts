@@ -31,6 +31,8 @@ export class WebviewPage {
   #panel: vscode.WebviewPanel | undefined;
   #ready = false;
   #reopenings = 0;
+  #openedAlone = false;
+  #moving = false;
 
   constructor(options: PageOptions) {
     this.#options = options;
@@ -53,6 +55,19 @@ export class WebviewPage {
       // In the first column it would cover the code.
       this.#panel.reveal(this.#panel.viewColumn === vscode.ViewColumn.One ? vscode.ViewColumn.Two : undefined, true);
     }
+  }
+
+  /** Moves the page out of the first column, where the code would cover it. */
+  moveAside(): void {
+    this.#openedAlone = false;
+    if (this.#moving || this.#panel?.viewColumn !== vscode.ViewColumn.One) return;
+    this.#moving = true;
+    this.#panel.reveal(vscode.ViewColumn.Two);
+  }
+
+  /** In an empty window, VS Code puts the page in the first column whichever column was requested. */
+  get openedAlone(): boolean {
+    return this.#openedAlone;
   }
 
   /** Takes over the panel that a reloaded window has kept. */
@@ -98,8 +113,23 @@ export class WebviewPage {
 
   #create(viewColumn: vscode.ViewColumn): void {
     const { viewType, title, retainContextWhenHidden = false } = this.#options;
+    const tabs = vscode.window.tabGroups.all.flatMap((group) => group.tabs);
+    this.#openedAlone = tabs.length === 0;
+    // After a reload, VS Code restores a hidden tab only when the user selects it. The new page replaces that tab.
+    const unrestored = tabs.filter(
+      ({ input, isActive }) =>
+        !isActive && input instanceof vscode.TabInputWebview && input.viewType.endsWith(viewType),
+    );
+    if (unrestored.length > 0) vscode.window.tabGroups.close(unrestored, true).then(undefined, () => {});
     const position = { viewColumn, preserveFocus: true };
     this.#adopt(vscode.window.createWebviewPanel(viewType, title(), position, { retainContextWhenHidden }));
+  }
+
+  /** A moved tab becomes a preview, which the next opened file would replace. */
+  async #finishMove(): Promise<void> {
+    this.#moving = false;
+    await vscode.commands.executeCommand('workbench.action.keepEditor');
+    await vscode.commands.executeCommand('workbench.action.focusFirstEditorGroup');
   }
 
   async #reopenIfLost(panel: vscode.WebviewPanel): Promise<void> {
@@ -116,12 +146,14 @@ export class WebviewPage {
     const { extension, bundle, icon, retainContextWhenHidden, onMessage, onVisible } = this.#options;
     this.#panel = panel;
     this.#ready = false;
+    this.#moving = false;
     const folder = vscode.Uri.joinPath(extension, 'dist', 'webview');
     const { webview } = panel;
     const source = (name: string): string => webview.asWebviewUri(vscode.Uri.joinPath(folder, name)).toString();
     webview.options = { enableScripts: true, localResourceRoots: [folder] };
     panel.iconPath = icon;
     panel.onDidChangeViewState(() => {
+      if (this.#moving && panel.active && panel.viewColumn !== vscode.ViewColumn.One) void this.#finishMove();
       if (!panel.visible) this.#ready &&= retainContextWhenHidden === true;
       else if (this.#ready) onVisible?.();
       else void this.#reopenIfLost(panel);

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { begin } from '../support/editor.ts';
+import { redisCli } from '../support/inspector-editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
 describe('commands, trees and messages', function () {
   this.timeout(300_000);
 
-  it('runs a scene from the tree, where its result stays, and copies the address of a service', async () => {
+  it('runs a scene from the tree, where its result stays, and copies a URL that connects to its server', async () => {
     const window = await begin();
     await window.openView();
     await window.startFromTree(window.labRow('Redis lock'));
@@ -15,10 +16,10 @@ describe('commands, trees and messages', function () {
     const service = window.treeRow(/^redis.*127\.0\.0\.1:\d+/);
     await service.hover();
     await window.screenshot('trees');
-    await window.press(service, 'Copy Address');
+    await window.press(service, 'Copy URL');
     const address = /127\.0\.0\.1:\d+/.exec((await service.textContent()) ?? '')?.[0];
     assert.ok(address);
-    await window.page.waitForFunction(`navigator.clipboard.readText().then((text) => text === '${address}')`);
+    assert.equal(await redisCli(await window.clipboard(address), 'PING'), 'PONG');
   });
 
   it('runs, replays, chooses, resets and ends from the palette', async () => {
@@ -104,7 +105,7 @@ describe('commands, trees and messages', function () {
     await window.command('Welcome: Open Walkthrough...', 'The First Five Minutes of Distributed Lab');
     const steps = window.page.locator('.getting-started-step');
     await steps.first().waitFor();
-    assert.equal(await steps.count(), 6);
+    assert.equal(await steps.count(), 7);
     await window.frameWith('Real servers, wherever they are');
     await window.screenshot('walkthrough');
     await window.page.getByRole('button', { name: 'Check This Machine' }).click();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { open, theServer } from '../support/editor.ts';
+import { InspectorEditor } from '../support/inspector-editor.ts';
 import { wrongLock } from '../support/own-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
@@ -14,7 +15,7 @@ describe('a workspace that is not trusted', function () {
   before(async () => {
     const server = await theServer();
     folder = server.folder('foreign');
-    await server.setSettings({ 'security.workspace.trust.enabled': true });
+    await server.setSettings({ 'security.workspace.trust.enabled': true, 'distributedLab.sandbox.servers': ['redis'] });
     window = await open(folder, {
       ...(await orderLab()),
       '.distributed-lab/redis-lock.ts': wrongLock,
@@ -22,6 +23,7 @@ describe('a workspace that is not trusted', function () {
       '.vscode/settings.json': JSON.stringify({
         'distributedLab.runtime': 'external',
         'distributedLab.external.redis': 'redis://127.0.0.1:1',
+        'distributedLab.sandbox.servers': ['postgres'],
       }),
     });
   });
@@ -29,6 +31,18 @@ describe('a workspace that is not trusted', function () {
   after(async () => {
     await window.close();
     await (await theServer()).setSettings({});
+  });
+
+  it('starts the sandbox with the user settings only, and refuses its terminal', async () => {
+    await window.status('Restricted Mode').waitFor();
+    const inspector = new InspectorEditor(window);
+    const page = await inspector.start();
+    await page.locator('[data-server=redis]').waitFor();
+    assert.equal(await page.locator('[data-server]').count(), 1);
+    await page.locator('[data-action=terminal]').first().click();
+    await window.message('Programs cannot be started in an untrusted workspace').waitFor();
+    await inspector.stop();
+    await window.clear();
   });
 
   it('has our labs run, by the settings of the person alone, and none of its own', async () => {

@@ -60,6 +60,10 @@ export class InspectorController {
       onLanguageChange(() => {
         for (const { panel } of [this.sandbox, this.attach]) panel.refresh();
       }),
+      vscode.window.onDidChangeActiveTextEditor((editor) => {
+        if (editor?.viewColumn !== vscode.ViewColumn.One) return;
+        for (const { panel } of [this.sandbox, this.attach]) if (panel.page.openedAlone) panel.page.moveAside();
+      }),
       vscode.workspace.onDidGrantWorkspaceTrust(() => this.#applyPatterns()),
       vscode.workspace.onDidChangeConfiguration((event) => {
         if (event.affectsConfiguration(patternSettings)) this.#applyPatterns();
@@ -166,6 +170,7 @@ export class InspectorController {
         { cause },
       );
     });
+    this.sandbox.panel.page.moveAside();
   }
 
   #applyPatterns(): void {

@@ -27,9 +27,7 @@ export function lineNotes({ time, clients, locks, transactions }: Snapshot): Lin
   for (const lock of locks) {
     const { name, holders, waiters } = lock;
     for (const holder of holders) add(holder, false, text(`holds ${name}`, `持有 ${name}`), ...expiry(lock, time));
-    const owner = holders[0]?.client;
-    const heldBy = owner ? [text(`held by ${owner}`, `持有者为 ${owner}`)] : [];
-    for (const waiter of waiters) add(waiter, true, text(`waits for ${name}`, `等待 ${name}`), ...heldBy);
+    for (const waiter of waiters) add(waiter, true, text(`waits for ${name}`, `等待 ${name}`));
   }
   for (const transaction of transactions) {
     const { state, stateSince, statements, waitingFor, client } = transaction;

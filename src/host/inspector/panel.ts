@@ -1,8 +1,10 @@
 /** The webview of one Inspector session. A page that is hidden or falls behind skips batches and then gets the history again. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
+import type { HistoryEvent } from '../../protocol/history.ts';
 import { type FromInspectorPanel, fromInspectorPanel, type ToInspectorPanel } from '../../protocol/inspector/panel.ts';
 import type { EventBatch } from '../../protocol/inspector/process.ts';
+import { windowLimits } from '../../protocol/inspector/window.ts';
 import { text } from '../../protocol/text.ts';
 import { inspectorPanelTypes } from '../ids.ts';
 import { languageNow } from '../language.ts';
@@ -16,18 +18,19 @@ const titles = {
   sandbox: text('Inspector', '检查器'),
   attach: text('Inspector (read-only)', '检查器（只读）'),
 } as const;
-/** About three seconds of batches. */
-const maxUndelivered = 200;
-/** A long history is sent in parts, because serializing it at once would block the extension host. */
+/** Events wait and are merged while the window has not yet delivered this many messages. */
+const maxUndelivered = 2;
+/** Serializing more at once would block the extension host. */
 const eventsPerMessage = 4_000;
+/** Beyond this backlog, sending the history again is cheaper than catching up. */
+const maxBacklog = 2 * (windowLimits.changes + windowLimits.commandEvents);
 
 export class InspectorPanel {
   readonly page: WebviewPage;
   readonly #session: InspectorSession;
-  #outbox: ToInspectorPanel[] = [];
+  #backlog: HistoryEvent[] = [];
   #undelivered = 0;
   #needsHistory = true;
-  #nextSend: NodeJS.Immediate | undefined;
 
   constructor(extension: vscode.Uri, session: InspectorSession, onRequest: (request: PanelRequest) => void) {
     this.#session = session;
@@ -60,36 +63,21 @@ export class InspectorPanel {
     this.#post({ type: 'status', status: this.#session.status });
   }
 
-  #add({ reset, now, events }: EventBatch): void {
-    const behind = this.#undelivered + this.#outbox.length > maxUndelivered;
-    this.#needsHistory ||= reset !== undefined || behind || !this.page.listening;
-    if (!this.#needsHistory) this.#outbox.push({ type: 'events', now, events });
+  #add({ reset, events }: EventBatch): void {
+    this.#needsHistory ||= reset !== undefined || this.#backlog.length > maxBacklog || !this.page.listening;
+    if (this.#needsHistory) this.#backlog = [];
+    else this.#backlog.push(...events);
     this.#send();
   }
 
   #send(): void {
-    if (!this.page.listening) return;
-    if (this.#needsHistory) {
-      if (this.#undelivered > 0) return;
-      this.#needsHistory = false;
-      this.#outbox = this.#historyMessages();
-    }
-    const message = this.#outbox.shift();
-    if (message) this.#post(message);
-    clearImmediate(this.#nextSend);
-    if (this.#outbox.length > 0) this.#nextSend = setImmediate(() => this.#send());
-  }
-
-  #historyMessages(): ToInspectorPanel[] {
-    const history = this.#session.history();
-    if (!history) return [];
-    const { now, events } = history;
-    const inspection = { ...history, events: events.slice(0, eventsPerMessage) };
-    const messages: ToInspectorPanel[] = [{ type: 'inspection', inspection }];
-    for (let from = eventsPerMessage; from < events.length; from += eventsPerMessage) {
-      messages.push({ type: 'events', now, events: events.slice(from, from + eventsPerMessage) });
-    }
-    return messages;
+    if (!this.page.listening || this.#undelivered >= maxUndelivered) return;
+    const history = this.#needsHistory ? this.#session.history() : undefined;
+    this.#needsHistory = false;
+    if (history) this.#backlog = history.events;
+    const events = this.#backlog.splice(0, eventsPerMessage);
+    if (history) this.#post({ type: 'inspection', inspection: { ...history, events } });
+    else if (events.length > 0) this.#post({ type: 'events', now: this.#session.now(), events });
   }
 
   #post(message: ToInspectorPanel): void {

@@ -74,13 +74,13 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
 
   /** The current records; none unless the session is live. */
   snapshot(): Snapshot {
-    return (this.live ? this.#window : new EventWindow()).current(this.#now());
+    return (this.live ? this.#window : new EventWindow()).current(this.now());
   }
 
   /** The retained events, which remain available after the session has ended. */
   history(): Inspection | undefined {
     const header = this.#header;
-    return header && { header, from: this.#window.from, now: this.#now(), events: this.#window.events() };
+    return header && { header, from: this.#window.from, now: this.now(), events: this.#window.events() };
   }
 
   /** Starts the process with its first request and resolves with that request's result. Calls must not overlap. */
@@ -122,7 +122,7 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
 
   #end(failure: unknown): Promise<void> {
     if (this.live || this.#status.phase === 'starting') {
-      this.#clock.now = this.#now();
+      this.#clock.now = this.now();
       this.#setStatus({ phase: 'stopping' });
       this.#stopping = this.#process
         .dispose()
@@ -154,7 +154,8 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
     this.emit('batch', batch);
   }
 
-  #now(): number {
+  /** The inspection's clock in nanoseconds. It stops when the session ends. */
+  now(): number {
     const { now, receivedAt } = this.#clock;
     return this.live ? now + Math.round((performance.now() - receivedAt) * 1e6) : now;
   }

@@ -30,10 +30,7 @@ describe('Inspector line notes', () => {
 
   it('merges identical waiters', () => {
     const waiter = { since: 0, inferred: true, line };
-    assert.equal(
-      label([{ ...lock, waiters: [waiter, waiter] }]),
-      'holds lock:x, 25 s left · waits for lock:x, held by shop.mjs ×2',
-    );
+    assert.equal(label([{ ...lock, waiters: [waiter, waiter] }]), 'holds lock:x, 25 s left · waits for lock:x ×2');
   });
 
   it('stays one short line for many locks with long names', () => {

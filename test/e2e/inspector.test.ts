@@ -1,0 +1,204 @@
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Frame } from 'playwright-core';
+import { theServer } from '../support/editor.ts';
+import { InspectorEditor, redisCli } from '../support/inspector-editor.ts';
+import { lineWith } from '../support/own-code.ts';
+import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
+import type { Window } from '../support/vscode.ts';
+import { checkTerminalClients, openInspectorWorkspace, orderProgram } from './inspector-workspace.ts';
+
+async function inspectorProcesses(): Promise<Running[]> {
+  const all = (await theServer()).processes();
+  return all.filter(({ command }) => command.includes('inspector-process.mjs')).flatMap(({ pid }) => treeOf(pid));
+}
+
+// The tests are consecutive steps in one window.
+describe('the Inspector', function () {
+  this.timeout(300_000);
+  let window: Window;
+  let folder: string;
+  let editor: InspectorEditor;
+  let page: Frame;
+  let redisUrl: string;
+  let postgresUrl: string;
+
+  async function changeSettings(changes: object): Promise<void> {
+    const file = join(folder, '.vscode', 'settings.json');
+    await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), ...changes }));
+  }
+
+  before(async () => {
+    [window, folder] = await openInspectorWorkspace('inspector');
+    editor = new InspectorEditor(window);
+  });
+
+  after(() => window.close());
+
+  it('starts three servers from the Services view and copies their URLs', async () => {
+    await window.openView();
+    await window.page.locator('.welcome-view').getByRole('button', { name: 'Start Services' }).click();
+    page = await window.inspector('sandbox');
+    for (const server of ['redis', 'zookeeper', 'postgres']) {
+      await page.locator(`[data-server=${server}][data-state=connected]`).waitFor();
+    }
+    await window.press(window.treeRow(/^redis.*127\.0\.0\.1:\d+/), 'Copy URL');
+    redisUrl = await window.clipboard('redis://');
+    await window.screenshot('inspector-started');
+    assert.equal(await redisCli(redisUrl, 'SET', 'kept', 'yes'), 'OK');
+    const variables = await editor.variables();
+    assert.equal(variables['REDIS_URL'], redisUrl);
+    postgresUrl = variables['DATABASE_URL'] ?? '';
+  });
+
+  it('shows holders, waiters and blockers for redis-cli, psql and a Node program', () =>
+    checkTerminalClients(window, folder));
+
+  it('jumps to the line that took a lock, and annotates the lines that hold and wait', async () => {
+    await page.locator('[data-lock="lock:order"] button.source').first().click();
+    await window.status(`Ln ${lineWith(orderProgram, 'redis.set')}, Col 1`).waitFor();
+    await editor.note('redis.set', /^holds lock:order, .* left$/);
+    await editor.note('UPDATE stock', /^waits for a row in stock/);
+    await window.page.locator('.tab.active', { hasText: 'Inspector' }).waitFor();
+    await window.tab('Inspector').locator('.monaco-icon-label:not(.italic)').waitFor();
+    await window.screenshot('inspector-blocked');
+    assert.deepEqual(window.violations, []);
+  });
+
+  it('switches language without a reload', async () => {
+    await changeSettings({ 'distributedLab.language': 'zh-cn', 'workbench.colorTheme': 'Dark Modern' });
+    await page.getByText('阻塞源头').first().waitFor();
+    await editor.note('redis.set', /^持有 lock:order，剩余/);
+    await window.tab('检查器').waitFor();
+    await window.treeRow('沙箱').waitFor();
+    await window.screenshot('inspector-chinese');
+    await changeSettings({ 'distributedLab.language': 'en' });
+    await window.tab('Inspector').waitFor();
+  });
+
+  it('ignores a key that is not a lock, and can undo that', async () => {
+    await redisCli(redisUrl, 'SET', 'lock:what?', 'token', 'NX', 'EX', '900');
+    const lock = page.locator('[data-lock="lock:what?"]');
+    await lock.locator('[data-action=not-a-lock]').click();
+    await lock.waitFor({ state: 'detached' });
+    const settings = JSON.parse(await readFile(join(folder, '.vscode', 'settings.json'), 'utf8'));
+    assert.deepEqual(settings['distributedLab.inspector.ignoreKeys'], ['lock:what\\?']);
+    await window.message('ignoreKeys').getByRole('button', { name: 'Undo' }).click();
+    await lock.waitFor();
+  });
+
+  it('shares a page that has application values only on request', async () => {
+    for (const choice of ['Omit', 'Include']) {
+      const file = join(folder, `${choice}.html`);
+      await page.locator('[data-action=share]').click();
+      await window.pick(`${choice} application values`);
+      await window.until(`document.querySelector('.quick-input-box input').value.endsWith('inspection.html')`);
+      await editor.reply('Share the timeline', file);
+      await window.message(`${choice}.html opens in any browser`).click({ button: 'middle' });
+      const html = await readFile(file, 'utf8');
+      assert.ok(html.includes('lock:order'));
+      assert.equal(html.includes('private-token'), choice === 'Include');
+      assert.ok(!html.includes(new URL(redisUrl).password));
+    }
+  });
+
+  it('attaches to two servers beside the sandbox, and asks again after a wrong password', async () => {
+    const { host, password } = new URL(redisUrl);
+    await window.command('Distributed Lab: Inspect a Server…');
+    await editor.reply('ZooKeeper URL', host);
+    await editor.reply('does not begin with a scheme', `redis://${host}`);
+    await editor.prompt.locator('input[type=password]').waitFor();
+    await editor.reply('secret storage', 'wrong');
+    await editor.reply(/rejected/, password);
+    const attached = await window.inspector('attach');
+    await attached.locator('[data-lock="lock:order"]').waitFor();
+    await attached.locator('[data-action=attach]').click();
+    await window.pick('Enter a server URL…');
+    await editor.reply('ZooKeeper URL', postgresUrl);
+    await attached.locator('[data-transaction][data-state=blocked]').waitFor();
+    assert.equal(await attached.locator('[data-server]').count(), 2);
+    assert.equal(await attached.locator('[data-action=expire]').count(), 0);
+    await window.screenshot('inspector-attached');
+  });
+
+  it('detaches, reconnects with the saved password, and forgets a server', async () => {
+    const { host } = new URL(redisUrl);
+    const attached = await window.inspector('attach');
+    await window
+      .treeRow(/^Sandbox/)
+      .locator('.monaco-tl-twistie')
+      .click();
+    await window.treeRow(/^zookeeper.*127/).waitFor({ state: 'detached' });
+    await window.press(window.treeRow(host), 'Detach Inspector');
+    await attached.locator('[data-lock="lock:order"]').waitFor({ state: 'detached' });
+    await attached.locator('[data-action=attach]').click();
+    await window.pick(`redis://${host}`);
+    await attached.locator('[data-lock="lock:order"]').waitFor();
+    await attached.locator('[data-action=stop]').click();
+    await window.inspector('attach', 'stopped');
+
+    await window.command('Distributed Lab: Forget a Server…', `redis://${host}`);
+    await window.status('Removed the server').waitFor();
+    await window.command('Distributed Lab: Inspect a Server…');
+    await editor.reply('Enter a server URL…', `redis://${host}`);
+    await editor.prompt.locator('input[type=password]').press('Escape');
+  });
+
+  it('opens the lab for a warning; Stop Services stops the lab and asks before discarding the sandbox', async () => {
+    await window.status('Sandbox').click();
+    await redisCli(redisUrl, 'DEL', 'lock:order');
+    await page.locator('[data-warning=released-by-non-owner] [data-action=learn]').click();
+    await window.status(/Redis lock · .* · ready/).waitFor();
+    await window.command('Distributed Lab: Stop Services');
+    await editor.stopDialog.getByRole('button', { name: 'Cancel' }).click();
+    await window.lab.waitFor({ state: 'hidden' });
+    assert.equal(await redisCli(redisUrl, 'GET', 'kept'), 'yes');
+  });
+
+  it('stops its servers when the window reloads, and restores the panel', async () => {
+    await window.command('Distributed Lab: Open Inspector');
+    await window.page.locator('.tab.active', { hasText: /^Inspector$/ }).waitFor();
+    await changeSettings({ 'distributedLab.sandbox.servers': ['redis'] });
+    const processes = await inspectorProcesses();
+    assert.ok(processes.some(({ command }) => command.includes('redis-server')));
+    await window.reload();
+    await untilNone('sandbox processes', 60_000, () => stillRunning(processes));
+    await window.tab(/^Inspector$/).click();
+    await window.inspector('sandbox', 'stopped');
+  });
+
+  it('starts for a launch configuration, and counts down the lease at a breakpoint', async () => {
+    await window.command('Debug: Start Debugging');
+    page = await window.inspector('sandbox');
+    await window.page.locator('.codicon-debug-stackframe').first().waitFor();
+    const first = await editor.note('redis.set', /^holds lock:x, .* left$/);
+    await editor.note('redis.set', new RegExp(`^(?!${first})holds lock:x, .* left$`));
+    await window.screenshot('inspector-breakpoint');
+    // The URL is the same as before the reload, but the data is gone.
+    assert.equal(await redisCli(redisUrl, 'EXISTS', 'kept'), '0');
+  });
+
+  it('expires a lock by hand and lists the warning in Problems until it is dismissed', async () => {
+    await window.status('Sandbox').click();
+    const lock = page.locator('[data-lock="lock:x"]');
+    await lock.locator('[data-action=expire]').click();
+    await lock.waitFor({ state: 'detached' });
+    assert.equal(await redisCli(redisUrl, 'EXISTS', 'lock:x'), '0');
+    await window.page.locator('.debug-toolbar .codicon-debug-continue').click();
+    await window.page.locator('.debug-toolbar').waitFor({ state: 'hidden' });
+    await window.command('Problems: Focus on Problems View');
+    const problem = window.page.locator('.markers-panel .monaco-list-row', { hasText: 'expired-while-held' });
+    await problem.waitFor();
+    await window.screenshot('inspector-problems');
+    await page.locator('[data-warning=expired-while-held] [data-action=dismiss]').click();
+    await problem.waitFor({ state: 'detached' });
+  });
+
+  it('stops the sandbox after confirmation and leaves no process', async () => {
+    const processes = await inspectorProcesses();
+    assert.ok(processes.length >= 2);
+    await editor.stop();
+    await untilNone('sandbox processes', 30_000, () => stillRunning(processes));
+  });
+});

@@ -77,7 +77,7 @@ function discarded({ playback, say }: SessionView, scale: Scale, bottom: number)
   const width = scale.x(playback.recording.from) - scale.left;
   if (width < 1) return nothing;
   return svg`<path class="discarded" d=${box(scale.left, plotTop, width, bottom - plotTop)}></path>
-    <text class="caption" x=${scale.left + 4} y=${plotTop + 13}>${width > 70 ? say(strings.discarded) : ''}</text>`;
+    <text class="caption" x=${scale.left + 4} y=${plotTop + laneHeight}>${width > 70 ? say(strings.discarded) : ''}</text>`;
 }
 
 function pointerDown(event: PointerEvent, view: SessionView): void {

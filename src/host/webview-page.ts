@@ -65,6 +65,12 @@ export class WebviewPage {
     this.#panel.reveal(vscode.ViewColumn.Two);
   }
 
+  /** Activates the first column if the page is active, so that the next opened file does not cover the page. */
+  async releaseFocus(): Promise<void> {
+    if (!this.#panel?.active || this.#panel.viewColumn === vscode.ViewColumn.One) return;
+    await vscode.commands.executeCommand('workbench.action.focusFirstEditorGroup');
+  }
+
   /** In an empty window, VS Code puts the page in the first column whichever column was requested. */
   get openedAlone(): boolean {
     return this.#openedAlone;
@@ -129,7 +135,7 @@ export class WebviewPage {
   async #finishMove(): Promise<void> {
     this.#moving = false;
     await vscode.commands.executeCommand('workbench.action.keepEditor');
-    await vscode.commands.executeCommand('workbench.action.focusFirstEditorGroup');
+    await this.releaseFocus();
   }
 
   async #reopenIfLost(panel: vscode.WebviewPanel): Promise<void> {

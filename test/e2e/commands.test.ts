@@ -108,7 +108,7 @@ describe('commands, trees and messages', function () {
     assert.equal(await steps.count(), 7);
     await window.frameWith('Real servers, wherever they are');
     await window.screenshot('walkthrough');
-    await window.page.getByRole('button', { name: 'Check This Machine' }).click();
+    await steps.getByRole('button', { name: 'Check This Machine' }).click();
     await window.tab('Preview Doctor.md').waitFor();
     await window.frameWith('what this machine has');
     await window.screenshot('doctor');

@@ -73,6 +73,7 @@ describe('the Inspector in a window without a folder', function () {
       try {
         const editor = new InspectorEditor(window);
         const page = await editor.start();
+        await window.clearClipboard();
         await window.command('Distributed Lab: Copy Sandbox URL or Variables…', 'MariaDB JDBC URL');
         assert.match(await window.clipboard('jdbc:'), /^jdbc:(mariadb|mysql):\/\/127\.0\.0\.1:\d+/);
         await redisCli((await editor.variables())['REDIS_URL'] ?? '', 'SET', 'lock:a', 'token', 'NX', 'EX', '900');

@@ -43,6 +43,7 @@ describe('the Inspector', function () {
     for (const server of ['redis', 'zookeeper', 'postgres']) {
       await page.locator(`[data-server=${server}][data-state=connected]`).waitFor();
     }
+    await window.clearClipboard();
     await window.press(window.treeRow(/^redis.*127\.0\.0\.1:\d+/), 'Copy URL');
     redisUrl = await window.clipboard('redis://');
     await window.screenshot('inspector-started');
@@ -180,7 +181,6 @@ describe('the Inspector', function () {
   });
 
   it('expires a lock by hand and lists the warning in Problems until it is dismissed', async () => {
-    await window.status('Sandbox').click();
     const lock = page.locator('[data-lock="lock:x"]');
     await lock.locator('[data-action=expire]').click();
     await lock.waitFor({ state: 'detached' });

@@ -38,7 +38,7 @@ export class InspectorEditor {
   /** Copies the sandbox's environment variables and reads them from the clipboard. */
   async variables(): Promise<Record<string, string | undefined>> {
     const window = this.#window;
-    await window.page.evaluate(`navigator.clipboard.writeText('')`);
+    await window.clearClipboard();
     await window.command('Distributed Lab: Copy Sandbox URL or Variables…', 'All environment variables');
     return parseEnv(await window.clipboard('REDIS_URL='));
   }

@@ -208,6 +208,10 @@ export class Window {
     );
   }
 
+  async clearClipboard(): Promise<void> {
+    await this.page.evaluate(`navigator.clipboard.writeText('empty')`);
+  }
+
   /** Waits until the clipboard contains `part`, and returns its whole text. */
   clipboard(part: string): Promise<string> {
     return this.until(`navigator.clipboard.readText().then((text) => text.includes(${JSON.stringify(part)}) && text)`);

@@ -48,6 +48,7 @@ export class SandboxActions {
   async environment(configured: Readonly<Record<string, unknown>>): Promise<Record<string, string>> {
     if (!vscode.workspace.isTrusted) throw untrusted();
     await this.start();
+    await this.panel.page.releaseFocus();
     const entries = Object.entries({ ...process.env, ...configured });
     const inherited = Object.fromEntries(
       entries.filter((entry): entry is [string, string] => typeof entry[1] === 'string'),

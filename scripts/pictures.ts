@@ -1,6 +1,7 @@
 /**
  * `npm run pictures`: takes the pictures of READMEs, walkthrough and gallery anew, and writes the pages of the gallery.
  * The gallery shows runs that are kept in the labs' folders; the READMEs show VS Code, which needs `npm run package` before.
+ * The argument `gallery` or `inspector` limits it to those pictures.
  */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,12 +19,14 @@ import type { History, Verdict } from '../src/protocol/history.ts';
 import type { Language } from '../src/protocol/text.ts';
 import { sharePage } from '../src/sharing/page.ts';
 import { CodeServer } from '../test/support/code-server.ts';
+import { InspectorEditor } from '../test/support/inspector-editor.ts';
 import { bundled, startBrowser } from '../test/support/panel-browser.ts';
 import { PanelPage } from '../test/support/panel-page.ts';
 import { recorded } from '../test/support/recorded.ts';
 import { launchChromium, Window } from '../test/support/vscode.ts';
 import { installChinese } from './setup/chinese.ts';
 import { root } from './setup/places.ts';
+import { sampleWorkspace } from './setup/workspace.ts';
 
 const languages = ['en', 'zh-cn'] as const satisfies readonly Language[];
 const suffix = (language: Language): string => (language === 'en' ? '' : `.${language}`);
@@ -218,11 +221,52 @@ async function takeEditor(): Promise<void> {
   }
 }
 
-const photographer = await Photographer.start();
-try {
-  await takeGallery(photographer, await Promise.all(labs.map(example)));
-  await takeWalkthrough(photographer);
-} finally {
-  await photographer.close();
+/** The sample program beside the Inspector, while one worker holds the lock and the other waits for it. */
+async function takeInspector(): Promise<void> {
+  await installChinese();
+  const server = await CodeServer.start({
+    settings: { 'editor.fontSize': 13, 'editor.wordWrap': 'bounded', 'editor.wordWrapColumn': 76 },
+  });
+  const browser = await launchChromium();
+  try {
+    for (const language of languages) {
+      await server.speak(language);
+      const home = server.folder(language);
+      const url = server.urlOf(sampleWorkspace(home, home, language));
+      const window = await Window.open(browser, url, { width: 1500, height: 860 });
+      await window.ready();
+      await window.command(`Distributed Lab: ${language === 'en' ? 'Start Services' : '启动服务'}`);
+      const editor = new InspectorEditor(window);
+      await editor.runInTerminal('node shop/shop.mjs --orders 20 --step-ms 3000');
+      await window.page.keyboard.press('Control+j');
+      const page = await window.inspector('sandbox');
+      await page.locator('[data-lock] button.source').first().click();
+      await window.line('async function lock').waitFor();
+      await window.page.locator('.editor-group-container').nth(1).waitFor();
+      await window.page.keyboard.press('Control+b');
+      await window.page.mouse.move(0, 0);
+      // A few handovers fill the timeline.
+      await window.page.waitForTimeout(15_000);
+      await editor.note('', /2[78] s.* · /);
+      const picture = join(root, 'docs', `inspector${suffix(language)}.webp`);
+      await writeFile(picture, await asWebp(browser, await window.page.screenshot()));
+      await window.close();
+    }
+  } finally {
+    await browser.close();
+    await server.close();
+  }
 }
-if (process.argv[2] !== 'gallery') await takeEditor();
+
+const only = process.argv[2];
+if (only !== 'inspector') {
+  const photographer = await Photographer.start();
+  try {
+    await takeGallery(photographer, await Promise.all(labs.map(example)));
+    await takeWalkthrough(photographer);
+  } finally {
+    await photographer.close();
+  }
+}
+if (only === undefined) await takeEditor();
+if (only !== 'gallery') await takeInspector();

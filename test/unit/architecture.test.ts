@@ -14,6 +14,7 @@ const mayImport: Record<string, readonly string[]> = {
   'src/older-node-globals.ts': ['src/older-node.ts'],
   'src/paths.ts': ['src/unpacked.ts'],
   'src/saved-text.ts': ['src/protocol'],
+  'src/serve-requests.ts': ['src/protocol'],
   'src/source-line.ts': ['src/protocol'],
   'src/turns.ts': [],
   'src/unpacked.ts': ['src/cache.ts'],
@@ -38,6 +39,12 @@ const mayImport: Record<string, readonly string[]> = {
     ...['src/paths.ts', 'src/cache.ts', 'src/saved-text.ts', 'src/source-line.ts', 'src/turns.ts', 'src/watch.ts'],
     'src/languages.ts',
   ],
+  'src/hooks': ['src/protocol'],
+  'src/inspector': [
+    ...['src/protocol', 'src/servers', 'src/runtimes', 'src/network', 'src/clients', 'src/hooks'],
+    ...['src/cache.ts', 'src/paths.ts', 'src/engine/services.ts'],
+  ],
+  'src/inspector-process': ['src/protocol', 'src/inspector', 'src/runtimes', 'src/serve-requests.ts'],
   'src/authoring': [
     ...['src/protocol', 'src/engine', 'src/checkers', 'src/history', 'src/paths.ts'],
     ...['src/labs/lock-search.ts', 'src/saved-text.ts'],
@@ -53,12 +60,12 @@ const mayImport: Record<string, readonly string[]> = {
   ],
   'src/lab-process': [
     ...['src/protocol', 'src/engine', 'src/labs', 'src/authoring', 'src/servers', 'src/runtimes'],
-    ...['src/paths.ts', 'src/libraries'],
+    ...['src/paths.ts', 'src/libraries', 'src/serve-requests.ts'],
   ],
   'src/cli': [
     ...['src/protocol', 'src/engine', 'src/labs', 'src/servers', 'src/runtimes', 'src/history', 'src/checkers'],
     ...['src/paths.ts', 'src/cache.ts', 'src/exercises', 'src/authoring', 'src/sharing', 'src/saved-text.ts'],
-    'src/libraries',
+    ...['src/libraries', 'src/inspector'],
   ],
   'src/documents': ['src/protocol'],
   'src/exercises': ['src/protocol', 'src/saved-text.ts', 'src/languages.ts'],

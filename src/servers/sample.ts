@@ -1,0 +1,98 @@
+/** Read-only samples of a server's locks and transactions. Ages are nanoseconds, measured by the server's own clock. */
+
+export interface RedisKey {
+  readonly database: number;
+  readonly key: string;
+}
+
+export interface RedisEntry extends RedisKey {
+  /** 'none' when the key does not exist. */
+  readonly type: string;
+  /** Null when the key has no expiry. */
+  readonly ttlMs: number | null;
+  /** The beginning of a string. */
+  readonly value?: string;
+  /** The fields of a small hash, or the members and scores of a small sorted set. */
+  readonly fields?: Readonly<Record<string, string>>;
+  /** Subscribers to Redisson's unlock channel for this key. */
+  readonly subscribers?: number;
+}
+
+/** Contains every tracked key, followed by the candidates that the incremental scan found since the previous sample. */
+export interface RedisSample {
+  readonly kind: 'redis';
+  readonly entries: readonly RedisEntry[];
+}
+
+export interface SampledZnode {
+  readonly path: string;
+  /** '0x…'; undefined for a persistent node, which is listed only if it matches a lock pattern. */
+  readonly session: string | undefined;
+  readonly czxid: bigint;
+  readonly age: number;
+  readonly data: string;
+}
+
+export interface ZooKeeperSample {
+  readonly kind: 'zookeeper';
+  readonly nodes: readonly SampledZnode[];
+  /** False when a limit or an ACL hid part of the tree. Tracked paths and their children are always read. */
+  readonly complete: boolean;
+}
+
+/** A session that has a transaction, runs a statement or holds an advisory lock. The sampler's own session is excluded. */
+export interface SampledSession {
+  /** The Postgres backend pid or MariaDB thread ID. */
+  readonly id: string;
+  /** The application name, or else the user. */
+  readonly name: string;
+  /** 'unknown' when the account may not read the session's state. */
+  readonly state: 'active' | 'idle-in-transaction' | 'idle' | 'unknown';
+  /** The current or last statement; empty when unknown. */
+  readonly statement: string;
+  readonly transactionAge: number | undefined;
+  readonly stateAge: number | undefined;
+  /** Tables on which it holds write or row locks. */
+  readonly tables: readonly string[];
+  readonly wait?: {
+    readonly type: 'row' | 'table' | 'advisory' | 'other';
+    readonly name: string;
+    readonly age: number | undefined;
+    readonly blockers: readonly ({ readonly session: string } | { readonly gid: string; readonly inferred: boolean })[];
+  };
+}
+
+export interface SampledPrepared {
+  readonly gid: string;
+  readonly age: number | undefined;
+  readonly tables: readonly string[];
+  /** MariaDB: the session that is still attached to the XA branch, where known. */
+  readonly session?: string;
+}
+
+export interface SampledAdvisoryLock {
+  /** The signed key as the application passed it: '42', or '1,2' for the two-argument form. */
+  readonly key: string;
+  readonly database: string;
+  /** Undefined when a prepared transaction holds the lock. */
+  readonly session: string | undefined;
+  readonly shared: boolean;
+  readonly granted: boolean;
+}
+
+export interface SqlSample {
+  readonly kind: 'sql';
+  readonly sessions: readonly SampledSession[];
+  readonly prepared: readonly SampledPrepared[];
+  readonly advisoryLocks: readonly SampledAdvisoryLock[];
+}
+
+export type Sample = RedisSample | ZooKeeperSample | SqlSample;
+
+/** Tells a Redis or ZooKeeper sampler what to read. ZooKeeper paths use database 0. */
+export interface SampleScope {
+  /** Keys to read in every sample. */
+  tracked(): readonly RedisKey[];
+  /** Judges a key by its name alone. 'likely' keys are read first, and 'ignored' keys never. */
+  priority(key: string): 'declared' | 'likely' | 'possible' | 'ignored';
+}

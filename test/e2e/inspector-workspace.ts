@@ -32,10 +32,12 @@ await redis.del('lock:x');
 await redis.quit();
 `;
 
+/** The background jobs end with the script, so that none outlives the test. */
 const clients = `
-(echo 'SET lock:order private-token NX EX 900'; until [ -e release ]; do sleep 0.2; done; echo 'DEL lock:order') | redis-cli -u "$REDIS_URL" &
-(echo 'CREATE TABLE stock AS SELECT 1 AS n; BEGIN; UPDATE stock SET n = 2;'; sleep 900) | psql "$DATABASE_URL" &
-until [ -e order ]; do sleep 0.2; done
+wait_for() { until [ -e "$1" ]; do kill -0 $$ || exit; sleep 0.2; done; }
+(echo 'SET lock:order private-token NX EX 900'; wait_for release; echo 'DEL lock:order') | redis-cli -u "$REDIS_URL" &
+(echo 'CREATE TABLE stock AS SELECT 1 AS n; BEGIN; UPDATE stock SET n = 2;'; wait_for never) | psql "$DATABASE_URL" &
+wait_for order
 '${process.execPath}' order.mjs
 `;
 

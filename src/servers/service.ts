@@ -40,7 +40,7 @@ export interface ClaimedRun {
 export interface Claim {
   /** Where the lab's data is. For Postgres this is usually a scratch database. */
   readonly endpoint: Endpoint;
-  /** Deletes the lab's data. @throws HumanError 'not-empty', without deleting anything, if foreign data is mixed with it */
+  /** Deletes the lab's data. @throws HumanError 'not-empty' if foreign data is mixed with it */
   reset(): Promise<void>;
   /** Resets the server, applies the lab's setup SQL, and starts tracking what the lab writes. @throws as `reset` */
   beginRun(setup?: string): Promise<ClaimedRun>;

@@ -180,6 +180,22 @@ describe('a claim on an external server', () => {
     });
   });
 
+  it("postgres: keeps a lab's table whose rows changed after the run, until the change is removed", async () => {
+    const setup = 'CREATE TABLE stock (n int)';
+    const modified = { ...notEmpty, message: /modified table public\.stock/ };
+    for (const removal of ['DELETE FROM stock WHERE n = 2', 'TRUNCATE stock', 'DROP TABLE stock']) {
+      const claim = await take('postgres');
+      await duringRun(claim, (lab) => sql(lab, 'INSERT INTO stock VALUES (1)'), setup);
+      await sql(claim.endpoint, 'INSERT INTO stock VALUES (2)');
+      await assert.rejects(claim.reset(), modified);
+      await releaseClaims();
+      await assert.rejects(take('postgres'), modified);
+      assert.deepEqual(await sql(claim.endpoint, 'TABLE stock'), [{ n: 1 }, { n: 2 }]);
+      await sql(claim.endpoint, removal);
+    }
+    await (await take('postgres')).reset();
+  });
+
   it("postgres: recognizes every lab's objects, as a user with only CREATEDB", async () => {
     const login = { user: 'learner', password: 'learner' };
     await serviceOf('postgres').admit?.(servers.postgres, login);

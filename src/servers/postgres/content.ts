@@ -141,6 +141,14 @@ export async function fingerprint(endpoint: Endpoint): Promise<string> {
   return hash.digest('hex');
 }
 
+/** A digest of the rows of a quoted table or a subquery, in any order. Empty if there are no rows. */
+export async function digestRows(client: Client, source: string): Promise<string> {
+  const { rows } = await client.query<{ digest: string | null }>(
+    `SELECT md5(string_agg(hash, '' ORDER BY hash)) AS digest FROM (SELECT md5(ROW(t.*)::text) AS hash FROM ${source} t) hashes`,
+  );
+  return rows[0]?.digest ?? '';
+}
+
 async function digestDatabase(client: Client, hash: Hash): Promise<void> {
   await client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
   const { rows } = await client.query<DatabaseObject>(objects);
@@ -150,10 +158,7 @@ async function digestDatabase(client: Client, hash: Hash): Promise<void> {
     const table = `${client.escapeIdentifier(object.schema)}.${client.escapeIdentifier(object.name)}`;
     // A sequence has no type of row.
     const source = object.kind === 'S' ? `(SELECT last_value, is_called FROM ${table})` : table;
-    const content = await client.query<{ digest: string | null }>(
-      `SELECT md5(string_agg(md5(t::text), '' ORDER BY md5(t::text))) AS digest FROM ${source} t`,
-    );
-    hash.update(content.rows[0]?.digest ?? '');
+    hash.update(await digestRows(client, source));
   }
   await client.query('COMMIT');
 }

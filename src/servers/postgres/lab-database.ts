@@ -10,10 +10,10 @@ import { untilAnswered } from '../limit.ts';
 import { openRelay } from '../relay.ts';
 import type { ClaimedRun, Endpoint } from '../service.ts';
 import { withPostgres } from './connection.ts';
-import { type ListedObject, ledgerSchema, listObjects, scratchPrefix } from './content.ts';
+import { digestRows, type ListedObject, ledgerSchema, listObjects, scratchPrefix } from './content.ts';
 import { RunTraffic } from './run-traffic.ts';
 
-/** Starts the comment on the scratch database or ledger schema. The IDs of the lab's objects follow, so that ownership survives a crash. */
+/** Starts the comment on the scratch database or ledger schema. Entries of the form `id` or `id=digest` follow, so that ownership survives a crash. */
 const signature = 'Created by Distributed Lab. Objects:';
 
 /** Creating or dropping a database can wait for a checkpoint. */
@@ -21,8 +21,25 @@ function slow(sql: string): QueryConfig {
   return { text: sql, query_timeout: 60_000 } as QueryConfig;
 }
 
-function hasCode(error: unknown, sqlState: string): boolean {
-  return (error as { code?: unknown }).code === sqlState;
+function isLockTimeout(error: unknown): boolean {
+  return (error as { code?: unknown }).code === '55P03';
+}
+
+/** The IDs of the lab's objects. A table has a digest of the rows that the last run left, if those are known. */
+type Owned = ReadonlyMap<string, string | undefined>;
+
+function parseEntries(entries: readonly string[]): Owned {
+  return new Map(entries.map((entry) => entry.split('=') as [string, string | undefined]));
+}
+
+/** A table has no digest if a prepared transaction keeps it locked. */
+async function entryWithDigest(client: Client, { id, kind, identity }: ListedObject): Promise<string> {
+  try {
+    return kind === 'table' ? `${id}=${await digestRows(client, identity)}` : id;
+  } catch (error) {
+    if (isLockTimeout(error)) return id;
+    throw error;
+  }
 }
 
 export class LabDatabase {
@@ -30,14 +47,14 @@ export class LabDatabase {
   readonly #admin: Client;
   /** Undefined if the lab uses the configured database. */
   readonly #scratch: string | undefined;
-  #owned: ReadonlySet<string>;
+  #owned: Owned;
 
   private constructor(admin: Client, server: Endpoint, scratch: string | undefined, comment: string) {
     this.endpoint = scratch ? { ...server, database: scratch } : server;
     this.#admin = admin;
     this.#scratch = scratch;
     if (!comment.startsWith(signature)) throw notEmpty('Postgres', server, [this.#ledger]);
-    this.#owned = new Set(comment.slice(signature.length).split(' '));
+    this.#owned = parseEntries(comment.slice(signature.length).split(' '));
   }
 
   get #ledger(): string {
@@ -87,26 +104,49 @@ export class LabDatabase {
         if (kind === 'prepared transaction') await client.query(`ROLLBACK PREPARED ${client.escapeLiteral(name)}`);
         else drops.push(`DROP ${kind} IF EXISTS ${identity} CASCADE`);
       }
-      await client.query(`SET lock_timeout = '2s'`);
-      await client.query(drops.join(';')).catch((error: unknown) => {
-        throw hasCode(error, '55P03') ? locked(this.endpoint) : error;
-      });
+      await client.query(`BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'`);
+      await this.#refuseModifiedTables(client, objects);
+      await client.query([...drops, 'COMMIT'].join(';'));
+    }).catch((error: unknown) => {
+      throw isLockTimeout(error) ? locked(this.endpoint) : error;
+    });
+  }
+
+  /** Locks the tables until the transaction ends, so that no row is added between this check and DROP. */
+  async #refuseModifiedTables(client: Client, objects: readonly ListedObject[]): Promise<void> {
+    const modified: string[] = [];
+    for (const { id, identity } of objects) {
+      const recorded = this.#owned.get(id);
+      if (recorded === undefined) continue;
+      await client.query(`LOCK ${identity}`);
+      const digest = await digestRows(client, identity);
+      if (digest !== '' && digest !== recorded) modified.push(`modified table ${identity}`);
+    }
+    if (modified.length > 0) throw notEmpty('Postgres', this.endpoint, modified);
+  }
+
+  /** Rows are recorded only after a run. Otherwise a crash would make the lab's own writes look foreign. */
+  #record(traffic: RunTraffic, detail: 'objects' | 'rows'): Promise<void> {
+    return withPostgres(this.endpoint, async (client) => {
+      await client.query(`SET lock_timeout = '100ms'`);
+      const entries: string[] = [];
+      for (const object of await listObjects(client)) {
+        if (traffic.created(object))
+          entries.push(detail === 'rows' ? await entryWithDigest(client, object) : object.id);
+      }
+      await this.#own(entries);
     });
   }
 
   async beginRun(setup: string): Promise<ClaimedRun> {
     await this.reset();
     const traffic = new RunTraffic(setup);
-    const record = async (): Promise<void> => {
-      const objects = await withPostgres(this.endpoint, listObjects);
-      await this.#own(objects.filter((object) => traffic.created(object)).map(({ id }) => id));
-    };
-    await withPostgres(this.endpoint, (client) => client.query(setup)).finally(record);
+    await withPostgres(this.endpoint, (client) => client.query(setup)).finally(() => this.#record(traffic, 'objects'));
     const relay = await openRelay(this.endpoint, () => traffic.tap());
     const end = async (): Promise<void> => {
       await relay.close(0);
       // A backend that waits for a lock does not notice that its client is gone.
-      await this.#terminate([...traffic.backends]).finally(record);
+      await this.#terminate([...traffic.backends]).finally(() => this.#record(traffic, 'rows'));
       const gids = [...traffic.protectedGids].map((gid) => `prepared transaction ${gid}`);
       if (gids.length > 0) throw notEmpty('Postgres', this.endpoint, gids);
     };
@@ -136,10 +176,10 @@ export class LabDatabase {
     return false;
   }
 
-  async #own(ids: readonly string[]): Promise<void> {
-    this.#owned = new Set(ids);
+  async #own(entries: readonly string[]): Promise<void> {
+    this.#owned = parseEntries(entries);
     await this.#admin.query(
-      `COMMENT ON ${this.#ledger} IS ${this.#admin.escapeLiteral([signature, ...ids].join(' '))}`,
+      `COMMENT ON ${this.#ledger} IS ${this.#admin.escapeLiteral([signature, ...entries].join(' '))}`,
     );
   }
 

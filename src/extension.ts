@@ -87,7 +87,7 @@ export function activate(context: vscode.ExtensionContext): void {
   const learning = new Learning(exercises, session, panel, log);
   const pastRuns = new PastRuns(session, panel, log);
   const deeds: Deeds = { actions, exercise: new ExerciseActions(actions, parts, learning), learning, pastRuns };
-  inspector = new LazyInspector({ context, log, code, dist });
+  inspector = new LazyInspector({ context, log, code, dist, openLesson: (lesson) => actions.openLesson(lesson) });
   context.subscriptions.push(
     log,
     code,

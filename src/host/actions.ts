@@ -4,6 +4,7 @@ import * as vscode from 'vscode';
 import { isModule } from '../languages.ts';
 import { type LabInfo, mine, type SceneInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
+import type { Lesson } from '../protocol/inspector/lessons.ts';
 import { libraryIn } from '../protocol/libraries.ts';
 import { text } from '../protocol/text.ts';
 import { findLab } from './catalogue.ts';
@@ -80,6 +81,16 @@ export class Actions {
     await this.#remember(lab);
     await this.#show(lab);
     await this.#open(lab);
+  }
+
+  /** Starts a lab at the scene that explains an Inspector warning. */
+  async openLesson({ lab, scene, heading }: Lesson): Promise<void> {
+    await this.start(lab);
+    const current = this.#parts.session.standing.lab;
+    // The user may have chosen another lab while the servers started.
+    if (current?.id !== lab) return;
+    this.#choose({ scene });
+    if (heading) await this.#parts.code.showGuide(current, say(heading));
   }
 
   /** Starts a lab's services; where they may be containers, once the panel is there: see {@link Panel.loaded}. */

@@ -74,10 +74,11 @@ export class Code implements vscode.TextDocumentContentProvider, vscode.Disposab
     for (const { file, code } of own) this.#made.set(documentPath(file), code[languageNow()]);
   }
 
-  /** Shows a lab's guide as a page, in the language that we speak. */
-  async showGuide(lab: LabInfo): Promise<void> {
+  /** Shows a lab's guide as a page, in the current language. @param heading the section to scroll to, without punctuation */
+  async showGuide(lab: LabInfo, heading = ''): Promise<void> {
     const name = languageNow() === 'zh-cn' ? 'guide.zh-cn.md' : 'guide.md';
-    await showPage(documentUri(lab.folder === undefined ? `${lab.id}/${name}` : join(lab.folder, name)));
+    const guide = documentUri(lab.folder === undefined ? `${lab.id}/${name}` : join(lab.folder, name));
+    await showPage(guide.with({ fragment: heading.toLowerCase().replaceAll(' ', '-') }));
   }
 
   /** Shows Markdown made on the spot as a page; the same `name` again replaces it. */

@@ -1,12 +1,12 @@
 /** Starts a lab's services by the settings of this moment, with its progress in sight. */
 import * as vscode from 'vscode';
 import type { LabInfo } from '../protocol/catalogue.ts';
+import { currentSettings } from './current-settings.ts';
 import { section } from './ids.ts';
 import type { LabProcess } from './lab-process.ts';
 import { say } from './messages.ts';
 import { withProgress } from './progress.ts';
 import type { Session } from './session.ts';
-import { rawSettings } from './settings.ts';
 import type { WorkspaceLabs } from './workspace-labs.ts';
 
 export class Opening {
@@ -79,11 +79,6 @@ export class Opening {
       this.#applied = settings;
     });
   }
-}
-
-function currentSettings(): Record<string, unknown> {
-  const configuration = vscode.workspace.getConfiguration(section);
-  return rawSettings((key) => configuration.inspect(key), vscode.workspace.isTrusted);
 }
 
 function serverSettings(): string {

@@ -150,7 +150,7 @@ describe('the Inspector', function () {
     await window.status('Sandbox').click();
     await redisCli(redisUrl, 'DEL', 'lock:order');
     await page.locator('[data-warning=released-by-non-owner] [data-action=learn]').click();
-    await window.status(/Redis lock · .* · ready/).waitFor();
+    await window.status(/Redis lock · .*wrong release · ready/).waitFor();
     await window.command('Distributed Lab: Stop Services');
     await editor.stopDialog.getByRole('button', { name: 'Cancel' }).click();
     await window.lab.waitFor({ state: 'hidden' });

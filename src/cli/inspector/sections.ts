@@ -2,7 +2,7 @@
 import { sep } from 'node:path';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { SourceLine } from '../../protocol/history.ts';
-import { labForWarning } from '../../protocol/inspector/lessons.ts';
+import { lessons } from '../../protocol/inspector/lessons.ts';
 import type {
   Holder,
   LockRecord,
@@ -200,7 +200,7 @@ export class Sections {
   }
 
   #warning({ name, count, inferred, message, evidence, line }: WarningRecord): string[] {
-    const command = `dlab run ${labForWarning[name]}`;
+    const command = `dlab run ${lessons[name].lab} --scene ${lessons[name].scene}`;
     return [
       this.#join(
         warningTitles[name],

@@ -4,13 +4,13 @@ import * as vscode from 'vscode';
 import { HumanError } from '../../protocol/errors.ts';
 import { parseServerUrl, withoutPassword, withPassword } from '../../protocol/inspector/server-url.ts';
 import { text } from '../../protocol/text.ts';
+import { currentSettings } from '../current-settings.ts';
 import { say } from '../messages.ts';
 import { withProgress } from '../progress.ts';
 import type { InspectorPanel } from './panel.ts';
 import type { SavedServers } from './saved-servers.ts';
 import { askForPassword, askForServer } from './server-prompts.ts';
 import type { InspectorSession } from './session.ts';
-import { currentSettings } from './workspace.ts';
 
 export class AttachActions {
   readonly session: InspectorSession;

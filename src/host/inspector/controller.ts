@@ -6,12 +6,13 @@ import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { HumanError } from '../../protocol/errors.ts';
 import type { SourceLine } from '../../protocol/history.ts';
-import { labForWarning } from '../../protocol/inspector/lessons.ts';
+import { type Lesson, lessons } from '../../protocol/inspector/lessons.ts';
 import type { InspectorAction } from '../../protocol/inspector/panel.ts';
 import { inspectionHeader } from '../../protocol/inspector/state.ts';
 import { text } from '../../protocol/text.ts';
 import type { Code } from '../code.ts';
-import { contexts, type InspectorCommand, startPrefix } from '../ids.ts';
+import { currentSettings } from '../current-settings.ts';
+import { contexts, type InspectorCommand } from '../ids.ts';
 import { labProcessOptions } from '../lab-process-options.ts';
 import { onLanguageChange } from '../language.ts';
 import { say, showError } from '../messages.ts';
@@ -25,12 +26,13 @@ import { SavedServers } from './saved-servers.ts';
 import { forgetServer } from './server-prompts.ts';
 import { InspectorSession, type Mode } from './session.ts';
 import { shareInspection } from './share.ts';
-import { currentSettings, editPatterns, ignoreKey, patternSettings } from './workspace.ts';
+import { editPatterns, ignoreKey, patternSettings } from './workspace.ts';
 
 export interface InspectorParts {
   readonly context: vscode.ExtensionContext;
   readonly log: vscode.LogOutputChannel;
   readonly code: Code;
+  readonly openLesson: (lesson: Lesson) => Promise<void>;
   /** The package's dist folder. */
   readonly dist: string;
 }
@@ -135,7 +137,7 @@ export class InspectorController {
       case 'goto':
         return this.#openLine(request.line);
       case 'learn':
-        return vscode.commands.executeCommand(startPrefix + labForWarning[request.warning]);
+        return this.#parts.openLesson(lessons[request.warning]);
       case 'dismiss':
         return session.mode === 'sandbox' && this.#annotations.dismiss(request.warning, request.count);
       case 'not-a-lock':

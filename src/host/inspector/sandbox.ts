@@ -6,11 +6,12 @@ import { environment, type SandboxAccess, sandboxAccess } from '../../protocol/i
 import { serviceName } from '../../protocol/servers.ts';
 import { text } from '../../protocol/text.ts';
 import { copySecret } from '../clipboard.ts';
+import { currentSettings } from '../current-settings.ts';
 import { say, withoutLinks } from '../messages.ts';
 import { withProgress } from '../progress.ts';
 import type { InspectorPanel } from './panel.ts';
 import type { InspectorSession } from './session.ts';
-import { currentSettings, localFolders } from './workspace.ts';
+import { localFolders } from './workspace.ts';
 
 type UrlFormat = 'url' | 'jdbcUrl';
 

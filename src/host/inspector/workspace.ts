@@ -4,17 +4,11 @@ import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import { section } from '../ids.ts';
 import { say } from '../messages.ts';
-import { rawSettings } from '../settings.ts';
 
 export const patternSettings = `${section}.inspector`;
 
 export function localFolders(): string[] {
   return (vscode.workspace.workspaceFolders ?? []).flatMap(({ uri }) => (uri.scheme === 'file' ? [uri.fsPath] : []));
-}
-
-export function currentSettings(): Record<string, unknown> {
-  const configuration = vscode.workspace.getConfiguration(section);
-  return rawSettings((key) => configuration.inspect(key), vscode.workspace.isTrusted);
 }
 
 /** Otherwise key patterns belong in the user settings. */

@@ -1,7 +1,7 @@
 /** The JSON lines of `dlab up` and `dlab inspect`. Times and durations are milliseconds; unknown values are null. */
 import type { SourceLine } from '../history.ts';
 import type { Language } from '../text.ts';
-import { labForWarning } from './lessons.ts';
+import { lessons } from './lessons.ts';
 import type {
   Holder,
   LockRecord,
@@ -189,7 +189,7 @@ function warningOf(warning: WarningRecord, language: Language): ReportedWarning 
     detail: fact.detail ?? null,
   }));
   const latest = { message: warning.message[language], timeMs: milliseconds(warning.time), line };
-  return { id, name, server, subject, ...latest, count, inferred, evidence, lab: labForWarning[name] };
+  return { id, name, server, subject, ...latest, count, inferred, evidence, lab: lessons[name].lab };
 }
 
 function waitOf({ party, edge, inCycle, children }: WaitNode, language: Language): ReportedWait {

@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { guideFile, parseGuide } from '../../src/engine/guide.ts';
+import { lessons } from '../../src/protocol/inspector/lessons.ts';
+
+describe('the lessons of Inspector warnings', () => {
+  it('name scenes and headings that exist in both guides', async () => {
+    for (const [warning, { lab, scene, heading }] of Object.entries(lessons)) {
+      for (const language of ['en', 'zh-cn'] as const) {
+        const guide = await readFile(new URL(`../../src/labs/${lab}/${guideFile(language)}`, import.meta.url), 'utf8');
+        assert.ok(parseGuide(guide, lab).scenes.has(scene), warning);
+        if (heading) assert.ok(guide.includes(`### ${heading[language]}\n`), warning);
+      }
+    }
+  });
+});

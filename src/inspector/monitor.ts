@@ -17,8 +17,8 @@ const pace = {
 } as const;
 /** The pause after a slow sample, as a multiple of its duration. */
 const restFactor = 4;
-/** In a full scan, each sample does the work that is usually spread over this time. */
-const fullScanStepMs = 5000;
+/** Some warnings need to see a lock twice, a second apart, unless it was found at the start. */
+const confirmationMs = 1100;
 
 type Sink = Pick<Inspector, 'now' | 'scopeOf' | 'sample' | 'updateServer'>;
 
@@ -31,7 +31,7 @@ export interface MonitoredServer extends Target {
 export class ServerMonitor {
   readonly #inspector: Sink;
   readonly #server: MonitoredServer;
-  #options: SamplerOptions;
+  readonly #options: SamplerOptions;
   readonly #closed = new AbortController();
   #connected: Connected | undefined;
   #everSampled = false;
@@ -60,13 +60,20 @@ export class ServerMonitor {
     return this.sample().catch(() => {});
   }
 
-  /** Samples without pausing until the whole server has been scanned, or the time is up. @throws HumanError */
+  /** Samples as fast as the server's load allows until the scan is complete, or the time is up. @throws HumanError */
   async scanFully(limitMs: number): Promise<void> {
     this.#scanLimitMs = limitMs;
-    this.#options = { ...this.#options, intervalMs: fullScanStepMs };
+    const { signal } = this.#closed;
     const deadline = performance.now() + limitMs;
-    do await this.sample();
-    while (this.#connected?.sampler.inFirstPass && performance.now() < deadline);
+    await this.sample();
+    const sampler = this.#connected?.sampler;
+    if (!sampler?.inFirstPass) return;
+    while (sampler.inFirstPass && performance.now() < deadline) {
+      await delay(sampler.scanPauseMs, undefined, { signal });
+      await this.sample();
+    }
+    await delay(Math.min(confirmationMs, limitMs), undefined, { signal });
+    await this.sample();
   }
 
   /** Samples periodically, and resolves when the monitor is closed. */

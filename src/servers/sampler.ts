@@ -24,6 +24,8 @@ export interface Sampler {
   readonly version: string;
   /** True until an incremental scan has covered the server once. */
   readonly inFirstPass?: boolean;
+  /** How long a caller that waits for the first pass must pause before the next sample, to spare the server. */
+  readonly scanPauseMs?: number;
   /** Work before each `read` that does not count towards the sample's time span. */
   prepare?(): Promise<void>;
   read(): Promise<Sample>;

@@ -69,8 +69,8 @@ export function incompleteScan(limitMs: number): Limitation {
   return {
     code: 'incomplete-scan',
     text: text(
-      `The scan did not finish within ${seconds} s, so locks may be missing. Run without --once to scan the whole server.`,
-      `扫描未能在 ${seconds} 秒内完成，可能遗漏部分锁。去掉 --once 可扫描整台服务器。`,
+      `The scan did not finish within ${seconds} s because the server is large or busy, so locks may be missing. Run without --once to scan the whole server.`,
+      `服务器数据量大或负载高，扫描未能在 ${seconds} 秒内完成，可能遗漏部分锁。去掉 --once 可扫描整台服务器。`,
     ),
   };
 }

@@ -1,6 +1,7 @@
 /** An endless SCAN of one database that advances by a limited amount in each sample. */
 import type { ReadCommands } from './sampler-commands.ts';
 
+/** The pace on a busy server. */
 const keysPerSecond = 5000;
 /** One SCAN of this size occupies the server for well under a millisecond. */
 const pageSize = 250;
@@ -9,7 +10,9 @@ const maxMatches = 200;
 /** Replies slower than the fastest mean that the server is busy. A step ends when their excess reaches this share of the interval. */
 const maxQueuedShare = 0.01;
 /** The start of a pass ignores slow replies, so that a small database is still covered in each sample. */
-const unthrottledKeys = 1000;
+export const unthrottledKeys = 1000;
+/** On an idle server, a step begins with a burst that lasts for a share of the interval. The first pass also uses larger pages. */
+const burst = { firstPassShare: 0.5, laterShare: 0.04, pageSize: 1000, matchesPerMs: 5 } as const;
 
 export class KeyScan {
   readonly #wanted: (key: string) => boolean;
@@ -28,33 +31,35 @@ export class KeyScan {
     return this.#previous === undefined;
   }
 
-  /** @param filter further arguments of SCAN */
-  async step(commands: ReadCommands, filter: readonly string[] = []): Promise<Buffer[]> {
+  /**
+   * @param idleness from 0 for a busy server to 1 for an idle one
+   * @param filter further arguments of SCAN
+   */
+  async step(commands: ReadCommands, idleness: number, filter: readonly string[] = []): Promise<Buffer[]> {
     if (this.#cursor === '0') this.#pass = { started: performance.now(), visited: 0, steps: 0 };
     const pass = this.#pass;
     pass.steps += 1;
     const until = pass.visited + (keysPerSecond * this.#intervalMs) / 1000;
+    const started = performance.now();
     // On a slow network the round trips must not delay the tracked keys.
-    const deadline = performance.now() + this.#intervalMs / 2;
+    const deadline = started + this.#intervalMs / 2;
+    const burstMs = idleness * this.#intervalMs * (this.inFirstPass ? burst.firstPassShare : burst.laterShare);
     const matches: Buffer[] = [];
     let queuedMs = 0;
-    while (pass.visited < until && matches.length < maxMatches) {
+    while (matches.length < Math.max(maxMatches, burstMs * burst.matchesPerMs)) {
       const sent = performance.now();
-      const [cursor, keys] = await commands.send<[Buffer, Buffer[]]>(
-        'scan',
-        this.#cursor,
-        'COUNT',
-        pageSize,
-        ...filter,
-      );
-      const received = performance.now();
-      this.#fastestMs = Math.min(this.#fastestMs, received - sent);
-      queuedMs += received - sent - this.#fastestMs;
+      const inBurst = sent < started + burstMs;
+      const slow = queuedMs > this.#intervalMs * maxQueuedShare || sent > deadline;
+      if (!inBurst && (pass.visited >= until || (slow && pass.visited >= unthrottledKeys))) break;
+      const count = inBurst && this.inFirstPass ? burst.pageSize : pageSize;
+      const [cursor, keys] = await commands.send<[Buffer, Buffer[]]>('scan', this.#cursor, 'COUNT', count, ...filter);
+      const tookMs = performance.now() - sent;
+      this.#fastestMs = Math.min(this.#fastestMs, tookMs);
+      queuedMs += tookMs - this.#fastestMs;
       this.#cursor = String(cursor);
-      pass.visited += pageSize;
+      pass.visited += count;
       matches.push(...keys.filter((key) => this.#wanted(key.toString())));
-      const slow = queuedMs > this.#intervalMs * maxQueuedShare || received > deadline;
-      if (this.#cursor === '0' || (slow && pass.visited >= unthrottledKeys)) break;
+      if (this.#cursor === '0') break;
     }
     if (this.#cursor === '0') this.#previous = { ms: this.#elapsedMs(), steps: pass.steps };
     return matches;

@@ -12,12 +12,15 @@ import { isOlder } from '../versions.ts';
 import { connectRedis } from './connection.ts';
 import { aclCommand, ReadCommands } from './sampler-commands.ts';
 import { readEntry } from './sampler-entry.ts';
-import { KeyScan } from './sampler-scan.ts';
+import { ServerLoad } from './sampler-load.ts';
+import { KeyScan, unthrottledKeys } from './sampler-scan.ts';
 
 /** In an attached database up to this size, the second scan also examines strings. */
 const smallDatabaseKeys = 500;
 /** The sandbox samples often, so its scans pause after finding many candidates. */
 const sandboxCandidatesPerSample = 50;
+/** The pause in a one-time scan. Even an idle server gets one, to measure its load. */
+const scanPauseMs = { idle: 50, busy: 170 } as const;
 
 interface Database {
   readonly byName: KeyScan;
@@ -35,6 +38,7 @@ class RedisSampler implements Sampler {
   readonly #endpoint: SecureEndpoint;
   readonly #options: SamplerOptions;
   readonly #databases = new Map<number, Database>();
+  readonly #load = new ServerLoad();
   /** The number of keys in each database. */
   #sizes = new Map<number, number>();
   #isCluster = false;
@@ -50,8 +54,13 @@ class RedisSampler implements Sampler {
     return [...this.#databases.values()].some(({ byName, byType }) => byName.inFirstPass || byType.inFirstPass);
   }
 
+  get scanPauseMs(): number {
+    return Math.max(scanPauseMs.idle, scanPauseMs.busy * (1 - this.#load.idleness));
+  }
+
   async prepare(): Promise<void> {
     const commands = this.#commands;
+    await this.#load.endPause(commands);
     if (!this.version) {
       const server = String((await commands.attempt('info', 'server')) ?? '');
       this.version = /^redis_version:(\S+)/m.exec(server)?.[1] ?? '';
@@ -82,6 +91,8 @@ class RedisSampler implements Sampler {
         else if (entry.type !== 'none') candidates.push(entry);
       }
     }
+    const isLarge = [...this.#databases.keys()].some((index) => (this.#sizes.get(index) ?? 0) > unthrottledKeys);
+    if (isLarge && this.#options.mode === 'attach') await this.#load.beginPause(this.#commands);
     return { kind: 'redis', entries: [...known, ...candidates] };
   }
 
@@ -143,8 +154,12 @@ class RedisSampler implements Sampler {
     const attached = this.#options.mode === 'attach';
     // SCAN has no TYPE option before Redis 6.
     const filter = (attached && size <= smallDatabaseKeys) || isOlder(this.version, '6') ? [] : ['TYPE', 'hash'];
+    const { idleness } = this.#load;
     const found = (
-      await Promise.all([database.byName.step(this.#commands), database.byType.step(this.#commands, filter)])
+      await Promise.all([
+        database.byName.step(this.#commands, idleness),
+        database.byType.step(this.#commands, idleness, filter),
+      ])
     ).flat();
     if (!attached) database.samplesToSkip = Math.floor(found.length / sandboxCandidatesPerSample);
     return found;

@@ -7,7 +7,8 @@ import { monitorServer } from '../../../src/inspector/monitor.ts';
 import type { Snapshot } from '../../../src/protocol/inspector/records.ts';
 import { freePort } from '../../../src/runtimes/ports.ts';
 import { connectRedis } from '../../../src/servers/redis/connection.ts';
-import { samplerAcl } from '../../../src/servers/redis/sampler-commands.ts';
+import { ReadCommands, samplerAcl } from '../../../src/servers/redis/sampler-commands.ts';
+import { ServerLoad } from '../../../src/servers/redis/sampler-load.ts';
 import { connectionUrl } from '../../../src/servers/url.ts';
 import {
   assertConnects,
@@ -120,6 +121,35 @@ describe('attaching to Redis', () => {
     const complete = await inspectOnce(url);
     assert.deepEqual(names(complete), ['lock:order', 'stock']);
     assert.equal(limitation(complete, 'incomplete-scan'), '');
+  });
+
+  it('keeps the gradual pace with once unless the server is known to be idle', async () => {
+    await admin.call('DEBUG', 'POPULATE', 50_000);
+    await allow(...samplerAcl, '-info');
+    assert.match(limitation(await inspectOnce(url, { scanLimitMs: 1500 }), 'incomplete-scan'), /did not finish/);
+  });
+
+  it('warns with once about a lock without expiry that is found late in the scan', async () => {
+    await admin.call('DEBUG', 'POPULATE', 25_000);
+    await allow(...samplerAcl, '-info');
+    await admin.mset(Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`lock:forever:${i}`, token])));
+    const { warnings } = await inspectOnce(url, { scanLimitMs: 50_000 });
+    assert.equal(
+      warnings.reduce((sum, { count }) => sum + count, 0),
+      20,
+    );
+  });
+
+  it('counts CPU time between samples as load', async () => {
+    const [load, commands] = [new ServerLoad(), new ReadCommands(admin)];
+    await load.beginPause(commands);
+    await admin.blpop('absent', 0.5);
+    await load.endPause(commands);
+    assert.ok(load.idleness > 0);
+    await load.beginPause(commands);
+    // The pause ends before the reply, so the result does not depend on how fast the machine is.
+    await Promise.all([admin.call('DEBUG', 'POPULATE', 300_000), load.endPause(commands)]);
+    assert.equal(load.idleness, 0);
   });
 
   it("reads the URL's database when attached, and all databases in the sandbox", async () => {

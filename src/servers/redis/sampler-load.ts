@@ -1,0 +1,31 @@
+/** Measures how much CPU time Redis uses between two samples, when only other clients send commands. */
+import type { ReadCommands } from './sampler-commands.ts';
+
+/** The fraction of a core at which Redis counts as busy. It is low because a container may get less than one core. */
+const busyLoad = 0.3;
+
+export class ServerLoad {
+  /** From 1 for an idle server to 0 for one that is busy or does not report its CPU time. */
+  idleness = 0;
+  #pause: { readonly started: number; readonly cpuMs: number } | undefined;
+
+  async beginPause(commands: ReadCommands): Promise<void> {
+    this.#pause = { cpuMs: await usedCpuMs(commands), started: performance.now() };
+  }
+
+  async endPause(commands: ReadCommands): Promise<void> {
+    const pause = this.#pause;
+    this.#pause = undefined;
+    this.idleness = 0;
+    if (!pause?.cpuMs) return;
+    const elapsedMs = performance.now() - pause.started;
+    const load = ((await usedCpuMs(commands)) - pause.cpuMs) / elapsedMs;
+    if (load >= 0 && load < busyLoad) this.idleness = 1 - load / busyLoad;
+  }
+}
+
+/** 0 if the server does not report it. */
+async function usedCpuMs(commands: ReadCommands): Promise<number> {
+  const times = String(await commands.attempt('info', 'cpu')).matchAll(/^used_cpu_(?:sys|user):([\d.]+)/gm);
+  return [...times].reduce((sum, [, seconds]) => sum + Number(seconds) * 1000, 0);
+}

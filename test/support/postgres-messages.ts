@@ -53,6 +53,14 @@ const table = 'CREATE TEMP TABLE t AS SELECT 1 AS n';
 const misspelt = [invoke('SELECT nmae'), 'fail postgres.query column "nmae" does not exist'];
 const numerics = { a: '-12345.670', b: '0.00001', c: '100000000', d: '0', e: 'NaN' };
 const selectNumerics = `SELECT ${Object.entries(numerics).map(([name, value]) => `'${value}'::numeric AS ${name}`)}`;
+const others = {
+  uuid: '0198c0de-1234-7abc-8def-0123456789ab',
+  timestamp: '1999-12-31 23:59:59.999999',
+  timestamptz: '2026-01-02 03:04:50+00',
+  date: '2026-01-02',
+  void: '',
+};
+const selectOthers = `SELECT 'infinity'::date AS a, ${Object.entries(others).map(([type, value]) => `'${value}'::${type}`)}`;
 
 /** The lab relay and the sandbox proxy must both record `history`. */
 export const preparationCases = [
@@ -85,6 +93,11 @@ export const preparationCases = [
     title: 'decodes binary numeric values',
     run: exchange([[...prepare('a', selectNumerics), ...execute('a'), sync]]),
     history: [invoke(selectNumerics), ok(1, numerics)],
+  },
+  {
+    title: 'decodes binary UUIDs, dates and timestamps',
+    run: exchange([[...prepare('a', selectOthers), ...execute('a'), sync]]),
+    history: [invoke(selectOthers), ok(1, { a: '\\x7fffffff', ...others })],
   },
   {
     title: 'counts the rows of COPY FROM in the extended protocol',

@@ -21,7 +21,19 @@ function numeric(bytes: Buffer): string {
   return specialNumerics[sign] ?? `${sign === 0 ? '' : '-'}${whole}${fraction && `.${fraction}`}`;
 }
 
-/** By the number of the type: bool, int8, int2, int4, text, json, float8, char, varchar, numeric, jsonb. Source: pg_type.dat */
+/** Formats microseconds since the year 2000. Undefined outside the range of Date, as for 'infinity'. */
+function timestamp(micros: bigint): string | undefined {
+  const fraction = ((micros % 1_000_000n) + 1_000_000n) % 1_000_000n;
+  const date = new Date(Date.UTC(2000, 0) + Number((micros - fraction) / 1000n));
+  if (Number.isNaN(date.getTime())) return undefined;
+  const decimals = `.${String(fraction).padStart(6, '0')}`.replace(/\.?0+$/, '');
+  return date.toISOString().replace('T', ' ').replace('.000Z', decimals);
+}
+
+/**
+ * By type OID: bool, int8, int2, int4, text, json, float8, char, varchar, date, timestamp, timestamptz, numeric, void,
+ * uuid, jsonb. Source: pg_type.dat
+ */
 const binary: Readonly<Record<number, (bytes: Buffer) => unknown>> = {
   16: (bytes) => bytes[0] === 1,
   20: (bytes) => String(bytes.readBigInt64BE()),
@@ -32,7 +44,12 @@ const binary: Readonly<Record<number, (bytes: Buffer) => unknown>> = {
   701: (bytes) => bytes.readDoubleBE(),
   1042: String,
   1043: String,
+  1082: (bytes) => timestamp(BigInt(int(bytes)) * 86_400_000_000n)?.split(' ')[0],
+  1114: (bytes) => timestamp(bytes.readBigInt64BE()),
+  1184: (bytes) => timestamp(bytes.readBigInt64BE())?.concat('+00'),
   1700: numeric,
+  2278: String,
+  2950: (bytes) => bytes.toString('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
   3802: (bytes) => String(bytes.subarray(1)),
 };
 

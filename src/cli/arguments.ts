@@ -15,6 +15,9 @@ export function parse<O extends Options>(args: string[], options: O, names: read
       return parseArgs({ args, options, allowPositionals: true, strict: true });
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
+      // Node's message goes on to suggest `--`, after which `dlab up` would run the option as a command.
+      const unknown = /^Unknown option ('.*?')/.exec(why)?.[1];
+      if (unknown) throw wrongUse(text(`Unknown option ${unknown}.`, `未知选项 ${unknown}。`));
       throw wrongUse(text(why, `参数有误：${why}`));
     }
   })();

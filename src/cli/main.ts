@@ -47,7 +47,7 @@ async function main([name, ...args]: string[]): Promise<number> {
     process.stdout.write(usage[language]);
     return 0;
   }
-  const command = name === undefined ? undefined : commands[name];
+  const command = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
   if (!command) {
     throw wrongUse(
       name === undefined

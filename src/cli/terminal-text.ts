@@ -8,9 +8,13 @@ export function printable(raw: string): string {
   );
 }
 
-/** Breaks a line into rows, at spaces where possible. Characters from the CJK blocks onward count as two columns. */
+/** Characters from the CJK blocks onward count as two columns. */
+export function widthOf(part: string): number {
+  return part.length + (part.match(/[\u2e80-\ud7ff\uf900-\uffef]/g)?.length ?? 0);
+}
+
+/** Breaks a line into rows, at spaces where possible. */
 export function wrap(line: string, columns: number): string[] {
-  const widthOf = (part: string): number => part.length + (part.match(/[\u2e80-\ud7ff\uf900-\uffef]/g)?.length ?? 0);
   const indent = ' '.repeat(Math.min(line.length - line.trimStart().length + 2, Math.floor(columns / 2)));
   const words = line.match(/[!-~]+|./gsu) ?? [];
   const rows: string[] = [];
@@ -29,6 +33,7 @@ export function wrap(line: string, columns: number): string[] {
 export function withoutCredentials(message: string, args: readonly string[]): string {
   return args
     .map((arg) => arg.replace(/^--[\w-]+=/, ''))
-    .filter((arg) => /:[^\\]*@|password=/i.test(arg))
+    .filter((arg) => /:(\/\/.*|[^\\]*)@|password=/is.test(arg))
+    .flatMap((arg) => [arg, printable(arg)])
     .reduce((safe, arg) => safe.replaceAll(arg, '<url>'), message);
 }

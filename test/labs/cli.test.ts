@@ -220,6 +220,7 @@ describe('dlab', function () {
   for (const [what, args, message] of [
     ['no command', [], /Say what to do/],
     ['an unknown command', ['fly'], /There is no command 'fly'/],
+    ['a command named like an object property', ['constructor'], /There is no command 'constructor'/],
     ['an unknown option', ['run', 'redis-lock', '--fast'], /--fast/],
     ['no lab', ['run'], /Expected: <lab>/],
     [

@@ -2,7 +2,7 @@
 import { formatDuration } from '../../protocol/duration.ts';
 import { inspectionReport, type ReportInput, type ReportLine } from '../../protocol/inspector/report.ts';
 import { type Language, text } from '../../protocol/text.ts';
-import { printable, wrap } from '../terminal-text.ts';
+import { printable, widthOf, wrap } from '../terminal-text.ts';
 import { maxReleasesShown, type SectionName, Sections, sectionNames } from './sections.ts';
 
 export type LineFields = Pick<ReportLine, 'type' | 'environment' | 'runtime' | 'exitCode'>;
@@ -78,19 +78,23 @@ export function terminalDisplay(
     intervalMs: 250,
     animated: true,
     render(input, { type }) {
-      const erase = shown.length > 0 ? `\x1b[${shown.length}F\x1b[J` : '';
-      const lines = ['', ...new Sections(withRecent(input), language).lines()];
+      const columns = size.columns || 80;
+      // A terminal that has been narrowed wraps the previous frame onto more rows.
+      const occupied = shown.reduce((sum, row) => sum + Math.max(1, Math.ceil(widthOf(row) / columns)), 1);
+      // Clearing starts below a blank row, because tmux copies the screen to its scrollback when all of it is cleared.
+      const erase = shown.length > 0 ? `\x1b[${occupied}F\n\x1b[J` : '\n';
+      const lines = new Sections(withRecent(input), language).lines();
       if (type === 'end') return erase + joined(lines);
       // The cursor cannot return to rows that have scrolled away.
-      const height = Math.max(2, (size.rows || 24) - 1);
-      const rows = lines.slice(0, height + 1).flatMap((line) => wrap(line, size.columns || 80));
+      const height = Math.max(1, (size.rows || 24) - 2);
+      const rows = lines.slice(0, height + 1).flatMap((line) => wrap(line, columns));
       if (rows.length > height) {
         const count = input.warnings.length;
         const more = text(
-          `… Enlarge the terminal to see more. Warnings: ${count}`,
-          `……放大终端可查看更多。警告数：${count}`,
+          `… Warnings: ${count}. Enlarge the terminal to see more.`,
+          `……警告数：${count}。放大终端可查看更多。`,
         );
-        rows.splice(height - 1, rows.length, more[language]);
+        rows.splice(height - 1, rows.length, wrap(more[language], columns)[0] ?? '');
       }
       if (joined(rows) === joined(shown)) return '';
       shown = rows;

@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
+import { stripVTControlCharacters } from 'node:util';
 import fc from 'fast-check';
+import { parse } from '../../../src/cli/arguments.ts';
 import { maxReleasesPerReport } from '../../../src/cli/inspector/changes.ts';
 import { jsonDisplay, logDisplay, terminalDisplay } from '../../../src/cli/inspector/displays.ts';
 import { Reporter } from '../../../src/cli/inspector/reporter.ts';
 import { takeLocale } from '../../../src/cli/locale.ts';
 import { splitAtSeparator } from '../../../src/cli/separator.ts';
-import { printable, wrap } from '../../../src/cli/terminal-text.ts';
+import { printable, withoutCredentials, wrap } from '../../../src/cli/terminal-text.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';
 import type { LockRecord } from '../../../src/protocol/inspector/records.ts';
 import { inspectionReport, type ReportInput, type ReportLine } from '../../../src/protocol/inspector/report.ts';
+import { text } from '../../../src/protocol/text.ts';
 
 const seeded = { seed: 1 };
 const lock: LockRecord = {
@@ -104,6 +107,40 @@ describe('Inspector output on the command line', () => {
     assert.equal(display.render(input, { type: 'start' }).split('\n').length, 6);
     const last = display.render(input, { type: 'end' });
     assert.ok(last.startsWith('\x1b[5F') && last.includes('No warnings'));
+  });
+
+  it('does not clear from the top row, which would copy every frame to the scrollback of tmux', () => {
+    const display = terminalDisplay('en', { columns: 30, rows: 6 });
+    display.render(input, { type: 'start' });
+    assert.ok(display.render(input, { type: 'end' }).startsWith('\x1b[5F\n\x1b[J'));
+  });
+
+  it('erases the rows that a narrowed terminal has wrapped', () => {
+    const size = { columns: 200, rows: 100 };
+    const display = terminalDisplay('en', size);
+    const rows = stripVTControlCharacters(display.render(input, { type: 'start' }))
+      .split('\n')
+      .slice(0, -1);
+    size.columns = 20;
+    const wrapped = rows.flatMap((row) => row.match(/.{1,20}/g) ?? '');
+    assert.ok(display.render(input, { type: 'change' }).startsWith(`\x1b[${wrapped.length}F`));
+  });
+
+  it('hides a quoted URL whatever its password contains, but not a Windows path', () => {
+    fc.assert(
+      fc.property(fc.string({ unit: fc.constantFrom(...'a\\/@:\r') }), (password) => {
+        const url = `redis://:${password}@host`;
+        assert.equal(withoutCredentials(`${url} ${printable(url)}`, [url]), '<url> <url>');
+      }),
+      seeded,
+    );
+    assert.equal(withoutCredentials('C:\\a@b', ['C:\\a@b']), 'C:\\a@b');
+  });
+
+  it('names an unknown option in both languages, without its value', () => {
+    assert.throws(() => parse(['--password=secret'], {}, []), {
+      text: text("Unknown option '--password'.", "未知选项 '--password'。"),
+    });
   });
 
   it('escapes control characters without changing the meaning of JSON', () => {

@@ -5,10 +5,18 @@ import { text } from '../protocol/text.ts';
 export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interrupted = new AbortController();
   const interrupt = (): void => interrupted.abort(new HumanError('cancelled', text('Interrupted.', '已中断。')));
-  process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
+  let hungUp = false;
+  // Without cleanup, a closed terminal would leave unrecorded data that blocks the next run on external servers.
+  const hangUp = (): void => {
+    hungUp = true;
+    for (const stream of [process.stdout, process.stderr]) stream.removeAllListeners('error').on('error', () => {});
+    interrupt();
+  };
+  process.once('SIGINT', interrupt).once('SIGTERM', interrupt).on('SIGHUP', hangUp);
   try {
     return await work(interrupted.signal);
   } finally {
-    process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
+    process.off('SIGINT', interrupt).off('SIGTERM', interrupt).off('SIGHUP', hangUp);
+    if (hungUp && process.platform !== 'win32') process.kill(process.pid, 'SIGHUP');
   }
 }

@@ -1,5 +1,9 @@
 /** Labs on a user's own servers: settings take effect, and the user's data survives. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import pg from 'pg';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
@@ -7,7 +11,8 @@ import { labs } from '../../src/labs/index.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { commonKinds } from '../../src/protocol/servers.ts';
 import { applyChange, emptyView, type View } from '../../src/protocol/view.ts';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
+import { releaseAll, temporaryFolder } from '../../src/runtimes/leftovers.ts';
+import { untilAnswered } from '../../src/servers/limit.ts';
 import { hands, postgres, redis } from '../contract/support/hands.ts';
 import { addressFor } from '../contract/support/places.ts';
 import { externalServers } from '../support/external-servers.ts';
@@ -116,6 +121,27 @@ describe('a lab on external servers', function () {
       await assert.rejects(laboratory.reset(), { code: 'not-empty' });
       await laboratory.close();
       assert.equal(await hands[kind].get(servers[kind]), 'precious');
+    });
+  }
+
+  for (const [signal, exit] of [
+    ['SIGINT', [1, null]],
+    ['SIGHUP', [null, 'SIGHUP']],
+  ] as const) {
+    it(`removes its data when dlab receives ${signal} during a scene`, async () => {
+      const file = join(await temporaryFolder('settings'), 'settings.json');
+      await writeFile(file, JSON.stringify(settings()));
+      const main = join(import.meta.dirname, '../../src/cli/main.ts');
+      const args = ['run', 'lease-pause', '--client', 'reference', '--settings', file];
+      const dlab = spawn(process.execPath, [main, ...args], { stdio: 'ignore' });
+      const exited = once(dlab, 'exit');
+      await redis(servers.redis, async (user) => {
+        await untilAnswered(AbortSignal.timeout(120_000), 20, async () => {
+          assert.equal(await user.exists('{order-42}:fence'), 1);
+        }).finally(() => dlab.kill(signal));
+        assert.deepEqual(await exited, exit);
+        assert.deepEqual(await user.keys('*'), []);
+      });
     });
   }
 

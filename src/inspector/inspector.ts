@@ -155,6 +155,7 @@ export class Inspector {
   /** Evaluates all warnings without waiting for more evidence, and delivers pending events. Use it before a final report. */
   flush(): void {
     this.#tick();
+    this.#blocking.check(this.snapshot(), true);
     this.#earlyReleases.report(Number.POSITIVE_INFINITY);
     this.#log.flush();
   }

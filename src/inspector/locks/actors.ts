@@ -9,10 +9,16 @@ export const second = 1e9;
 export const lockLimits = { locks: 2000, partiesPerLock: 200, nameLength: 1024 } as const;
 
 export type GapReason = Parameters<TrafficSink['gap']>[1];
-export type Actor = Pick<Waiter, 'client' | 'task' | 'session' | 'line'>;
+export type Actor = Pick<Waiter, 'client' | 'task' | 'session' | 'connection' | 'line'>;
 
 export function actorOf({ connection, origin }: Command): Actor {
-  return { client: connection.client.id, task: origin?.task, session: connection.session, line: origin?.line };
+  return {
+    client: connection.client.id,
+    task: origin?.task,
+    session: connection.session,
+    connection: origin?.line && connection.clientPort,
+    line: origin?.line,
+  };
 }
 
 /** Knows which clients are connected, and for which period all their traffic was reported. */

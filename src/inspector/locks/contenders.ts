@@ -1,5 +1,6 @@
 /** Infers the waiters of one lock from failed attempts to acquire it. */
 import type { Waiter } from '../../protocol/inspector/records.ts';
+import { isSameTask } from '../../protocol/inspector/wait-graph.ts';
 import { type Actor, lockLimits, millisecond, second } from './actors.ts';
 import { BoundedMap } from './bounded-map.ts';
 
@@ -81,6 +82,4 @@ export class Contenders {
   }
 }
 
-export function areDifferentTasks({ task: a }: Actor, { task: b }: Actor): boolean {
-  return a !== undefined && b !== undefined && a !== b && a.split(':')[0] === b.split(':')[0];
-}
+export const areDifferentTasks = (a: Actor, b: Actor): boolean => isSameTask(a, b) === false;

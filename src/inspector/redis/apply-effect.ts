@@ -19,6 +19,10 @@ export interface Call {
 }
 
 export function applyEffect(lock: RedisLock, effect: Effect, call: Call): void {
+  if ((effect.type === 'acquire' || effect.type === 'refuse') && effect.owner.kind === 'string') {
+    const previous = lock.holds[0] ?? lock.unreleased[0];
+    lock.mayBeLeftToExpire ||= previous?.connection === call.connection && mayBeOwner(previous, call.actor);
+  }
   if (effect.type === 'refuse') return refuse(lock, effect, call);
   if (effect.type === 'miss') return miss(lock, effect.tokens, call);
   if (effect.type === 'read') {
@@ -40,6 +44,8 @@ export function applyEffect(lock: RedisLock, effect: Effect, call: Call): void {
     case 'count': {
       const hold = lock.holdOf(effect.owner.token);
       if (!hold) return;
+      // A reply that says the lock is still held may refer to a reader whose own reply has not arrived yet.
+      if (hold.owner.shared && hold.owner.count === -effect.change) return releaseByOwner(lock, hold, call);
       hold.owner = effect.owner;
       lock.setLease(effect.ttlMs, call.sent, call.time);
       return lock.publish('seen', call.time);
@@ -47,11 +53,11 @@ export function applyEffect(lock: RedisLock, effect: Effect, call: Call): void {
     case 'renew':
       return renew(lock, effect, call);
     case 'release':
-      return release(lock, effect.token, call);
+      return release(lock, effect.token ?? (overtaken(lock, call) ?? lock.holds[0])?.owner.token ?? '', call);
     case 'delete':
       return deleteUnchecked(lock, call);
     case 'increment':
-      lock.isCounter = !hasLockWord(lock.name);
+      lock.isData = !hasLockWord(lock.name);
       lock.looksLikeLock = false;
       for (const hold of lock.holds) lock.remove(hold, 'seen', call.time);
   }
@@ -102,9 +108,10 @@ function write(lock: RedisLock, { key, owner, ttlMs }: EffectOf<'write'>, call: 
 
 /** Only locks are released or renewed after a comparison of their token. */
 function confirm(lock: RedisLock, hold: Hold): void {
-  if (lock.looksLikeLock || hold.owner.kind === 'semaphore' || judgeName(lock.name) === 'data') return;
+  if (lock.isLock || hold.owner.kind === 'semaphore' || judgeName(lock.name) === 'data') return;
   if (hold.owner.kind === 'hash' && (!lock.lease || lock.holds.length > 1 || hold.owner.token === '')) return;
   lock.looksLikeLock = true;
+  lock.isData = false;
   lock.publish('acquired', hold.since);
 }
 
@@ -209,7 +216,11 @@ function isNonOwner(lock: RedisLock, hold: Hold, lost: Hold | undefined, { actor
   }
   if (areDifferentTasks(hold.actor, actor)) return lost?.actor.task === actor.task || refusals.length > 0;
   if (actor.task !== undefined && actor.task === hold.actor.task) return false;
-  return !lock.pooled && lost?.loss !== undefined && lost.connection === connection && hold.connection !== connection;
+  if (lock.pooled || hold.connection === connection) return false;
+  const wasRefused = refusals.some(
+    (other) => other.actor.connection === connection.clientPort && other.last > hold.since,
+  );
+  return wasRefused || (lost?.loss !== undefined && lost.connection === connection);
 }
 
 function deleteUnchecked(lock: RedisLock, call: Call): void {

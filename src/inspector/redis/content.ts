@@ -58,7 +58,7 @@ export function ownersOf({ type, value = '', fields = {} }: Content): Owner[] {
 const companion =
   /^redisson_|:rwlock_timeout:|\}:queue$|[:_.-]fenc(e|ing)([:_.-]?(token|counter))?$|^fenc(e|ing)[:_.-]/i;
 const dataWord =
-  /\b(cached?|caches|memo|sess|sessions?|rate|ratelimit\w*|rl|rlflx|limit|limiter|throttle|cooldown|debounce|quota|counts?|counters?|hits|views|seq|sequence|version|fence|fencing|idem|idempoten\w+|dedup\w*|seen|processed|consumed|handled|sent|done|nonce|otp|captcha|csrf|tokens?|config|settings?|stats|metrics|attempts|heartbeat)\b|\b(id|name|status|result|code)$/;
+  /\b(cached?|caches|memo|sess|sessions?|rate|ratelimit\w*|rl|rlflx|limit|limiter|throttle|cooldown|debounce|quota|counts?|counters?|hits|views|seq|sequence|version|fence|fencing|idem|idempoten\w+|dedup\w*|seen|processed|consumed|handled|sent|done|nonce|otp|captcha|csrf|tokens?|config|settings?|stats|metrics|attempts|heartbeat|unique|username|slug)\b|^email\b|\busers?\b.*\bemail\b|\b(id|name|status|result|code)$/;
 
 export function judgeName(key: string): 'lock' | 'neutral' | 'data' {
   if (companion.test(key)) return 'data';
@@ -81,12 +81,19 @@ function judgeValue(token: string): 'random' | 'owner' | 'flag' | 'number' | 'wo
 export const expectsRelease = (key: string, { kind, token }: Owner): boolean =>
   kind === 'redisson' || (judgeName(key) === 'lock' && judgeValue(token) !== 'flag');
 
+/** Judges a key that was written with NX after a GET found nothing, which is how programs fill a cache. */
+export function isCacheFill(key: string, { token }: Owner): boolean {
+  return judgeValue(token) === 'word' && !hasLockWord(key) && !hasJobWord(key);
+}
+
 const minuteMs = 60_000;
 
 /** Judges a key that was written on condition that it did not exist. */
 export function isLockAcquisition(key: string, { kind, token }: Owner, ttlMs: number | null): boolean {
   if (kind === 'redisson') return true;
   const name = judgeName(key);
+  // A counting semaphore stores its number of permits.
+  if (ttlMs === null && kind === 'string' && /semaphore/i.test(key) && /^\d+$/.test(token)) return false;
   if (name === 'lock') return token !== '0' || ttlMs !== null;
   if (name === 'data' || kind === 'semaphore') return false;
   const value = judgeValue(token);

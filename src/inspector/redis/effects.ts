@@ -19,10 +19,15 @@ export type Effect = { readonly key: string } & (
   /** An unconditional write. */
   | { readonly type: 'write'; readonly owner: Owner; readonly ttlMs: number | null | undefined }
   /** A change to the reentrancy count. */
-  | { readonly type: 'count'; readonly owner: Owner; readonly ttlMs: number | null | undefined }
+  | {
+      readonly type: 'count';
+      readonly owner: Owner;
+      readonly change: number;
+      readonly ttlMs: number | null | undefined;
+    }
   | { readonly type: 'renew'; readonly token?: string | undefined; readonly ttlMs: number | null }
-  /** A removal that checked the owner's token. */
-  | { readonly type: 'release'; readonly token: string }
+  /** A removal that checked the owner's token. `token` is absent when only its digest was sent. */
+  | { readonly type: 'release'; readonly token?: string }
   /** A release or renewal that changed nothing. `tokens` are the arguments that may identify the caller. */
   | { readonly type: 'miss'; readonly tokens?: readonly string[] }
   /** A script whose outcome could not be determined. */
@@ -122,6 +127,7 @@ export const translations: ReadonlyMap<string, Translate> = new Map(
     delifeq: release,
     delex: ([key = '', condition, token = ''], reply, name) => {
       if (condition?.toLowerCase() === 'ifeq') return release([key, token], reply, name);
+      if (condition?.toLowerCase() === 'ifdeq' && reply === 1) return [{ type: 'release', key }];
       return (condition ? unpredictable : del)([key], reply, name);
     },
     zrem: release,

@@ -59,8 +59,8 @@ export class RedisLock {
   renewals = 0;
   /** The guess, which the user's patterns override. */
   looksLikeLock = false;
-  /** A rate limiter creates its counter with NX again in every window. */
-  isCounter = false;
+  /** The key was used as a counter or a cache entry, so creating it with NX again does not make it a lock. */
+  isData = false;
   /** The time of the last change that traffic showed. Older samples are ignored. */
   changedAt = Number.NEGATIVE_INFINITY;
   usedAt = 0;
@@ -68,6 +68,8 @@ export class RedisLock {
   pending = 0;
   /** Some programs never release a key and rely on its expiry. This client is known not to be one of them. */
   releasedBy: string | undefined;
+  /** A holder has tried to acquire it again instead of releasing it, as a scheduler does on each tick. */
+  mayBeLeftToExpire = false;
   /** A client has acquired and released it on different connections. */
   pooled = false;
   /** Recent calls of scripts with an unknown outcome. A sampled token is attributed to the caller that sent it. */
@@ -89,7 +91,7 @@ export class RedisLock {
 
   get isLock(): boolean {
     const override = overrideFor(this.#context.patterns(), this.name);
-    return override ? override === 'declared' : this.looksLikeLock && !this.isCounter;
+    return override ? override === 'declared' : this.looksLikeLock && !this.isData;
   }
 
   get isPublished(): boolean {
@@ -158,7 +160,7 @@ export class RedisLock {
       hold.loss = { reason: 'lease', time: Math.min(time, lease.until) };
     hold.endedAt = time;
     const { client } = hold.actor;
-    const releases = this.releasedBy === client || expectsRelease(this.name, hold.owner);
+    const releases = this.releasedBy === client || (!this.mayBeLeftToExpire && expectsRelease(this.name, hold.owner));
     const releaseWasDue = this.pending === 0 && releases && this.coverage.isConnected(client);
     if (hold.forced || releaseWasDue) this.reportLoss(hold);
     // Another client's reply can overtake the reply to the release.

@@ -4,12 +4,13 @@ import type { LockRecord } from '../../protocol/inspector/records.ts';
 import type { Sample, SampleScope } from '../../servers/sample.ts';
 import { hasLockWord, overrideFor } from '../key-patterns.ts';
 import { actorOf, Coverage, type GapReason, lockLimits, second } from '../locks/actors.ts';
+import { BoundedMap } from '../locks/bounded-map.ts';
 import type { SampleTime, Tracker, TrackerContext } from '../tracker.ts';
 import type { Command, Connection, Reply } from '../traffic.ts';
 import { applyEffect, park } from './apply-effect.ts';
 import { applySample } from './apply-sample.ts';
 import { argsOf, databaseOf, isNx, nameOf, scriptCalls } from './command-fields.ts';
-import { isLockContent, isRedissonField, judgeName } from './content.ts';
+import { isCacheFill, isLockContent, isRedissonField, judgeName } from './content.ts';
 import { type Effect, translations } from './effects.ts';
 import type { RedisLock } from './lock.ts';
 import { LockTable } from './lock-table.ts';
@@ -35,6 +36,8 @@ export class RedisTracker implements Tracker {
   readonly #subscriptions = new Subscriptions();
   readonly #transactions = new Transactions();
   readonly #pending: PendingCommands;
+  /** Untracked keys that a recent GET did not find. */
+  readonly #cacheMisses = new BoundedMap<string, true>(1000);
   #patterns: KeyPatterns | undefined;
   #firstSample: number | undefined;
 
@@ -89,14 +92,10 @@ export class RedisTracker implements Tracker {
   }
 
   reply(command: Command, { value, error, time }: Reply): void {
-    const { connection, operation } = command;
+    const { connection, operation, key = '' } = command;
     const transaction = this.#transactions.size > 0 ? this.#transactions.get(connection) : undefined;
-    if (transaction?.length !== undefined && value === 'QUEUED') {
-      if (this.#isRelevant(command) || transaction.watched.has(command.key ?? ''))
-        transaction.queued.set(transaction.length, command);
-      transaction.length++;
-      return;
-    }
+    if (transaction?.length !== undefined && value === 'QUEUED')
+      return transaction.enqueue(command, this.#isRelevant(command));
     this.#pending.settle(command);
     if (transaction && /^redis\.(exec|discard|unwatch|reset)$/.test(operation)) {
       this.#transactions.delete(connection);
@@ -107,10 +106,12 @@ export class RedisTracker implements Tracker {
     } else if (error) return;
     else if (operation === 'redis.multi') this.#transactions.begin(connection).length = 0;
     else if (operation === 'redis.watch') {
-      for (const key of argsOf(command)) this.#transactions.begin(connection).watched.set(key, undefined);
+      for (const name of argsOf(command)) this.#transactions.begin(connection).watched.set(name, undefined);
     } else {
       transaction?.read(command, value);
       if (this.#isRelevant(command) && value !== 'QUEUED') this.#executed(command, value, command.time, time);
+      else if (value === null && operation === 'redis.get' && !transaction && key.length <= lockLimits.nameLength)
+        this.#cacheMisses.set(key, true);
     }
   }
 
@@ -167,6 +168,7 @@ export class RedisTracker implements Tracker {
         this.#table.get(database, key) ?? (this.#isWorthTracking(effect) && this.#table.create(database, key));
       if (!lock) continue;
       lock.usedAt = time;
+      if (effect.type === 'acquire' && this.#cacheMisses.delete(key)) lock.isData ||= isCacheFill(key, effect.owner);
       applyEffect(lock, effect, {
         actor: actorOf(command),
         connection,

@@ -14,6 +14,18 @@ export class Transaction {
   /** What the client read from each watched key: null if it did not exist, undefined if it was not read. */
   readonly watched = new BoundedMap<string, string | null | undefined>(maxQueued);
 
+  /** The keys of the queued commands. A new lock is not tracked until EXEC. */
+  readonly #keys = new BoundedMap<string, true>(maxQueued);
+
+  enqueue(command: Command, isRelevant: boolean): void {
+    const { key = '' } = command;
+    const position = this.length ?? 0;
+    this.length = position + 1;
+    if (!isRelevant && !this.watched.has(key) && !this.#keys.has(key)) return;
+    this.queued.set(position, command);
+    this.#keys.set(key, true);
+  }
+
   read({ operation, key }: Command, reply: unknown): void {
     if (key === undefined || !this.watched.has(key)) return;
     if (operation === 'redis.get') this.watched.set(key, typeof reply === 'string' ? tokenOf(reply) : null);

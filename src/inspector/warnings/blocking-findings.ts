@@ -69,7 +69,12 @@ export function idleBlocker(transaction: TransactionRecord, blocked: readonly Wa
   };
 }
 
-export function preparedInDoubt(transaction: TransactionRecord, blocked: readonly WaitEdge[], time: number): Finding {
+export function preparedInDoubt(
+  transaction: TransactionRecord,
+  blocked: readonly WaitEdge[],
+  time: number,
+  isAbandoned: boolean,
+): Finding {
   const gid = nameOf(transaction);
   const last = transaction.statements.at(-1);
   const age = formatDuration(time - transaction.stateSince);
@@ -79,10 +84,15 @@ export function preparedInDoubt(transaction: TransactionRecord, blocked: readonl
     subject: gid,
     time,
     line: last?.line,
-    message: text(
-      `Transaction ${gid} stayed prepared for at least ${age} without a commit or rollback.`,
-      `事务 ${gid} 进入准备状态已至少 ${age}，仍未提交或回滚。`,
-    ),
+    message: isAbandoned
+      ? text(
+          `Transaction ${gid} was still prepared after all clients had disconnected.`,
+          `所有客户端都已断开，事务 ${gid} 仍处于准备状态。`,
+        )
+      : text(
+          `Transaction ${gid} stayed prepared for at least ${age} without a commit or rollback.`,
+          `事务 ${gid} 进入准备状态已至少 ${age}，仍未提交或回滚。`,
+        ),
     evidence: [
       {
         time: transaction.stateSince,

@@ -20,8 +20,10 @@ export class BlockingWarnings {
     this.#warn = warn;
   }
 
-  check(snapshot: Snapshot): void {
-    const now = snapshot.time;
+  /** @param isFinal no more evidence will arrive */
+  check(snapshot: Snapshot, isFinal = false): void {
+    const { time: now, clients } = snapshot;
+    const isAbandoned = isFinal && clients.length > 0 && clients.every(({ connections }) => connections === 0);
     // The records of a disconnected server are stale, so their age proves nothing.
     const stale = new Set(snapshot.servers.filter(({ state }) => state === 'reconnecting').map(({ id }) => id));
     const transactions = snapshot.transactions.filter(({ server }) => !stale.has(server));
@@ -44,7 +46,8 @@ export class BlockingWarnings {
     for (const transaction of transactions) {
       const { id, state, server, session } = transaction;
       const age = now - transaction.stateSince;
-      const isInDoubt = state === 'prepared' && age >= thresholds.prepared;
+      const key = `${id} ${transaction.since}`;
+      const isInDoubt = state === 'prepared' && (age >= thresholds.prepared || isAbandoned || this.#reported.has(key));
       const isIdle = state === 'idle-in-transaction' && age >= thresholds.idle && !inCycle.has(transaction);
       if (!isInDoubt && !isIdle) continue;
       const blocked = edges.filter(
@@ -52,8 +55,7 @@ export class BlockingWarnings {
           resource.actor === transaction ||
           (isIdle && serverOf(resource) === server && resource.actor.session === session),
       );
-      const key = `${id} ${transaction.since}`;
-      if (isInDoubt) found(key, () => preparedInDoubt(transaction, blocked, now));
+      if (isInDoubt) found(key, () => preparedInDoubt(transaction, blocked, now, isAbandoned));
       else if (blocked.length > 0) found(key, () => idleBlocker(transaction, blocked, now));
     }
     this.#reported = current;

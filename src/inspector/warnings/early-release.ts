@@ -8,13 +8,14 @@ import type { Evidence, Holder, LockRecord } from '../../protocol/inspector/reco
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import { isSameTask } from '../../protocol/inspector/wait-graph.ts';
 import { text } from '../../protocol/text.ts';
+import { BoundedMap } from '../locks/bounded-map.ts';
 import { mentionsTable, shapeOf } from '../sql/statements.ts';
 import type { Statement, Transaction, TransactionListener } from '../sql/transaction.ts';
 import { type Finding, gapDuration } from '../tracker.ts';
 import type { Command } from '../traffic.ts';
 
-/** How long a finding waits for evidence that its statement does not depend on a lock, in nanoseconds. */
-const grace = 1e9;
+/** How long an inferred finding waits for evidence that its statement does not depend on a lock, in nanoseconds. */
+const grace = 3e9;
 const shapeLimit = 500;
 const commitLimit = 32;
 
@@ -36,7 +37,16 @@ class ClientActivity {
   readonly committed: Statement[] = [];
   /** The shapes of statements that the client has run in a transaction while it held no lock. */
   readonly unprotected = new Set<string>();
+  /** The locks that the client has acquired between the last write of a transaction and its commit, by ID. */
+  readonly acquiredAfterWrite = new BoundedMap<string, true>(shapeLimit);
+  hasRunConcurrentTransactions = false;
   incompleteUntil = Number.NEGATIVE_INFINITY;
+
+  areUnrelated(lock: LockRecord, { sql }: Statement): boolean {
+    // A second task that took the lock for a transaction would have overlapped with the first.
+    const hasOtherUse = this.acquiredAfterWrite.has(lock.id) && !this.hasRunConcurrentTransactions;
+    return hasOtherUse || this.unprotected.has(shapeOf(sql));
+  }
 }
 
 export class EarlyReleases implements TransactionListener {
@@ -65,8 +75,10 @@ export class EarlyReleases implements TransactionListener {
   }
 
   statement(client: string, transaction: Transaction, { sql }: Statement): void {
-    const { open, holds, unprotected } = this.#activity(client);
+    const activity = this.#activity(client);
+    const { open, holds, unprotected } = activity;
     open.add(transaction);
+    activity.hasRunConcurrentTransactions ||= open.size > 1;
     const isUnprotected = transaction.explicit && holds.size === 0 && !this.#releases.has(transaction);
     if (isUnprotected && unprotected.size < shapeLimit) unprotected.add(shapeOf(sql));
   }
@@ -117,9 +129,13 @@ export class EarlyReleases implements TransactionListener {
     activity.open.delete(transaction);
     this.#releases.delete(transaction);
     const writes = transaction.statements.filter(({ writtenTable }) => writtenTable !== undefined);
-    if (cause !== 'committed' || writes.length === 0) return;
+    const lastWrite = writes.at(-1);
+    if (cause !== 'committed' || !lastWrite) return;
+    for (const [lock, holders] of transaction.explicit ? activity.holds : []) {
+      if (holders.some(({ since }) => since > lastWrite.time)) activity.acquiredAfterWrite.set(lock, true);
+    }
     if (!release) {
-      if (activity.committed.push(...writes.slice(-1)) > commitLimit) activity.committed.shift();
+      if (activity.committed.push(lastWrite) > commitLimit) activity.committed.shift();
       return;
     }
     // An ORM reads under the lock and may defer its write until the commit.
@@ -130,8 +146,8 @@ export class EarlyReleases implements TransactionListener {
     const isLinked = release.lock.kind === 'advisory' || isSameTask(release.holder, guarded.origin ?? {}) === true;
     this.#pending.push({
       finding: { ...findingOf(client, release, guarded, transaction, time), inferred: !isLinked },
-      due: time + grace,
-      isRefuted: () => !isLinked && activity.unprotected.has(shapeOf(guarded.sql)),
+      due: isLinked ? time : time + grace,
+      isRefuted: () => !isLinked && activity.areUnrelated(release.lock, guarded),
     });
   }
 

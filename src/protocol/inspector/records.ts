@@ -42,6 +42,8 @@ const actor = {
   task: v.optional(v.string()),
   /** The Postgres backend pid, MariaDB thread ID or ZooKeeper session ID. */
   session: v.optional(v.string()),
+  /** The client port of a Redis or ZooKeeper connection. Only set for Node programs, whose drivers do not pool by default. */
+  connection: v.optional(v.number()),
   since: time,
   line: v.optional(sourceLine),
 };

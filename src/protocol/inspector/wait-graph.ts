@@ -79,18 +79,33 @@ function waitsOf({ locks, transactions }: Records): Wait[] {
   return waits.filter(({ blockers }) => blockers.length > 0);
 }
 
+const electionName = /(?<![a-z])(leader(?!.?board)|election|latch)|Leader(?!.?board)|Election/;
+
+/** A candidate in a leader election waits in the background, so its process keeps working. */
+const isStandby = (party: Party): boolean =>
+  party.role === 'waiter' &&
+  (electionName.test(party.lock.name) || /latch-\d{10}$/.test(party.lock.holders[0]?.token ?? ''));
+
 /** The waits that probably keep a client from releasing `resource`. No server can confirm this link. */
 function inferredWaits(resource: Party, clientWaits: readonly Wait[]): Wait[] {
   if (resource.role === 'transaction' && resource.actor.state !== 'idle-in-transaction') return [];
-  const competesWithItself = clientWaits.some(({ blockers }) =>
-    blockers.some((blocker) => blocker.resource.actor.client === resource.actor.client),
+  const { client, connection } = resource.actor;
+  const internalWaits = clientWaits.flatMap(({ party, blockers }) =>
+    blockers.flatMap(({ resource: { actor } }) =>
+      actor.client === client ? { waiter: party.actor, owner: actor } : [],
+    ),
   );
+  // A process that waits for itself runs several tasks. Only separate connections can tell those apart.
+  const hasOwnConnection =
+    connection !== undefined && internalWaits.every(({ waiter, owner }) => waiter.connection !== owner.connection);
   return clientWaits.filter(({ party, blockers }) => {
     if (stateSince(party) < resource.actor.since || blockers.some((one) => one.resource === resource)) return false;
+    if (isStandby(party)) return false;
     // Two sessions of one pool usually serve independent work, even within one request.
     if (isSameDatabase(resource, party)) return false;
     const bothLocks = !isDatabaseSession(resource) && !isDatabaseSession(party);
-    return isSameTask(resource.actor, party.actor) ?? !(bothLocks && competesWithItself);
+    const mayBeSameTask = internalWaits.length === 0 || (hasOwnConnection && party.actor.connection === connection);
+    return isSameTask(resource.actor, party.actor) ?? (!bothLocks || mayBeSameTask);
   });
 }
 

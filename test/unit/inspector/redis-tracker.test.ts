@@ -111,7 +111,7 @@ describe('RedisTracker', () => {
   });
 
   it('follows DELEX and DELIFEQ', () => {
-    for (const command of ['delex lock:x IFEQ', 'delifeq lock:x']) {
+    for (const command of ['delex lock:x IFEQ', 'delex lock:x IFDEQ', 'delifeq lock:x']) {
       tryLock('a')('OK');
       redis.send('b', `${command} token-b`)(0);
       assert.equal(redis.state, 'lock:x a');

@@ -113,7 +113,8 @@ function changesOf(key: string, state: SimulatedKey, tokens: readonly string[]):
 
   const effects = after.flatMap((owner): Effect | [] => {
     const previous = before.find(({ token }) => token === owner.token);
-    if (previous) return previous.count === owner.count ? [] : { type: 'count', key, owner, ttlMs };
+    const change = (owner.count ?? 1) - (previous?.count ?? 1);
+    if (previous) return change === 0 ? [] : { type: 'count', key, owner, change, ttlMs };
     if (type === 'string' && existed !== false) return { type: 'write', key, owner, ttlMs };
     return { type: 'acquire', key, owner, ttlMs: existed ? ttlMs : (ttlMs ?? null), wasFree: !existed };
   });
@@ -131,6 +132,14 @@ export function simulate(
   try {
     const actual = simulation.explain(contentOf, reply);
     if (!actual) return undefined;
+    // Redisson's unlock returns a stored reply when it is retried, which can explain any reply without reading the lock.
+    // The caller's hold has ended whether or not this call was a retry.
+    const [lock = ''] = call.keys;
+    if (!actual.keys.has(lock) && contentOf(lock)?.type === 'hash') {
+      const expected = simulation.run(contentOf, []).keyspace.keys.get(lock);
+      const release = expected && changesOf(lock, expected, tokens).find(({ type }) => type === 'release');
+      if (release) return [release];
+    }
     let ifFree: Keyspace | undefined;
     return [...actual.keys].flatMap(([key, state]): Effect[] => {
       if (state.hasUnknownTtl) return [...changesOf(key, state, tokens), { type: 'unknown', key, tokens }];

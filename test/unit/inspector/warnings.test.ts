@@ -1,0 +1,159 @@
+/** Programs whose traffic is easily misread, replayed through the Inspector with a manual clock. */
+import assert from 'node:assert/strict';
+import { Inspector } from '../../../src/inspector/inspector.ts';
+import type { Connection, Reply } from '../../../src/inspector/traffic.ts';
+
+const uuid = '3f2b8c1e-7a4d-4e9b-8c55-0d1e2f3a4b5c';
+
+describe('the accuracy of Inspector warnings', () => {
+  let now: number;
+  let inspector: Inspector;
+  const connections = new Map<string, Connection>();
+
+  beforeEach(() => {
+    now = 0;
+    connections.clear();
+    inspector = new Inspector({
+      mode: 'sandbox',
+      runtime: 'processes',
+      patterns: { lockKeys: [], ignoreKeys: [] },
+      clock: () => now,
+    });
+    for (const kind of ['redis', 'postgres'] as const) inspector.addServer({ id: kind, kind, address: '' });
+  });
+  afterEach(() => inspector.close());
+
+  /** 'a' and 'a/2' are two connections of one process. Only the process 'node' reports source lines. */
+  function run(kind: Connection['kind'], from: string, [name, ...args]: string[], reply: Omit<Reply, 'time'>): void {
+    const [id = ''] = from.split('/');
+    const session = kind === 'postgres' ? from : undefined;
+    const known = connections.get(kind + from);
+    const connection = known ?? { server: kind, kind, client: { id, pid: 1 }, clientPort: connections.size, session };
+    connections.set(kind + from, connection);
+    if (!known) inspector.traffic.opened(connection);
+    const origin = id === 'node' ? { line: { file: '/app.mjs', line: 1 } } : {};
+    const key = args[name === 'eval' ? 2 : 0];
+    const command = { connection, time: ++now, operation: `${kind}.${name}`, key, args, origin };
+    inspector.traffic.command(command);
+    inspector.traffic.reply(command, { ...reply, time: ++now });
+  }
+
+  const redis = (from: string, words: string, value: unknown) => run('redis', from, words.split(' '), { value });
+  const tryLock = (from: string, key: string, value: 'OK' | null, ttl = 60_000) =>
+    redis(from, `set ${key} token-${from} NX PX ${ttl}`, value);
+
+  function sql(from: string, ...statements: string[]): void {
+    for (const statement of statements) {
+      const transaction = /^(COMMIT|PREPARE)/.test(statement) ? 'idle' : 'open';
+      run('postgres', from, ['query', statement], { tags: [statement.replace(/ [^A-Z].*/, '')], transaction });
+    }
+  }
+
+  function warnings(afterMs = 0): string[] {
+    now += afterMs * 1e6;
+    inspector.flush();
+    return inspector.snapshot().warnings.map(({ name }) => name);
+  }
+
+  it('accepts SETNX and EXPIRE of a new key in one MULTI', () => {
+    redis('a', 'multi', 'OK');
+    redis('a', 'setnx lock:x 1', 'QUEUED');
+    redis('a', 'expire lock:x 5', 'QUEUED');
+    redis('a', 'exec', [1, 1]);
+    redis('a', 'del lock:x', 1);
+    assert.deepEqual(warnings(), []);
+  });
+
+  for (const entry of ['semaphore:pool 3', `email:bob ${uuid}`]) {
+    it(`does not take SETNX ${entry} for a lock`, () => {
+      redis('a', `setnx ${entry}`, 1);
+      assert.deepEqual(inspector.snapshot().locks, []);
+    });
+  }
+
+  it('does not take a value that is stored after a cache miss for a lock', () => {
+    redis('a', 'get product:1', null);
+    redis('a', 'set product:1 Teapot NX PX 100', 'OK');
+    redis('a', 'del product:1', 1);
+    redis('a', 'set product:1 Teapot NX PX 100', 'OK');
+    assert.deepEqual([inspector.snapshot().locks, warnings(5000)], [[], []]);
+    redis('a', 'get order:1', null);
+    tryLock('a', 'order:1', 'OK');
+    assert.equal(inspector.snapshot().locks.length, 1);
+  });
+
+  it('accepts a scheduler that lets its lock expire, until it releases the lock late', () => {
+    for (const [at, reply] of ['OK', null].entries()) redis('a', `set lock:x token-${at} NX PX 100`, reply);
+    assert.deepEqual(warnings(5000), []);
+    redis('a', 'del lock:x', 0);
+    assert.deepEqual(warnings(), ['expired-while-held']);
+  });
+
+  for (const [client, expected] of [
+    ['node', ['released-by-non-owner']],
+    ['pooled', []],
+  ] as const) {
+    it(`judges a DEL after a failed attempt on the second connection of a ${client} client`, () => {
+      tryLock(client, 'lock:x', 'OK');
+      tryLock(`${client}/2`, 'lock:x', null);
+      redis(`${client}/2`, 'del lock:x', 1);
+      assert.deepEqual(warnings(), expected);
+    });
+  }
+
+  for (const [first, second, key, expected] of [
+    ['a', 'b', 'lock', ['deadlock']],
+    ['a', 'b', 'lock:selection', ['deadlock']],
+    ['a', 'b', 'leader', []],
+    ['node', 'node/2', 'lock', ['deadlock']],
+    ['pooled', 'pooled/2', 'lock', []],
+  ] as const) {
+    it(`${expected.length > 0 ? 'reports' : 'accepts'} ${first} and ${second} waiting for each other's ${key} key`, () => {
+      tryLock(first, `${key}:1`, 'OK');
+      tryLock(second, `${key}:2`, 'OK');
+      for (let attempt = 0; attempt < 6; attempt++, now += 0.5e9) {
+        tryLock(first, `${key}:2`, null);
+        tryLock(second, `${key}:1`, null);
+      }
+      assert.deepEqual(warnings(), expected);
+    });
+  }
+
+  for (const usesDatabase of [false, true]) {
+    it(usesDatabase ? 'reports workers that release early' : 'accepts independent lock and transaction loops', () => {
+      tryLock('a', 'lock:x', 'OK');
+      sql('a', 'BEGIN', 'UPDATE stock SET n = 1');
+      redis('a', 'del lock:x', 1);
+      tryLock('a', 'lock:x', 'OK');
+      if (usesDatabase) sql('a/2', 'BEGIN');
+      sql('a', 'COMMIT');
+      assert.deepEqual(warnings(), usesDatabase ? ['released-before-commit'] : []);
+    });
+  }
+
+  it('includes a transaction that an exited program has just prepared in the final report', () => {
+    sql('a', 'BEGIN', "PREPARE TRANSACTION 'order-1'");
+    assert.deepEqual(warnings(), []);
+    for (const connection of connections.values()) inspector.traffic.closed(connection);
+    assert.deepEqual(warnings(), ['prepared-in-doubt']);
+    assert.deepEqual([warnings(9000).length, inspector.snapshot().warnings[0]?.count], [1, 1]);
+  });
+
+  for (const storesReply of [false, true]) {
+    it(`ends a read hold when replies arrive out of order${storesReply ? ' and the script supports retries' : ''}`, () => {
+      const retry = "local reply = redis.call('get', 'redisson_reply') if reply then return tonumber(reply) end";
+      const acquire = `redis.call('hset', KEYS[1], 'mode', 'read')
+      redis.call('hincrby', KEYS[1], ARGV[1], 1) redis.call('pexpire', KEYS[1], 9000)`;
+      const release = `${storesReply ? retry : ''}
+      if redis.call('hexists', KEYS[1], ARGV[1]) == 0 then return nil end
+      if redis.call('hincrby', KEYS[1], ARGV[1], -1) == 0 then redis.call('hdel', KEYS[1], ARGV[1]) end
+      if redis.call('hlen', KEYS[1]) > 1 and redis.call('exists', 'redisson_timeout') == 1 then return 0 end
+      return redis.call('del', KEYS[1])`;
+      const counts = [acquire, release, acquire].map((script) => {
+        run('redis', 'a', ['eval', script, '1', 'stock', `${uuid}:1`, '0'], { value: script === acquire ? null : 0 });
+        return inspector.snapshot().locks[0]?.holders[0]?.count;
+      });
+      assert.deepEqual(counts, [1, undefined, 1]);
+    });
+  }
+});

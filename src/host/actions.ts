@@ -90,7 +90,7 @@ export class Actions {
     // The user may have chosen another lab while the servers started.
     if (current?.id !== lab) return;
     this.#choose({ scene });
-    if (heading) await this.#parts.code.showGuide(current, say(heading));
+    if (heading) await this.#parts.code.showGuide(current, heading);
   }
 
   /** Starts a lab's services; where they may be containers, once the panel is there: see {@link Panel.loaded}. */

@@ -74,11 +74,14 @@ export class Code implements vscode.TextDocumentContentProvider, vscode.Disposab
     for (const { file, code } of own) this.#made.set(documentPath(file), code[languageNow()]);
   }
 
-  /** Shows a lab's guide as a page, in the current language. @param heading the section to scroll to, without punctuation */
+  /**
+   * Shows a lab's guide as a page, in the current language.
+   * @param heading the section to scroll to; the Markdown preview finds only ASCII headings
+   */
   async showGuide(lab: LabInfo, heading = ''): Promise<void> {
     const name = languageNow() === 'zh-cn' ? 'guide.zh-cn.md' : 'guide.md';
     const guide = documentUri(lab.folder === undefined ? `${lab.id}/${name}` : join(lab.folder, name));
-    await showPage(guide.with({ fragment: heading.toLowerCase().replaceAll(' ', '-') }));
+    await showPage(guide.with({ fragment: heading.toLowerCase().replace(/,? /g, '-') }));
   }
 
   /** Shows Markdown made on the spot as a page; the same `name` again replaces it. */

@@ -195,6 +195,16 @@ describe('the Inspector', function () {
     await problem.waitFor({ state: 'detached' });
   });
 
+  it('moves aside when a preview opens over it', async () => {
+    await window.clear();
+    await window.command('Distributed Lab: Open Inspector');
+    await window.inspector('sandbox');
+    await window.openView();
+    await window.press(window.labRow('Redis lock'), 'Open Guide');
+    await window.page.locator('.tab.active', { hasText: 'guide.md' }).waitFor();
+    await window.page.locator('.tab.active', { hasText: 'Inspector' }).waitFor();
+  });
+
   it('stops the sandbox after confirmation and leaves no process', async () => {
     const processes = await inspectorProcesses();
     assert.ok(processes.length >= 2);

@@ -9,7 +9,7 @@ describe('the lessons of Inspector warnings', () => {
       for (const language of ['en', 'zh-cn'] as const) {
         const guide = await readFile(new URL(`../../src/labs/${lab}/${guideFile(language)}`, import.meta.url), 'utf8');
         assert.ok(parseGuide(guide, lab).scenes.has(scene), warning);
-        if (heading) assert.ok(guide.includes(`### ${heading[language]}\n`), warning);
+        if (heading) assert.ok(guide.includes(`### ${heading}\n`), warning);
       }
     }
   });

@@ -63,8 +63,12 @@ export class InspectorController {
         for (const { panel } of [this.sandbox, this.attach]) panel.refresh();
       }),
       vscode.window.onDidChangeActiveTextEditor((editor) => {
-        if (editor?.viewColumn !== vscode.ViewColumn.One) return;
-        for (const { panel } of [this.sandbox, this.attach]) if (panel.page.openedAlone) panel.page.moveAside();
+        if (editor?.viewColumn === vscode.ViewColumn.One) this.#uncoverPanels();
+      }),
+      // A preview is not a text editor. The README's preview can open late in a new window.
+      vscode.window.tabGroups.onDidChangeTabs(({ opened }) => {
+        const previews = opened.filter(({ input }) => input instanceof vscode.TabInputWebview);
+        if (previews.some(({ group }) => group.tabs.length > 1)) this.#uncoverPanels();
       }),
       vscode.workspace.onDidGrantWorkspaceTrust(() => this.#applyPatterns()),
       vscode.workspace.onDidChangeConfiguration((event) => {
@@ -173,6 +177,10 @@ export class InspectorController {
       );
     });
     this.sandbox.panel.page.moveAside();
+  }
+
+  #uncoverPanels(): void {
+    for (const { panel } of [this.sandbox, this.attach]) if (panel.page.openedAlone) panel.page.moveAside();
   }
 
   #applyPatterns(): void {

@@ -23,16 +23,22 @@ const { values: options } = parseArgs({
 const orders = Number(options.orders);
 const stepMs = Number(options['step-ms']);
 const lockKey = 'lock:stock:book';
+const deleteIfOwner = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";
+
+function tryLock(redis, token) {
+  return redis.set(
+    lockKey,
+    token,
+    'PX',
+    30_000, // lease / 租约
+    'NX',
+  );
+}
 
 async function lock(redis) {
   const token = randomUUID();
-  while (!(await redis.set(lockKey, token, 'PX', 30_000, 'NX'))) await sleep(100);
+  while (!(await tryLock(redis, token))) await sleep(100);
   return token;
-}
-
-async function unlock(redis, token) {
-  const deleteIfOwner = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";
-  await redis.eval(deleteIfOwner, 1, lockKey, token);
 }
 
 async function sellOne(redis, db) {
@@ -45,11 +51,11 @@ async function sellOne(redis, db) {
 
   // The bug: the other worker gets the lock and reads the old quantity.
   // 错误写法：另一个进程拿到锁后，读到的仍是旧库存。
-  if (options['unlock-early']) await unlock(redis, token);
+  if (options['unlock-early']) await redis.eval(deleteIfOwner, 1, lockKey, token);
 
   await sleep(stepMs);
   await db.query('COMMIT');
-  if (!options['unlock-early']) await unlock(redis, token);
+  if (!options['unlock-early']) await redis.eval(deleteIfOwner, 1, lockKey, token);
   return left;
 }
 

@@ -119,7 +119,7 @@ export class Sections {
 
   #who({ client, session, token, gid }: Holder & Pick<TransactionRecord, 'gid'>): string {
     const details = this.#join(
-      session && text(`session ${session}`, `会话 ${session}`),
+      session && !client?.endsWith(`(${session})`) && text(`session ${session}`, `会话 ${session}`),
       gid && `gid ${gid}`,
       !client && token && text(`token ${shortened(token)}`, `令牌 ${shortened(token)}`),
     );

@@ -6,7 +6,8 @@ import { EventWindow } from '../protocol/inspector/window.ts';
 import { abbreviate, abbreviateText } from './abbreviate.ts';
 import type { Command, Reply } from './traffic.ts';
 
-const batchMs = 15;
+/** The panel draws one frame per batch, so this also sets its frame rate. */
+const batchMs = 30;
 
 export type EventListener = (events: readonly HistoryEvent[]) => void;
 

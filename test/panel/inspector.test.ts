@@ -24,7 +24,7 @@ describe('the Inspector panel', function () {
   const setStatus = (status: Omit<InspectorStatus, 'mode'>): Promise<void> =>
     send({ type: 'status', status: { mode: 'sandbox', ...status } });
   const update = (shop: InspectionFixture): Promise<void> =>
-    send({ type: 'events', now: shop.now, events: shop.batch() });
+    send({ type: 'events', now: shop.now, events: JSON.stringify(shop.batch()) });
   const posted = async (): Promise<FromInspectorPanel[]> => v.parse(v.array(fromInspectorPanel), await panel.posted());
   const action = (name: string, within = ''): Locator => page.locator(`${within} [data-action=${name}]`);
 
@@ -243,7 +243,7 @@ describe('the Inspector panel', function () {
     await show(
       new InspectionFixture().client(name).acquire(name, name).wait(name, name).transaction(name, name).warn(name),
     );
-    await panel.sendRaw(null, { type: 'events', now: 1, events: [{}] }, { type: 'status' });
+    await panel.sendRaw(null, { type: 'events', now: 1, events: '[{}]' }, { type: 'status' });
     assert.deepEqual(await lockNames(), [name]);
     assert.equal(await page.locator('img').count(), 0);
     await assertFits(panel, 'inspector-long-names', [640, 320]);

@@ -1,6 +1,6 @@
 /** Holds the Inspector's state and redraws it at a bounded rate. An idle view sets no timer. */
 import { render } from 'lit';
-import type { InspectorStatus, ToInspectorPanel } from '../../src/protocol/inspector/panel.ts';
+import type { InspectorStatus, ReceivedMessage } from '../../src/protocol/inspector/panel.ts';
 import type { Inspection } from '../../src/protocol/inspector/state.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import type { SessionView, View } from './context.ts';
@@ -11,7 +11,7 @@ import { Preferences } from './preferences.ts';
 import { SteadyLayout, settleTime } from './steady-layout.ts';
 
 /** Time between frames while events arrive, shortly after an event, and when only clocks change, ms. */
-const intervals = { busy: 25, recent: 200, quiet: 1000 } as const;
+const intervals = { busy: 12, recent: 200, quiet: 1000 } as const;
 /** Durations show tenths of a second for this long, ms. */
 const recentTime = 10_000;
 /** The horizontal padding and borders of the page and a card, px. */
@@ -32,6 +32,7 @@ export class InspectorApp {
   /** The inspection's time in the last message, ns, and when that message arrived, ms. */
   #clock = { now: 0, receivedAt: 0 };
   #nextFrameAt = 0;
+  #lastDrawCost = 0;
   #isScheduled = false;
   #changedByUser = false;
   #tick: ReturnType<typeof setTimeout> | undefined;
@@ -45,7 +46,7 @@ export class InspectorApp {
     }).observe(this.#root);
   }
 
-  receive(message: ToInspectorPanel): void {
+  receive(message: ReceivedMessage): void {
     if (message.type === 'events') {
       this.#clock = { now: message.now, receivedAt: performance.now() };
       this.#playback?.source.add(message.events);
@@ -93,8 +94,11 @@ export class InspectorApp {
         const began = performance.now();
         if (this.#status) this.#draw(this.#status);
         // A slow machine draws less often. Otherwise drawing would starve the messages, and the view would fall behind.
-        this.#nextFrameAt =
-          time + Math.min(Math.max(intervals.busy, 3 * (performance.now() - began)), intervals.recent);
+        // One slow frame is usually a garbage collection, so it takes two in a row.
+        const cost = performance.now() - began;
+        const rest = 2 * Math.min(cost, this.#lastDrawCost);
+        this.#lastDrawCost = cost;
+        this.#nextFrameAt = time + Math.min(Math.max(intervals.busy, rest), intervals.recent);
       }
     };
     requestAnimationFrame(onFrame);

@@ -77,7 +77,8 @@ export class InspectorPanel {
     if (history) this.#backlog = history.events;
     const events = this.#backlog.splice(0, eventsPerMessage);
     if (history) this.#post({ type: 'inspection', inspection: { ...history, events } });
-    else if (events.length > 0) this.#post({ type: 'events', now: this.#session.now(), events });
+    else if (events.length > 0)
+      this.#post({ type: 'events', now: this.#session.now(), events: JSON.stringify(events) });
   }
 
   #post(message: ToInspectorPanel): void {

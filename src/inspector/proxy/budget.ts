@@ -9,9 +9,9 @@ export const limits = {
   /** Reserved for each client, so that a load test does not hide a quiet program. */
   client: { perSecond: 200, burst: 1000 },
   /** Shared by the clients of one server. */
-  server: { perSecond: 3000, burst: 5000 },
+  server: { perSecond: 2500, burst: 2000 },
   /** For commands that may affect a lock, once the other budgets are exhausted. */
-  locks: { perSecond: 3000, burst: 5000 },
+  locks: { perSecond: 2500, burst: 3000 },
 } as const satisfies Record<string, Limit>;
 
 /** An exhausted budget measures the load over this many seconds. */

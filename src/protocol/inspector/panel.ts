@@ -1,9 +1,9 @@
 /** Messages between the Inspector webview and the extension host. No message contains a password. */
 import * as v from 'valibot';
-import { historyEvent, sourceLine } from '../history.ts';
+import { sourceLine } from '../history.ts';
 import { sandboxFault } from './controls.ts';
 import { warningNames } from './records.ts';
-import { inspection } from './state.ts';
+import { eventList, inspection } from './state.ts';
 
 const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
 
@@ -23,9 +23,15 @@ export const toInspectorPanel = v.variant('type', [
   /** Replaces all events. Sent when a session begins and in response to `ready`. */
   v.object({ type: v.literal('inspection'), inspection }),
   /** The events since the previous message. `now` is the inspection's clock, which the panel advances between messages. */
-  v.object({ type: v.literal('events'), now: v.number(), events: v.array(historyEvent) }),
+  v.object({
+    type: v.literal('events'),
+    now: v.number(),
+    /** JSON text, because VS Code copies and traverses a structured message several times on its way to a webview. */
+    events: v.pipe(v.string(), v.parseJson(), eventList),
+  }),
 ]);
-export type ToInspectorPanel = v.InferOutput<typeof toInspectorPanel>;
+export type ToInspectorPanel = v.InferInput<typeof toInspectorPanel>;
+export type ReceivedMessage = v.InferOutput<typeof toInspectorPanel>;
 
 export const inspectorActions = [
   'start',

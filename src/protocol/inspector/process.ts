@@ -1,9 +1,8 @@
 /** Requests from the extension host to an inspector process, and their results. One process serves one session. */
 import * as v from 'valibot';
-import { historyEvent } from '../history.ts';
 import { requestId as id } from '../requests.ts';
 import { sandboxFault } from './controls.ts';
-import { inspectionHeader } from './state.ts';
+import { eventList, inspectionHeader } from './state.ts';
 
 export const environment = v.record(v.string(), v.string());
 
@@ -27,7 +26,7 @@ export const eventBatch = v.object({
   /** Present when the receiver must discard its events: in the first batch, and after it has fallen behind. */
   reset: v.optional(v.object({ header: inspectionHeader, from: v.number() })),
   now: v.number(),
-  events: v.array(historyEvent),
+  events: eventList,
 });
 export type EventBatch = v.InferOutput<typeof eventBatch>;
 

@@ -3,7 +3,7 @@
  * events. Each change to a record is a `state` event whose key is '<record type>/<id>' and whose value is the record as JSON.
  */
 import * as v from 'valibot';
-import { type HistoryEvent, historyEvent, type ServerState } from '../history.ts';
+import { completion, type HistoryEvent, historyEvent, invoke, type ServerState, serverState } from '../history.ts';
 import { type RecordOf, type RecordType, recordSchemas, type Snapshot } from './records.ts';
 
 export const inspectionHeader = v.object({
@@ -17,12 +17,23 @@ export const inspectionHeader = v.object({
 });
 export type InspectionHeader = v.InferOutput<typeof inspectionHeader>;
 
+const frequentEvents = new Map<unknown, v.GenericSchema<HistoryEvent>>([
+  ['invoke', invoke],
+  ['ok', completion],
+  ['state', serverState],
+]);
+
+/** Accepts the same events as `historyEvent`, but looks up the frequent types instead of trying each in turn. */
+export const eventList = v.array(
+  v.lazy((event) => frequentEvents.get((event as Partial<HistoryEvent> | undefined)?.type) ?? historyEvent),
+);
+
 /** The retained part of an inspection. Events before `from` only restore the records that existed then. */
 export const inspection = v.object({
   header: inspectionHeader,
   from: v.number(),
   now: v.number(),
-  events: v.array(historyEvent),
+  events: eventList,
 });
 export type Inspection = v.InferOutput<typeof inspection>;
 

@@ -1,7 +1,8 @@
 /** The commands around the playhead. Attached servers are only sampled, so they have none. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { verbOf } from '../../../src/protocol/commands.ts';
 import { formatDuration } from '../../../src/protocol/duration.ts';
-import type { Completion } from '../../../src/protocol/history.ts';
+import type { Completion, Invoke } from '../../../src/protocol/history.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime, commandLine, valueText } from '../format.ts';
 import type { LoggedCommand } from '../model/command-log.ts';
@@ -30,7 +31,7 @@ export function commandsSection(view: SessionView): Content {
 
 function commandRow(view: SessionView, { invoke, completion }: LoggedCommand, isCurrent: boolean): TemplateResult {
   const { say, playback, change } = view;
-  const reply = completion ? replyText(view, completion) : say(strings.pending);
+  const reply = completion ? replyText(view, invoke, completion) : say(strings.pending);
   return html`<li aria-current=${isCurrent} class=${invoke.time > playback.at ? 'dim' : ''} data-op=${invoke.op}>
     <button class="link clock" data-row=${commandLink} title=${say(strings.goToCommand)} @click=${() => change(() => playback.seek(invoke.time))}>${clockTime(playback.recording.header, invoke.time)}</button>
     ${actorName(view, { client: invoke.process })}
@@ -40,9 +41,11 @@ function commandRow(view: SessionView, { invoke, completion }: LoggedCommand, is
   </li>`;
 }
 
-function replyText({ say }: SessionView, { type, error, value }: Completion): string {
+function replyText({ say }: SessionView, { value: args }: Invoke, { type, error, value }: Completion): string {
   if (typeof value === 'object' && value !== null && 'rowCount' in value) {
-    return say(typeof value.rowCount === 'number' ? strings.rows(value.rowCount) : strings.succeeded);
+    const verb = verbOf(Array.isArray(args) ? String(args[0]) : '');
+    const countsRows = value.rowCount !== 0 || /^(SELECT|INSERT|UPDATE|DELETE|MERGE|WITH)$/.test(verb);
+    return say(countsRows && typeof value.rowCount === 'number' ? strings.rows(value.rowCount) : strings.succeeded);
   }
   return valueText(error ?? value) || say({ ok: strings.succeeded, fail: strings.failed, info: strings.noReply }[type]);
 }

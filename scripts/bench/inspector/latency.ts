@@ -15,10 +15,11 @@ import { provideExtension } from '../../setup/vsix.ts';
 
 const commandsPerSecond = 1000;
 const lockCount = 5;
+/** Measuring the heap forces a garbage collection that disturbs the next round, so the first round omits it. */
 const rounds = [
-  ['filling the window', windowLimits.changes],
-  ['full window', 15_000],
-  ['full window, again', 15_000],
+  ['cold start', windowLimits.changes],
+  ['full window', 30_000],
+  ['after a forced collection', 15_000],
 ] as const;
 const release = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end";
 
@@ -72,6 +73,8 @@ export async function measurePackagedExtension(): Promise<void> {
   for (const [name, count] of rounds) {
     const figures = await measureRound(redis, panel, sent, count);
     sent += count;
+    table[name] = figures;
+    if (name === 'cold start') continue;
     await devTools.send('HeapProfiler.collectGarbage');
     const { usedSize } = await devTools.send('Runtime.getHeapUsage');
     table[name] = { ...figures, 'window heap MB': Math.round(usedSize / 1e6) };

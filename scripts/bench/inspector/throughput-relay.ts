@@ -1,50 +1,46 @@
-/** Runs one contender of the throughput benchmark in its own process: `<plain | server kind> <target port>`. */
+/** Runs one contender of the throughput benchmark in its own process: `plain <target port>`, or a sandbox of one `<kind>`. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
-import { Inspector } from '../../../src/inspector/inspector.ts';
-import { ClientFaults } from '../../../src/inspector/proxy/client-faults.ts';
-import { SandboxProxy } from '../../../src/inspector/proxy/proxy.ts';
 import type { InspectedKind } from '../../../src/protocol/inspector/records.ts';
+import { withPostgres } from '../../../src/servers/postgres/connection.ts';
+import { withRedis } from '../../../src/servers/redis/connection.ts';
+import type { Endpoint } from '../../../src/servers/service.ts';
+import { testSandbox } from '../../../test/support/sandbox.ts';
+
+export interface Listening {
+  readonly port: number;
+  /** The server behind the contender. */
+  readonly server: Endpoint;
+}
 
 const [mode, targetPort] = process.argv.slice(2);
-const target = { host: '127.0.0.1', port: Number(targetPort) };
+const host = '127.0.0.1';
 
-async function plainRelay(): Promise<number> {
+async function plainRelay(): Promise<Listening> {
+  const target = { host, port: Number(targetPort) };
   const listener = createServer({ noDelay: true }, (client) => {
     const server = connect({ ...target, noDelay: true }).on('error', () => client.destroy());
     client.on('error', () => server.destroy());
     client.pipe(server).pipe(client);
   });
-  await once(listener.listen(0, target.host), 'listening');
-  return (listener.address() as AddressInfo).port;
+  await once(listener.listen(0, host), 'listening');
+  process.on('disconnect', () => process.exit());
+  return { port: (listener.address() as AddressInfo).port, server: target };
 }
 
-async function sandboxProxy(kind: InspectedKind): Promise<number> {
-  const inspector = new Inspector({
-    mode: 'sandbox',
-    runtime: 'processes',
-    patterns: { lockKeys: [], ignoreKeys: [] },
-  });
-  inspector.addServer({ id: kind, kind, address: `${target.host}:${target.port}` });
+async function sandboxProxy(kind: InspectedKind): Promise<Listening> {
+  const sandbox = await testSandbox([kind]);
+  process.on('disconnect', () => sandbox.close().finally(() => process.exit()));
   // The editor receives each batch in serialized form.
-  inspector.subscribe((events) => JSON.stringify(events));
-  const proxy = await SandboxProxy.open({
-    server: kind,
-    kind,
-    port: 0,
-    target: () => target,
-    identify: async () => ({ id: 'benchmark' }),
-    faults: new ClientFaults(() => {}),
-    sink: inspector.traffic,
-    now: inspector.now,
-    onError(error) {
-      console.error(error);
-      process.exit(1);
-    },
-  });
-  return proxy.port;
+  sandbox.inspector.subscribe((events) => JSON.stringify(events));
+  const { port, username, password, pathname } = new URL(sandbox.url(kind));
+  const proxy = { host, port: Number(port), user: username, password, database: pathname.slice(1) };
+  const serverPort =
+    kind === 'redis'
+      ? await withRedis(proxy, async (redis) => /tcp_port:(\d+)/.exec(await redis.info('server'))?.[1])
+      : await withPostgres(proxy, async (client) => (await client.query('SHOW port')).rows[0].port);
+  return { port: proxy.port, server: { ...proxy, port: Number(serverPort) } };
 }
 
-process.on('disconnect', () => process.exit());
 process.on('message', () => process.send?.(process.cpuUsage()));
 process.send?.(await (mode === 'plain' ? plainRelay() : sandboxProxy(mode as InspectedKind)));

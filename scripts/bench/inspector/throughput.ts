@@ -5,10 +5,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { freePort } from '../../../src/runtimes/ports.ts';
-import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { processesPlace, startOptions, uniqueId } from '../../../test/contract/support/places.ts';
-
-type Endpoint = ServerNode['endpoint'];
+import type { Endpoint } from '../../../src/servers/service.ts';
+import { median } from '../locks/figures.ts';
+import type { Listening } from './throughput-relay.ts';
 
 interface Contender {
   readonly name: string;
@@ -26,7 +25,6 @@ interface Workload {
 
 const execute = promisify(execFile);
 const timeout = 120_000;
-const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 
 function redisWorkload(test: string, pipeline: number, count: number): Workload {
   const options = `-t ${test} -P ${pipeline}`;
@@ -60,7 +58,7 @@ function postgresWorkload(options: string): Workload {
   return {
     name: `pgbench ${options}`,
     async run(endpoint) {
-      const output = await pgbench(endpoint, `-n -c 8 -T 1 ${options}`);
+      const output = await pgbench(endpoint, `-n -c 8 -T 3 ${options}`);
       return {
         perSecond: Number(/tps = ([\d.]+)/.exec(output)?.[1]),
         count: Number(/processed: (\d+)/.exec(output)?.[1]),
@@ -74,14 +72,14 @@ const workloads = {
   postgres: [postgresWorkload('-b tpcb-like'), postgresWorkload('-S -M prepared')],
 };
 
-async function nodeContender(name: string, mode: string, target: Endpoint): Promise<Contender> {
-  const child = fork(join(import.meta.dirname, 'throughput-relay.ts'), [mode, String(target.port)]);
+async function nodeContender(name: string, mode: string, ...args: string[]): Promise<Contender & Listening> {
+  const child = fork(join(import.meta.dirname, 'throughput-relay.ts'), [mode, ...args]);
   const receive = async <T>(): Promise<T> =>
     (await once(child, 'message', { signal: AbortSignal.timeout(timeout) }))[0];
   return {
     name,
     hasBurst: mode !== 'plain',
-    port: await receive<number>(),
+    ...(await receive<Listening>()),
     async cpuMicroseconds() {
       child.send('cpu');
       const { user, system } = await receive<NodeJS.CpuUsage>();
@@ -151,21 +149,17 @@ export async function run(rounds = 3): Promise<void> {
   console.log(`Medians of ${rounds} interleaved rounds. The sandbox proxy's target is a ratio of 0.70.\n`);
   console.log('| Workload | Through | Per second | Ratio to plain relay (range) | Relay CPU per operation, µs |');
   console.log('| --- | --- | --- | --- | --- |');
-  const { runtime } = processesPlace();
   for (const kind of ['redis', 'postgres'] as const) {
-    const node = await runtime.start(uniqueId(kind), kind, startOptions());
-    const contenders: Contender[] = [];
+    const sandbox = await nodeContender('sandbox proxy', kind);
+    const { server } = sandbox;
+    const contenders: Contender[] = [sandbox];
     try {
-      if (kind === 'postgres') await pgbench(node.endpoint, '-i -q -s 4');
-      contenders.push(await nodeContender('plain relay', 'plain', node.endpoint));
-      contenders.push(await nodeContender('sandbox proxy', kind, node.endpoint));
-      if (hasToxiproxy) contenders.push(await toxiproxy(node.endpoint));
-      for (const workload of workloads[kind]) await compare(workload, node.endpoint, contenders, rounds);
+      if (kind === 'postgres') await pgbench(server, '-i -q -s 4');
+      contenders.unshift(await nodeContender('plain relay', 'plain', String(server.port)));
+      if (hasToxiproxy) contenders.push(await toxiproxy(server));
+      for (const workload of workloads[kind]) await compare(workload, server, contenders, rounds);
     } finally {
       for (const contender of contenders) contender.stop();
-      await node.stop();
     }
   }
 }
-
-if (import.meta.main) await run();

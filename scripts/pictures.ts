@@ -235,7 +235,7 @@ async function takeInspector(): Promise<void> {
       const url = server.urlOf(sampleWorkspace(home, home, language));
       const window = await Window.open(browser, url, { width: 1500, height: 860 });
       await window.ready();
-      await window.command(`Distributed Lab: ${language === 'en' ? 'Start Services' : '启动服务'}`);
+      await window.command(language === 'en' ? 'Distributed Lab: Start Services' : 'Distributed Lab: 启动服务');
       const editor = new InspectorEditor(window);
       await editor.runInTerminal('node shop/shop.mjs --orders 20 --step-ms 3000');
       await window.page.keyboard.press('Control+j');

@@ -11,7 +11,7 @@ const afresh = 20_000;
 
 /**
  * Empties a server. One that cannot be (its password was changed, it is busy with an endless script, it was told to pause)
- * is killed and started without its data, if it is ours. An external server loses only the lab's own data.
+ * is killed and started without its data, if the lab started it. An external server loses only the lab's own data.
  * @throws HumanError of the runtime when that does not help, or when an external server contains foreign data
  */
 export async function emptied({ node, service }: RunningService, log: (line: string) => void): Promise<void> {

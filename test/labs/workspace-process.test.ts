@@ -50,7 +50,7 @@ describe('the lab process, told of a workspace', function () {
     const judged = (await process.ask({ method: 'run', scene: 'lost-reply', client: 'naive' })) as Judged;
     assert.equal(judged.verdict.outcome, 'violated');
     // Its parent is the lab process: it ran in a client.
-    const started = logged.map((line) => /^Lab process (\d+) started/.exec(line)?.[1]).find(Boolean);
+    const started = logged.map((line) => /^The lab process (\d+) started/.exec(line)?.[1]).find(Boolean);
     assert.equal(await readFile(proof, 'utf8'), started);
   });
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** Starts `dlab`. It is here, and not made by the build, so that whatever `npx dlab` runs is ours and can say what is missing. */
+/** Starts `dlab`. This file is not built, so the command exists before the first build and can report what is missing. */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 

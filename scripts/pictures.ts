@@ -157,7 +157,7 @@ function entryOf({ lab, run, verdict }: Shown, language: Language): string {
     `### ${lab.card?.question[language] ?? lab.title[language]}`,
     `**${said}** ${verdict.cause?.[language] ?? ''}`.trim(),
     `![${said}](gallery/${lab.id}${suffix(language)}.webp)`,
-    `\`npx dlab run ${lab.id} --scene ${scene} --client ${client} --html run.html\``,
+    `\`dlab run ${lab.id} --scene ${scene} --client ${client} --html run.html\``,
   ].join('\n\n');
 }
 

@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 
 /**
  * The folder of everything that outlives a run and can be made again: prepared data directories, code-server, images.
@@ -8,9 +8,14 @@ import { join } from 'node:path';
  */
 export function cacheFolder(): string {
   const { DISTRIBUTED_LAB_CACHE, XDG_CACHE_HOME, LOCALAPPDATA } = process.env;
-  if (DISTRIBUTED_LAB_CACHE) return DISTRIBUTED_LAB_CACHE;
-  if (XDG_CACHE_HOME) return join(XDG_CACHE_HOME, 'distributed-lab');
+  if (DISTRIBUTED_LAB_CACHE) return absolute(DISTRIBUTED_LAB_CACHE);
+  if (XDG_CACHE_HOME) return join(absolute(XDG_CACHE_HOME), 'distributed-lab');
   if (process.platform === 'win32' && LOCALAPPDATA) return join(LOCALAPPDATA, 'distributed-lab');
   if (process.platform === 'darwin') return join(homedir(), 'Library', 'Caches', 'distributed-lab');
   return join(homedir(), '.cache', 'distributed-lab');
+}
+
+/** A quoted value, an env file or a CI configuration passes `~` on unexpanded. */
+function absolute(path: string): string {
+  return resolve(path.replace(/^~(?=$|[/\\])/, () => homedir()));
 }

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { Finding } from '../../src/protocol/host.ts';
 import { text } from '../../src/protocol/text.ts';
+import { findPgBouncer } from '../../test/contract/patterns/conditions/support/pgbouncer.ts';
 import { chromiumPath } from '../../test/support/chromium.ts';
 import { install, mayInstall, missing, unlockSudo } from '../setup/apt.ts';
 import { installChinese } from '../setup/chinese.ts';
@@ -51,6 +52,7 @@ async function providePackages(needs: ReadonlySet<Need>): Promise<readonly Findi
   if (needs.has('servers'))
     packages.push(...(await missing(['python3', 'python3-redis', 'python3-kazoo', 'python3-psycopg'])));
   if (needs.has('servers') && !(await succeeds('go', ['version']))) packages.push('golang-go');
+  if (needs.has('servers') && !(await findPgBouncer())) packages.push('pgbouncer');
   if (needs.has('engine')) packages.push(...(await missing(['mmdebstrap', 'debian-archive-keyring'])));
   if (needs.has('browser')) packages.push(...(await missing(['chromium-headless-shell', 'fonts-noto-cjk'])));
   if (needs.has('addon')) packages.push(...(await missing(addonIsMadeWith)));

@@ -1,0 +1,12 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** Polls until `probe` returns a truthy value, and returns that value. @throws after 30 s, naming `what` */
+export async function until<T>(what: string, probe: () => T | Promise<T>): Promise<NonNullable<T>> {
+  const deadline = performance.now() + 30_000;
+  do {
+    const value = await probe();
+    if (value) return value;
+    await sleep(5);
+  } while (performance.now() < deadline);
+  throw new Error(`Timed out waiting until ${what}.`);
+}

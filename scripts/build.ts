@@ -11,9 +11,10 @@ import type { BuildOptions, BuildResult, Metafile, Plugin } from 'esbuild';
 import * as esbuild from 'esbuild';
 import { preloadBundle } from '../src/hooks/node/bundle.ts';
 import { writeLibrary } from './library.ts';
+import { noticesFile, noticesFor } from './notices.ts';
 import { fingerprint } from './setup/fingerprint.ts';
 import { root } from './setup/places.ts';
-import { writeTypes } from './types.ts';
+import { typePackageFolders, writeTypes } from './types.ts';
 
 const dist = join(root, 'dist');
 const production = process.argv.includes('--production');
@@ -153,7 +154,8 @@ const extension: BuildOptions = {
   outExtension: { '.js': '.cjs' },
   format: 'cjs',
   platform: 'node',
-  target: 'node24',
+  // The Node version of VS Code 1.104.
+  target: 'node22.18',
   external: ['vscode'],
   define: { 'import.meta.dirname': '__dirname', 'import.meta.filename': '__filename' },
 };
@@ -262,6 +264,12 @@ async function removeStale(results: readonly BuildResult[]): Promise<void> {
   }
 }
 
+async function writeNotices(results: readonly BuildResult[]): Promise<void> {
+  const outputs = results.flatMap(({ metafile }) => Object.values(metafile?.outputs ?? {}));
+  const bundled = outputs.flatMap(({ inputs }) => Object.keys(inputs));
+  await writeFile(join(root, noticesFile), await noticesFor([...bundled, ...typePackageFolders]));
+}
+
 async function buildOnce(): Promise<void> {
   await mkdir(dist, { recursive: true });
   const bundles = Promise.all(
@@ -270,6 +278,7 @@ async function buildOnce(): Promise<void> {
   const others = [copySources(), writeCatalogue(), writeTypes(join(dist, 'types')), writeLibrary()];
   await Promise.all([bundles, ...others]);
   await removeStale(await bundles);
+  await writeNotices(await bundles);
   await chmod(join(dist, 'dlab.mjs'), 0o755);
 }
 

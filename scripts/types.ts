@@ -14,6 +14,8 @@ const packages: Readonly<Record<string, string>> = {
   'undici-types': '*.d.ts',
 };
 
+export const typePackageFolders: readonly string[] = Object.keys(packages).map((name) => `node_modules/${name}`);
+
 interface Manifest {
   readonly version: string;
 }

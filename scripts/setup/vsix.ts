@@ -7,13 +7,13 @@ import { run } from './run.ts';
 import { step } from './step.ts';
 
 const sources = [
-  '{src,webview,media,l10n}/**',
+  '{bin,src,webview,media,l10n}/**',
   'package*.json',
   'tsconfig.json',
   '.vscodeignore',
   '{README,CHANGELOG}*.md',
   'LICENSE',
-  'scripts/{build,package,catalogue,listings}.ts',
+  'scripts/{build,package,catalogue,listings,notices,types}.ts',
 ];
 
 /** Names the sources that the package was made of. */

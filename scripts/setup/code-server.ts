@@ -18,23 +18,27 @@ const version = '4.139.1';
 
 const folder = (): string => join(cacheFolder(), 'code-server', version);
 
-/** What runs code-server: a JavaScript file for Node 24. */
-export const codeServerEntry = (): string => join(folder(), 'node_modules', 'code-server', 'out', 'node', 'entry.js');
+/** The script that starts the code-server installed in `place`. */
+export const codeServerEntry = (place: string = folder()): string =>
+  join(place, 'node_modules', 'code-server', 'out', 'node', 'entry.js');
 
 /** Installs code-server in the cache, unless it is there. */
 export async function installCodeServer(): Promise<void> {
   if (existsSync(codeServerEntry())) return;
   const title = text('Installing VS Code for the browser (once)', '安装浏览器版 VS Code（仅此一次）');
-  await step(title, (detail) => makeFolder(folder(), (place) => installIn(place, detail)));
+  await step(title, (detail) =>
+    makeFolder(folder(), async (place) => void (await installCodeServerIn(place, version, detail))),
+  );
 }
 
 /**
  * Does what code-server's install script does, but compiles nothing: terminals and the watcher of files come compiled, the log
  * has a stand-in, and VS Code does without the others.
+ * @returns the folder of VS Code itself
  */
-async function installIn(place: string, detail: Detail): Promise<void> {
+export async function installCodeServerIn(place: string, release: string, detail: Detail): Promise<string> {
   const plainly = ['--ignore-scripts', '--omit=dev'];
-  await npm(place, ['install', ...plainly, `code-server@${version}`], detail);
+  await npm(place, ['install', ...plainly, `code-server@${release}`], detail);
   const vscode = join(place, 'node_modules', 'code-server', 'lib', 'vscode');
   await Promise.all([
     // It installs all but these, which are half of it: what AI agents work with, and those are switched off.
@@ -42,6 +46,7 @@ async function installIn(place: string, detail: Detail): Promise<void> {
     npm(join(vscode, 'extensions'), ['install', ...plainly], detail),
   ]);
   cpSync(join(import.meta.dirname, 'spdlog.cjs'), join(vscode, 'node_modules', '@vscode', 'spdlog', 'index.js'));
+  return vscode;
 }
 
 /** Everything of this VS Code that is not a setting of the person: quiet, and no question before the first lab. */

@@ -100,6 +100,7 @@ function runMocha(
       // Some thousands of client processes load the same files: compiled once, each of them starts in half the time.
       env: {
         ...process.env,
+        ...suite.env,
         NODE_COMPILE_CACHE: join(root, 'node_modules', '.cache', 'compiled'),
         ...(suite.needs.includes('package') ? { DISTRIBUTED_LAB_CLIENTS: 'built' } : {}),
         ...(process.stdout.isTTY ? { FORCE_COLOR: '1' } : {}),

@@ -1,7 +1,7 @@
 /** The suites of tests: which files, and what must be on the machine for them. */
 import { proving } from '../../test/support/proving.ts';
 
-export type Need = 'servers' | 'addon' | 'engine' | 'browser' | 'vscode' | 'package';
+export type Need = 'servers' | 'addon' | 'engine' | 'browser' | 'vscode' | 'oldest-vscode' | 'package';
 
 export interface Suite {
   readonly name: string;
@@ -18,6 +18,8 @@ export interface Suite {
   readonly wide?: string;
   /** It does not begin before this one, which stands above it, is over. */
   readonly after?: string;
+  /** Additional environment variables for its tests. */
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 const minute = 60_000;
@@ -59,6 +61,16 @@ export const suites: readonly Suite[] = [
     wide: '**',
     // Chromium gives up what it is loading whenever a network comes or goes.
     after: 'e2e',
+  },
+  {
+    name: 'oldest-editor',
+    files: [proving ? 'test/e2e/{first-lab,exercise,break,inspector}.test.ts' : 'test/e2e/first-lab.test.ts'],
+    needs: ['servers', 'addon', 'browser', 'oldest-vscode', 'package'],
+    env: { DISTRIBUTED_LAB_EDITOR: 'oldest' },
+    timeout: 120_000,
+    limit,
+    wide: '**',
+    after: 'containers',
   },
   // Mostly waits, which cost nothing beside the editor's work, and much when they are left to the end.
   {

@@ -23,7 +23,6 @@ export class Panel implements vscode.WebviewPanelSerializer {
       viewType: panelType,
       bundle: 'panel',
       title: () => vscode.l10n.t('Distributed Lab'),
-      icon: new vscode.ThemeIcon('beaker'),
       onMessage: (message) => void this.#check(message),
     });
   }

@@ -18,7 +18,6 @@ export interface PageOptions {
   /** The name of the script and style sheet in dist/webview. */
   readonly bundle: string;
   readonly title: () => string;
-  readonly icon: NonNullable<vscode.WebviewPanel['iconPath']>;
   readonly retainContextWhenHidden?: boolean;
   /** Receives unvalidated messages. */
   readonly onMessage: (message: unknown) => void;
@@ -149,7 +148,7 @@ export class WebviewPage {
   }
 
   #adopt(panel: vscode.WebviewPanel): void {
-    const { extension, bundle, icon, retainContextWhenHidden, onMessage, onVisible } = this.#options;
+    const { extension, bundle, retainContextWhenHidden, onMessage, onVisible } = this.#options;
     this.#panel = panel;
     this.#ready = false;
     this.#moving = false;
@@ -157,7 +156,7 @@ export class WebviewPage {
     const { webview } = panel;
     const source = (name: string): string => webview.asWebviewUri(vscode.Uri.joinPath(folder, name)).toString();
     webview.options = { enableScripts: true, localResourceRoots: [folder] };
-    panel.iconPath = icon;
+    panel.iconPath = vscode.Uri.joinPath(extension, 'media', 'icon.png');
     panel.onDidChangeViewState(() => {
       if (this.#moving && panel.active && panel.viewColumn !== vscode.ViewColumn.One) void this.#finishMove();
       if (!panel.visible) this.#ready &&= retainContextWhenHidden === true;

@@ -8,6 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { provideChinese } from '../../scripts/setup/chinese.ts';
 import { codeServerEntry } from '../../scripts/setup/code-server.ts';
+import { oldestEditorCommand } from '../../scripts/setup/oldest-editor.ts';
 import { vsixFile } from '../../scripts/setup/places.ts';
 import { cacheFolder } from '../../src/cache.ts';
 import type { Running } from './processes.ts';
@@ -22,6 +23,9 @@ export interface CodeServerOptions {
   /** Files of the folder that {@link CodeServer.url} opens. */
   readonly files?: Files;
 }
+
+/** Whether the tests run in the oldest supported VS Code instead of the current one. */
+export const oldest = process.env.DISTRIBUTED_LAB_EDITOR === 'oldest';
 
 const quiet = {
   'workbench.startupEditor': 'none',
@@ -110,9 +114,10 @@ export class CodeServer {
       await writeSettings(home, settings);
       await writeFile(join(settingsFolder(home), 'keybindings.json'), JSON.stringify(keybindings));
       const options = { env: environment(home), timeout: 120_000 };
-      const install = [codeServerEntry(), ...folders(home), '--install-extension', vsixFile];
-      await promisify(execFile)(process.execPath, install, options);
-      const child = spawn(process.execPath, [codeServerEntry(), ...folders(home), ...serving], {
+      const [node, entry] = oldest ? oldestEditorCommand() : [process.execPath, codeServerEntry()];
+      const install = [entry, ...folders(home), '--install-extension', vsixFile];
+      await promisify(execFile)(node, install, options);
+      const child = spawn(node, [entry, ...folders(home), ...serving], {
         env: environment(home),
         stdio: ['ignore', 'pipe', 'pipe'],
       });
@@ -219,7 +224,7 @@ const serving = [
   ...['--auth', 'none', '--bind-addr', '127.0.0.1:0'],
   ...['--disable-telemetry', '--disable-update-check', '--disable-getting-started-override', '--ignore-last-opened'],
   // A window that is closed takes its extension host with it after so many seconds, instead of three hours.
-  ...['--reconnection-grace-time', '1'],
+  ...(oldest ? [] : ['--reconnection-grace-time', '1']),
 ];
 
 function settingsFolder(home: string): string {

@@ -14,7 +14,7 @@ import type {
 import { chromium } from 'playwright-core';
 import { root } from '../../scripts/setup/places.ts';
 import { chromiumFlags, chromiumPath, frugal } from './chromium.ts';
-import { chores } from './code-server.ts';
+import { chores, oldest } from './code-server.ts';
 
 /** What a step of a test may take at the most, ms; a first start on a busy machine is slow. */
 const patience = 60_000;
@@ -361,7 +361,7 @@ export class Window {
   async screenshot(name: string): Promise<void> {
     const folder = join(root, 'out', 'screenshots');
     await mkdir(folder, { recursive: true });
-    await this.page.screenshot({ path: join(folder, `e2e-${name}.png`) });
+    await this.page.screenshot({ path: join(folder, `${oldest ? 'oldest-editor' : 'e2e'}-${name}.png`) });
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,6 @@
 /** The webview of one Inspector session. A page that is hidden or falls behind skips batches and then gets the history again. */
 import * as v from 'valibot';
-import * as vscode from 'vscode';
+import type * as vscode from 'vscode';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type FromInspectorPanel, fromInspectorPanel, type ToInspectorPanel } from '../../protocol/inspector/panel.ts';
 import type { EventBatch } from '../../protocol/inspector/process.ts';
@@ -39,7 +39,6 @@ export class InspectorPanel {
       viewType: inspectorPanelTypes[session.mode],
       bundle: 'inspector',
       title: () => say(titles[session.mode]),
-      icon: vscode.Uri.joinPath(extension, 'media', 'icon.png'),
       retainContextWhenHidden: true,
       onVisible: () => this.refresh(),
       onMessage: (raw) => {

@@ -1,0 +1,34 @@
+/** The oldest VS Code that `engines.vscode` allows, as code-server on the Node version of that release. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { cacheFolder } from '../../src/cache.ts';
+import { text } from '../../src/protocol/text.ts';
+import { codeServerEntry, installCodeServerIn } from './code-server.ts';
+import { nodeHeaders } from './node-headers.ts';
+import { makeFolder, npm } from './npm-packages.ts';
+import { step } from './step.ts';
+
+export const oldestEditor = { codeServer: '4.104.0', node: '22.18.0' } as const;
+
+const folder = (): string => join(cacheFolder(), 'code-server', oldestEditor.codeServer);
+
+export function oldestEditorCommand(): [node: string, entry: string] {
+  return [join(folder(), 'node', 'node_modules', 'node', 'bin', 'node'), codeServerEntry(folder())];
+}
+
+/** Installs it in the cache, unless it is there. Requires a C++ compiler, because its terminal addon is not prebuilt. */
+export async function installOldestEditor(): Promise<void> {
+  if (existsSync(folder())) return;
+  const title = text('Installing the oldest supported VS Code (once)', '安装支持的最低版本 VS Code（仅此一次）');
+  await step(title, (detail) =>
+    makeFolder(folder(), async (place) => {
+      const node = join(place, 'node');
+      await makeFolder(
+        node,
+        async (inner) => void (await npm(inner, ['install', `node@${oldestEditor.node}`], detail)),
+      );
+      const vscode = await installCodeServerIn(place, oldestEditor.codeServer, detail);
+      await npm(vscode, ['rebuild', 'node-pty'], detail, nodeHeaders(node));
+    }),
+  );
+}

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { cacheFolder } from '../../src/cache.ts';
 import { text } from '../../src/protocol/text.ts';
 import { codeServerEntry, installCodeServerIn } from './code-server.ts';
-import { nodeHeaders } from './node-headers.ts';
 import { makeFolder, npm } from './npm-packages.ts';
 import { step } from './step.ts';
 
@@ -16,7 +15,7 @@ export function oldestEditorCommand(): [node: string, entry: string] {
   return [join(folder(), 'node', 'node_modules', 'node', 'bin', 'node'), codeServerEntry(folder())];
 }
 
-/** Installs it in the cache, unless it is there. Requires a C++ compiler, because its terminal addon is not prebuilt. */
+/** Installs it in the cache, unless it is there. */
 export async function installOldestEditor(): Promise<void> {
   if (existsSync(folder())) return;
   const title = text('Installing the oldest supported VS Code (once)', '安装支持的最低版本 VS Code（仅此一次）');
@@ -28,7 +27,8 @@ export async function installOldestEditor(): Promise<void> {
         async (inner) => void (await npm(inner, ['install', `node@${oldestEditor.node}`], detail)),
       );
       const vscode = await installCodeServerIn(place, oldestEditor.codeServer, detail);
-      await npm(vscode, ['rebuild', 'node-pty'], detail, nodeHeaders(node));
+      // The release's own version of the terminal addon has no prebuilt binaries.
+      await npm(vscode, ['install', '--ignore-scripts', '--omit=dev', 'node-pty@1.2.0-beta.15'], detail);
     }),
   );
 }

@@ -65,7 +65,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'oldest-editor',
     files: [proving ? 'test/e2e/{first-lab,exercise,break,inspector}.test.ts' : 'test/e2e/first-lab.test.ts'],
-    needs: ['servers', 'addon', 'browser', 'oldest-vscode', 'package'],
+    needs: ['servers', 'browser', 'oldest-vscode', 'package'],
     env: { DISTRIBUTED_LAB_EDITOR: 'oldest' },
     timeout: 120_000,
     limit,

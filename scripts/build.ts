@@ -14,7 +14,7 @@ import { writeLibrary } from './library.ts';
 import { noticesFile, noticesFor } from './notices.ts';
 import { fingerprint } from './setup/fingerprint.ts';
 import { root } from './setup/places.ts';
-import { typePackageFolders, writeTypes } from './types.ts';
+import { typePackageManifests, writeTypes } from './types.ts';
 
 const dist = join(root, 'dist');
 const production = process.argv.includes('--production');
@@ -267,7 +267,7 @@ async function removeStale(results: readonly BuildResult[]): Promise<void> {
 async function writeNotices(results: readonly BuildResult[]): Promise<void> {
   const outputs = results.flatMap(({ metafile }) => Object.values(metafile?.outputs ?? {}));
   const bundled = outputs.flatMap(({ inputs }) => Object.keys(inputs));
-  await writeFile(join(root, noticesFile), await noticesFor([...bundled, ...typePackageFolders]));
+  await writeFile(join(root, noticesFile), await noticesFor([...bundled, ...typePackageManifests]));
 }
 
 async function buildOnce(): Promise<void> {

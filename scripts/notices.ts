@@ -1,6 +1,6 @@
 /** Generates the license notices for the third-party packages that the build copies into dist/. */
 import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { root } from './setup/places.ts';
 
 export const noticesFile = 'THIRD-PARTY-NOTICES.txt';
@@ -14,6 +14,8 @@ interface Manifest {
   readonly author?: string | { readonly name: string };
 }
 
+const licenseName = /^((un)?licen[cs]e|copying)/i;
+
 const introduction = `Third-party notices
 
 Distributed Lab includes code or type declarations from the following packages.
@@ -26,21 +28,33 @@ part of this distribution and come with their own licenses.`;
  * @throws Error if a package's license text cannot be determined
  */
 export async function noticesFor(files: readonly string[], base: string = root): Promise<string> {
-  const folders = new Set(files.flatMap((file) => /^[^:]*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? []));
-  const notices = new Set(await Promise.all([...folders].map((folder) => noticeOf(join(base, folder)))));
+  const packages = Map.groupBy(files, (file) => /^[^:]*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0]);
+  const notices = new Set<string>();
+  for (const [folder, included] of packages) {
+    if (folder)
+      notices.add(
+        await noticeOf(
+          join(base, folder),
+          included.map((file) => join(base, dirname(file))),
+        ),
+      );
+  }
   return `${[introduction, ...[...notices].sort()].join(`\n\n${'='.repeat(80)}\n`)}\n`;
 }
 
-async function noticeOf(folder: string): Promise<string> {
+/** @param subfolders the folders of the included files, where vendored code may have a license of its own */
+async function noticeOf(folder: string, subfolders: readonly string[]): Promise<string> {
   const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8')) as Manifest;
   const license = manifest.license ?? manifest.licenses?.map(({ type }) => type).join(' OR ') ?? 'see below';
   const terms =
-    (await readMatching(folder, /^((un)?licen[cs]e|copying)/i)) ||
+    (await readMatching(folder, licenseName)) ||
     licenseSection(await readMatching(folder, /^readme/i)) ||
     (await standardText(manifest, license));
   // The Apache License requires redistributors to pass NOTICE files on.
   const attribution = await readMatching(folder, /^(notice|copyright)/i);
-  return `${manifest.name} ${manifest.version} (${license})\n\n${terms}\n\n${attribution}`.trim();
+  const vendored = await Promise.all([...new Set(subfolders)].sort().map((path) => readMatching(path, licenseName)));
+  const parts = new Set([`${manifest.name} ${manifest.version} (${license})`, terms, attribution, ...vendored]);
+  return [...parts].filter(Boolean).join('\n\n');
 }
 
 async function readMatching(folder: string, pattern: RegExp): Promise<string> {

@@ -14,7 +14,9 @@ const packages: Readonly<Record<string, string>> = {
   'undici-types': '*.d.ts',
 };
 
-export const typePackageFolders: readonly string[] = Object.keys(packages).map((name) => `node_modules/${name}`);
+export const typePackageManifests: readonly string[] = Object.keys(packages).map(
+  (name) => `node_modules/${name}/package.json`,
+);
 
 interface Manifest {
   readonly version: string;

@@ -13,7 +13,7 @@ describe('third-party notices', () => {
 
   async function install(path: string, manifest: object, files: Record<string, string> = {}) {
     const folder = join(base, 'node_modules', path);
-    await mkdir(folder, { recursive: true });
+    await mkdir(join(folder, 'lib'), { recursive: true });
     await writeFile(join(folder, 'package.json'), JSON.stringify({ name: path, version: '1.0.0', ...manifest }));
     for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content);
     return `node_modules/${path}/lib/index.js`;
@@ -21,7 +21,7 @@ describe('third-party notices', () => {
 
   it('lists each bundled version once, with its license and NOTICE file', async () => {
     const manifest = { name: '@a/b', license: 'Apache-2.0' };
-    const files = { 'LICENSE.txt': 'The terms', NOTICE: 'The attribution' };
+    const files = { 'LICENSE.txt': 'The terms', NOTICE: 'The attribution', 'lib/LICENSE': 'Vendored terms' };
     const bundled = [
       'src/extension.ts',
       await install('@a/b', manifest, files),
@@ -30,7 +30,7 @@ describe('third-party notices', () => {
     ];
     const notices = await noticesFor(bundled, base);
     assert.deepEqual(notices.match(/(?<==\n).*/g), ['@a/b 1.0.0 (Apache-2.0)', '@a/b 2.0.0 (Apache-2.0)']);
-    assert.match(notices, /The terms\n\nThe attribution/);
+    assert.match(notices, /The terms\n\nThe attribution\n\nVendored terms/);
   });
 
   it('falls back to the README, then to the declared license', async () => {

@@ -11,6 +11,7 @@ import { provideConsul } from '../setup/consul.ts';
 import { engineAnswers, startEngine } from '../setup/engine.ts';
 import { imagesAreMade, makeImages } from '../setup/images.ts';
 import { say } from '../setup/language.ts';
+import { installOldestEditor } from '../setup/oldest-editor.ts';
 import { run, succeeds } from '../setup/run.ts';
 import { equipment, packagesOf } from '../setup/servers.ts';
 import { step } from '../setup/step.ts';
@@ -32,6 +33,7 @@ export function provide(needs: ReadonlySet<Need>): ReadonlyMap<Need, Promise<unk
     addon: () => packages.then(installZooKeeperAddon),
     browser: () => packages.then(provideBrowser),
     vscode: () => Promise.all([installCodeServer(), installChinese()]),
+    'oldest-vscode': () => packages.then(installOldestEditor),
     package: provideExtension,
   };
   return new Map(Array.from(needs, (need) => [need, works[need]()]));

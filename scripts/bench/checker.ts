@@ -1,7 +1,16 @@
-/** Times the mutual-exclusion checker on long histories: `npm run bench:checker`. An operation is an invoke and its completion. */
+/**
+ * `npm run bench:checker -- [lab…]` times the mutual-exclusion checker on synthetic histories, then `dlab check` on
+ * repeated recordings of each lab. An operation is an invoke and its completion.
+ */
 import { checkMutualExclusion } from '../../src/checkers/mutual-exclusion.ts';
+import { labs } from '../../src/labs/index.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
+import { measureScaling } from './check-scaling.ts';
+
+const names = process.argv.slice(2);
+const unknown = names.find((name) => !labs.some(({ id }) => id === name));
+if (unknown !== undefined) throw new Error(`There is no lab '${unknown}'.`);
 
 const key = 'lock:order-42';
 const clients = 50;
@@ -42,3 +51,6 @@ for (const operations of [40_000, 1_000_000]) {
     console.log(`${what}: median ${formatDuration(sorted[2] ?? 0)}, first ${formatDuration(times[0] ?? 0)}`);
   }
 }
+
+console.log();
+if (!measureScaling(labs.filter(({ id }) => names.length === 0 || names.includes(id)))) process.exitCode = 1;

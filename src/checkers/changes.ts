@@ -1,7 +1,8 @@
 /** What servers say of their rows, read as changes, and which command made one. */
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
+import { indexByGroup, memoized } from './interval-index.ts';
 import type { Operation, Operations } from './operations.ts';
-import { latestEffect } from './operations.ts';
+import { cachedIndex, latestEffect } from './operations.ts';
 
 /** A row that has come, gone or become another. */
 export interface Change {
@@ -52,6 +53,18 @@ export function idOf({ service, key }: Pick<ServerState, 'service' | 'key'>): st
   return `${service} ${key}`;
 }
 
+/** The commands that can have written to a table, by process and service, over the time in which they can have done so. */
+const writesByTable = cachedIndex((operations) =>
+  memoized((table: string) =>
+    indexByGroup(
+      [...operations.values()].filter((command) => canWrite(command, table)),
+      ({ invoke }) => JSON.stringify([invoke.process, invoke.service]),
+      ({ invoke }) => invoke.time,
+      latestEffect,
+    ),
+  ),
+);
+
 /**
  * The command that made a change of a row: the last one before it by which its process can have written to that table, and
  * rather one that names the row. undefined where the server does not know who it was, or the history has no such command.
@@ -62,15 +75,11 @@ export function commandOf(
 ): Operation | undefined {
   const made = since ?? time;
   const [table = '', id = ''] = key.split('/');
-  const possible = [...operations.values()].filter(
-    (command) =>
-      command.invoke.process === by &&
-      command.invoke.service === service &&
-      command.invoke.time <= made &&
-      latestEffect(command) >= made - lag &&
-      canWrite(command, table),
+  const writes = writesByTable(operations)(table)(JSON.stringify([by, service]));
+  const possible = { from: made - lag, to: made };
+  return (
+    writes.findLast(possible, ({ invoke }) => JSON.stringify(invoke.value).includes(id)) ?? writes.findLast(possible)
   );
-  return possible.findLast(({ invoke }) => JSON.stringify(invoke.value).includes(id)) ?? possible.at(-1);
 }
 
 /** The operation in whose course a change of a row was made, as far as {@link commandOf} tells. */

@@ -42,9 +42,10 @@ export function checkConservation(events: readonly HistoryEvent[], money: Money)
   const known = held.size > 0;
   const start = sum(held);
   const points: Point[] = [];
+  let balance = start;
   for (const changes of byTransaction(changesOf(events))) {
-    for (const { state } of changes) hold(held, state, money);
-    points.push({ changes, total: sum(held) });
+    for (const { state } of changes) balance += hold(held, state, money);
+    points.push({ changes, total: balance });
   }
   const firstWrong = points.findIndex(({ total }) => total !== start);
   const lastRight = points.findLastIndex(({ total }) => total === start);
@@ -54,9 +55,13 @@ export function checkConservation(events: readonly HistoryEvent[], money: Money)
   return { start: known || held.size > 0 ? start : undefined, points, wrong };
 }
 
-function hold(held: Map<string, number>, state: ServerState, money: Money): void {
+/** Records what a row holds, and returns the change in the total. */
+function hold(held: Map<string, number>, state: ServerState, money: Money): number {
   const cents = state.value === null ? 0 : money.held(state);
-  if (cents !== undefined && (state.value !== null || held.has(idOf(state)))) held.set(idOf(state), cents);
+  const before = held.get(idOf(state));
+  if (cents === undefined || (state.value === null && before === undefined)) return 0;
+  held.set(idOf(state), cents);
+  return cents - (before ?? 0);
 }
 
 function sum(held: ReadonlyMap<string, number>): number {

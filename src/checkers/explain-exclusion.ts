@@ -130,13 +130,13 @@ function grantOf(states: readonly ServerState[], operations: Operations, hold: H
   // Its last grant before the process asked again: an acquire whose reply was lost may have been granted twice.
   const since = acquire?.invoke.time ?? hold.from;
   const until = nextAcquire(operations, hold);
-  return states.findLastIndex(
-    (state, i) =>
-      state.owner === hold.process &&
-      state.time >= since &&
-      state.time < until &&
-      states.slice(0, i).findLast(({ service }) => service === state.service)?.owner !== hold.process,
-  );
+  const owners = new Map<string, string | null>();
+  let last = -1;
+  for (const [i, { service, owner, time }] of states.entries()) {
+    if (owner === hold.process && time >= since && time < until && owners.get(service) !== owner) last = i;
+    owners.set(service, owner);
+  }
+  return last;
 }
 
 /** When the process asked for the lock again, ns. */

@@ -3,8 +3,10 @@
  * for how long, and whether it was given back, is read from what the server said of the key, never from the client.
  */
 import type { Completion, HistoryEvent, ServerState } from '../protocol/history.ts';
+import { operationsByProcess } from './history-indexes.ts';
+import { type IntervalIndex, indexByGroup } from './interval-index.ts';
 import type { Operation, Operations } from './operations.ts';
-import { operationsOf, statesOf } from './operations.ts';
+import { childrenOf, operationsOf, statesOf } from './operations.ts';
 
 /** The server's word comes over a connection of its own, and so much later than the client's at the most, ns. */
 const lag = 250e6;
@@ -40,13 +42,23 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
   const won = asked.filter(
     (operation): operation is Operation & { completion: Completion } => operation.completion?.type === 'ok',
   );
+  const acquiresOf = operationsByProcess(operations, 'acquire', key);
+  const grantedAt = ({ state }: Grant): number => state.time;
+  const byOwner = indexByGroup(grants, ({ state }) => state.owner, grantedAt);
+  const bySession = indexByGroup(grants, ({ state }) => state.session, grantedAt);
   const acquisitions = won
     .sort((a, b) => a.completion.time - b.completion.time)
     .map((operation) => {
       const { process, time } = operation.invoke;
-      const next = asked.find(({ invoke }) => invoke.process === process && invoke.time > time)?.invoke.time;
+      const next = acquiresOf(process).find({ from: time }, ({ invoke }) => invoke.time > time)?.invoke.time;
       const answer = hasSessions ? lastAnswerOf(operations, operation.invoke.op) : undefined;
-      const grant = grantFor(operation, [...free], next ?? Number.POSITIVE_INFINITY, answer?.session);
+      const until = next ?? Number.POSITIVE_INFINITY;
+      const isOwn = (grant: Grant): boolean => free.has(grant) && grant.state.owner === process;
+      // A grant to its last session is the best match, then one to its process, then one whose owner is unknown.
+      const grant =
+        (answer?.session === undefined ? undefined : grantFor(operation, bySession(answer.session), until, isOwn)) ??
+        grantFor(operation, byOwner(process), until, isOwn) ??
+        grantFor(operation, byOwner(null), until, (grant) => free.has(grant));
       if (grant) {
         free.delete(grant);
         // The end of a session that it had left takes nothing from it that it would hear of.
@@ -56,10 +68,11 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
       }
       return { ...operation, grant };
     });
-  for (const { grant } of acquisitions) {
-    if (grant?.gone?.cause !== 'expired') continue;
+  const winners = new Map(acquisitions.map((acquisition) => [acquisition.grant, acquisition]));
+  for (const [i, grant] of grants.entries()) {
+    if (grant.gone?.cause !== 'expired') continue;
     // Who was given the lock after a lease had run out came after its end, however late that was heard.
-    const next = acquisitions.find((one) => one.grant && grants.indexOf(one.grant) === grants.indexOf(grant) + 1);
+    const next = grants[i + 1] && winners.get(grants[i + 1]);
     grant.leaseEnd = Math.min(grant.leaseEnd, next?.completion.time ?? Number.POSITIVE_INFINITY);
   }
   return acquisitions;
@@ -68,8 +81,8 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
 /** The last answer that an acquire has had. */
 export function lastAnswerOf(operations: Operations, acquire: number): Completion | undefined {
   const won = operations.get(acquire)?.completion?.time ?? 0;
-  return [...operations.values()].findLast(
-    ({ invoke, completion }) => invoke.parent === acquire && completion?.type === 'ok' && completion.time <= won,
+  return childrenOf(operations, acquire).findLast(
+    ({ completion }) => completion?.type === 'ok' && completion.time <= won,
   )?.completion;
 }
 
@@ -134,26 +147,20 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
 /**
  * The grant that an acquire has won: made while it was under way, and not for another process.
  * @param next when its process asked for the key again, ns: what was granted after that belongs to that acquire
- * @param session the one that it was in at last
  */
 function grantFor(
   { invoke, completion }: Operation & { completion: Completion },
-  grants: readonly Grant[],
+  grants: IntervalIndex<Grant>,
   next: number,
-  session: string | undefined,
+  isEligible: (grant: Grant) => boolean,
 ): Grant | undefined {
-  const possible = grants.filter(
-    ({ state }) =>
-      state.time >= invoke.time &&
-      state.time <= completion.time + hearing &&
-      (state.owner === null || state.owner === invoke.process),
-  );
-  const own = possible.filter(({ state }) => state.owner === invoke.process);
-  const inSession = own.filter(({ state }) => session !== undefined && state.session === session);
-  const [likely] = [inSession, own, possible].filter(({ length }) => length > 0);
+  const possible = { from: invoke.time, to: completion.time + hearing };
   // One that was granted, lost and granted again has the last, of which the server's word may come after the client's.
-  const before = likely?.findLast(({ state }) => state.time <= completion.time);
-  const after = likely?.find(({ state }) => state.time > completion.time && state.time < next);
+  const before = grants.findLast({ from: invoke.time, to: completion.time }, isEligible);
+  const after = grants.find(
+    { from: completion.time, to: Math.min(next, possible.to) },
+    (grant) => isEligible(grant) && grant.state.time > completion.time && grant.state.time < next,
+  );
   const wasLost = before?.gone !== undefined && before.gone.at < completion.time;
-  return (wasLost ? after : undefined) ?? before ?? likely?.[0];
+  return (wasLost ? after : undefined) ?? before ?? grants.find(possible, isEligible);
 }

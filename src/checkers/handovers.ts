@@ -1,5 +1,6 @@
 /** What each release of a lock set in motion: who was woken by it, and what that cost. */
 import type { HistoryEvent, Invoke } from '../protocol/history.ts';
+import { IntervalIndex, indexByGroup } from './interval-index.ts';
 import type { Operation } from './operations.ts';
 import { operationsOf } from './operations.ts';
 
@@ -38,14 +39,22 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
   const commands = [...operations.values()].filter(({ invoke }) => invoke.parent !== undefined);
   const notices = events.filter((event) => event.type === 'watch');
   const watching = new Set(commands.filter(setsWatch).map(({ invoke }) => invoke.parent));
+  const invokedAt = ({ invoke }: Operation): number => invoke.time;
+  const waits = new IntervalIndex(acquires, invokedAt, endOf);
+  const commandsByTime = new IntervalIndex(commands, invokedAt);
+  const noticesOf = indexByGroup(
+    notices,
+    ({ parent }) => parent,
+    ({ time }) => time,
+  );
   return releases.flatMap(({ invoke: release }, i) => {
     const from = release.time;
     const to = releases[i + 1]?.invoke.time ?? end;
-    const waiting = acquires.filter((acquire) => acquire.invoke.time < from && endOf(acquire) > from);
+    const waiting = waits.filter({ from, to: from }, (acquire) => acquire.invoke.time < from && endOf(acquire) > from);
     if (waiting.length === 0) return [];
-    const sent = commands.filter(({ invoke }) => invoke.time >= from && invoke.time < to);
+    const sent = commandsByTime.filter({ from, to }, ({ invoke }) => invoke.time < to);
     const woken = waiting.flatMap(({ invoke: { process, op } }): Woken[] => {
-      const told = notices.find((notice) => notice.parent === op && notice.time >= from && notice.time < to);
+      const told = noticesOf(op).find({ from, to }, ({ time }) => time < to);
       const asked = watching.has(op) ? undefined : sent.find(({ invoke }) => invoke.parent === op)?.invoke.op;
       const request = told?.setBy ?? asked;
       return request === undefined ? [] : [{ process, op, request }];

@@ -6,6 +6,7 @@
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import type { Change } from './changes.ts';
 import { changesOf, idOf, operationOf } from './changes.ts';
+import { IntervalIndex, indexByGroup, memoized } from './interval-index.ts';
 import type { Operation } from './operations.ts';
 import { operationsOf } from './operations.ts';
 
@@ -84,7 +85,8 @@ export function versionsOf(
     const before = versions.at(-1)?.state;
     // What a transaction wrote first, nobody has seen but itself.
     if (before?.transaction !== undefined && before.transaction === state.transaction) versions.pop();
-    rows.set(idOf(state), [...versions, one]);
+    versions.push(one);
+    rows.set(idOf(state), versions);
   }
   return rows;
 }
@@ -96,47 +98,75 @@ function transactionOf({ service, transaction }: Change['state']): string {
 /** All anomalies that the history proves, the first one first. */
 export function anomaliesOf(events: readonly HistoryEvent[], isolation: Isolation): Anomaly[] {
   const rows = versionsOf(events, isolation);
-  const lost = [...rows.values()].flatMap((versions) => versions.flatMap((_, i) => lostBy(versions, i) ?? []));
+  const lost = [...rows.values()].flatMap(lostUpdates);
+  const finderFor = memoized((row: string) => dirtyReadFinder(rows.get(row) ?? []));
   const reads = [...operationsOf(events).values()].flatMap((operation) => {
     const read = operation.completion?.type === 'ok' ? isolation.read?.(operation) : undefined;
-    return read ? (dirtyRead(rows.get(idOf(read)) ?? [], operation, read.value) ?? []) : [];
+    return read ? (finderFor(idOf(read))(operation, read.value) ?? []) : [];
   });
   return [...lost, ...reads].sort((a, b) => a.time - b.time);
 }
 
-/** It wrote what an earlier version comes to by its change, and not what the last one does. */
-function lostBy(versions: readonly Version[], i: number): Anomaly | undefined {
-  const [written, lost] = [versions[i], versions[i - 1]];
-  if (!written || !lost || written.step?.change === undefined) return undefined;
-  const from = written.value - written.step.change;
-  if (from === lost.value) return undefined;
-  const base = versions.slice(0, i - 1).findLast(({ value }) => value === from);
-  return base && { kind: 'lost update', time: written.state.time, written, base, lost };
-}
-
-/** The version that was read, if each that it can have been had a change in it that was compensated later. */
-function dirtyRead(versions: readonly Version[], read: Operation, value: number): Anomaly | undefined {
-  const [from, to] = [read.invoke.time, read.completion?.time ?? read.invoke.time];
-  const possible = versions.flatMap((version, i) => {
-    const until = versions[i + 1]?.state.time ?? Number.POSITIVE_INFINITY;
-    const since = i === 0 ? 0 : version.state.time - lag;
-    return version.value === value && since <= to && until >= from ? i : [];
+/** Finds writes that applied their change to an earlier version instead of the latest one. */
+function lostUpdates(versions: readonly Version[]): Anomaly[] {
+  const latestByValue = new Map<number, Version>();
+  return versions.flatMap((written, i): Anomaly[] => {
+    const lost = versions[i - 1];
+    if (lost) latestByValue.set(lost.value, lost);
+    if (!lost || written.step?.change === undefined) return [];
+    const from = written.value - written.step.change;
+    if (from === lost.value) return [];
+    const base = latestByValue.get(from);
+    return base ? [{ kind: 'lost update', time: written.state.time, written, base, lost }] : [];
   });
-  const dirty = possible.map((i) => dirtIn(versions, i));
-  const [first] = dirty;
-  const seen = versions[possible[0] ?? -1];
-  if (!first || !seen || dirty.includes(undefined)) return undefined;
-  return { kind: 'dirty read', time: to, read, seen, ...first };
 }
 
-/** A saga's change that is in a version while not all of it has been compensated, and that was compensated in the end. */
-function dirtIn(versions: readonly Version[], i: number): { dirty: Version; compensation: Version } | undefined {
-  for (const dirty of versions.slice(0, i + 1)) {
+/** A read of a row is dirty if every version that it can have seen contains a change that was compensated later. */
+function dirtyReadFinder(versions: readonly Version[]): (read: Operation, value: number) => Anomaly | undefined {
+  const changes = compensatedChanges(versions);
+  const spans = versions.map((seen, i) => {
+    const until = versions[i + 1]?.state.time ?? Number.POSITIVE_INFINITY;
+    const since = i === 0 ? 0 : seen.state.time - lag;
+    return { seen, since, until, change: changes.find({ from: i, to: i }) };
+  });
+  const withValue = indexByGroup(
+    spans,
+    ({ seen }) => seen.value,
+    ({ since }) => since,
+    ({ until }) => until,
+  );
+  return (read, value) => {
+    const [from, to] = [read.invoke.time, read.completion?.time ?? read.invoke.time];
+    const first = withValue(value).find({ from, to });
+    const clean = withValue(value).find({ from, to }, ({ change }) => !change);
+    if (!first?.change || clean) return undefined;
+    const { dirty, compensation } = first.change;
+    return { kind: 'dirty read', time: to, read, seen: first.seen, dirty, compensation };
+  };
+}
+
+interface CompensatedChange {
+  readonly dirty: Version;
+  readonly compensation: Version;
+  /** The positions of the first and last versions that contain the change. */
+  readonly from: number;
+  readonly to: number;
+}
+
+/** A saga's change stays in the row's versions until the saga's last compensation. */
+function compensatedChanges(versions: readonly Version[]): IntervalIndex<CompensatedChange> {
+  const lastCompensation = new Map<string, number>();
+  for (const [i, { step }] of versions.entries()) if (step?.compensation) lastCompensation.set(step.saga, i);
+  const changes = versions.flatMap((dirty, from) => {
     const { step } = dirty;
-    if (!step || step.compensation) continue;
-    const last = versions.findLastIndex((version) => version.step?.compensation && version.step.saga === step.saga);
+    if (!step || step.compensation) return [];
+    const last = lastCompensation.get(step.saga) ?? -1;
     const compensation = versions[last];
-    if (compensation && last > i) return { dirty, compensation };
-  }
-  return undefined;
+    return compensation ? [{ dirty, compensation, from, to: last - 1 }] : [];
+  });
+  return new IntervalIndex(
+    changes,
+    ({ from }) => from,
+    ({ to }) => to,
+  );
 }

@@ -4,6 +4,7 @@ import { text } from '../protocol/text.ts';
 import { commandOf } from './changes.ts';
 import { type EffectIn, effectsOf } from './effects.ts';
 import { blame } from './explanation.ts';
+import { IntervalIndex } from './interval-index.ts';
 import type { Judgement } from './judgement.ts';
 import { operationsOf } from './operations.ts';
 
@@ -13,9 +14,19 @@ export function judgeKeyOrder(
   effect: EffectIn,
   sent: readonly string[],
 ): Judgement | undefined {
-  const found = effectsOf(events, effect).filter(({ id }) => sent.includes(id));
+  const ranks = new Map([...new Set(sent)].map((id, rank) => [id, rank]));
+  const found = effectsOf(events, effect).flatMap((one) => {
+    const rank = ranks.get(one.id);
+    return rank === undefined ? [] : [{ ...one, rank }];
+  });
+  const byRank = new IntervalIndex(
+    [...found.entries()],
+    ([, { rank }]) => rank,
+    ([position]) => position,
+  );
   for (const [i, early] of found.entries()) {
-    const late = found.slice(i).find(({ id }) => sent.indexOf(id) < sent.indexOf(early.id));
+    // The first effect from position i onward that has a lower rank.
+    const late = byRank.find({ from: i, to: early.rank - 1 })?.[1];
     if (!late) continue;
     const operations = operationsOf(events);
     const command = commandOf(operations, early.state)?.invoke;

@@ -4,16 +4,18 @@
  */
 
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
-import { disturbancesOf, longestPeace } from './disturbance.ts';
+import { longestPeace } from './disturbance.ts';
 import { acquisitionsOf, withGrantedLeases } from './grants.ts';
+import { disturbancesByProcess, indexStates } from './history-indexes.ts';
 import { judgeExclusion } from './judge-exclusion.ts';
 import { judgeLock } from './judge-lock.ts';
-import { judgeSelfWait } from './judge-self-wait.ts';
+import { isSelfWait, selfWaitViolation } from './judge-self-wait.ts';
 import { judgeStranded } from './judge-stranded.ts';
 import { judgeValidity } from './judge-validity.ts';
 import type { Judgement } from './judgement.ts';
 import { withMakers } from './makers.ts';
 import { operationsOf, statesOf } from './operations.ts';
+import { findUnknownGrants } from './self-wait.ts';
 
 export interface Patience {
   /**
@@ -63,8 +65,9 @@ function unfounded(events: readonly HistoryEvent[], key: string): Judgement | un
 
 /** Whether the key was the process's then, perhaps since an acquire before that was never heard of; or nobody was there to see it. */
 function wasItsOwn(events: readonly HistoryEvent[], key: string, process: string, from: number, to: number): boolean {
+  const clients = new Set(events.flatMap((event) => (event.type === 'invoke' ? [event.process] : [])));
   const blind = events.some((event) => {
-    if (event.type !== 'fault' || isClient(events, event.target)) return false;
+    if (event.type !== 'fault' || clients.has(event.target)) return false;
     // A server that was dead all that time has granted nothing.
     if (event.fault === 'kill') return event.phase === 'begin' ? event.time >= from : event.time <= to + lag;
     return event.fault === 'restart';
@@ -79,31 +82,19 @@ function wasItsOwn(events: readonly HistoryEvent[], key: string, process: string
   return before?.owner === process;
 }
 
-function isClient(events: readonly HistoryEvent[], name: string): boolean {
-  return events.some((event) => event.type === 'invoke' && event.process === name);
-}
-
 /** A client that waited for a lock of its own, though it had had the time to find that out. */
 function waitedForItself(events: readonly HistoryEvent[], key: string, patience: number): Judgement | undefined {
   const operations = operationsOf(events);
-  let left = events;
-  for (;;) {
-    const judgement = judgeSelfWait(left, key);
-    const { outcome, operations: proof, interval } = judgement;
-    if (outcome !== 'violated') return undefined;
-    const [op = -1, lost = -1] = proof;
-    const process = operations.get(op)?.invoke.process ?? '';
-    const heard = operations.get(lost)?.completion?.time;
-    const gone = leaseEnd(events, key, process, interval?.from ?? 0);
-    if (heard !== undefined && longestPeace({ from: heard, to: gone }, disturbancesOf(events, process)) >= patience) {
-      return judgement;
-    }
-    left = left.filter((event) => !('op' in event && (event.op === op || event.parent === op)));
-  }
-}
-
-/** When the server said that a key which it had given to a process is not that process's any more, ns. */
-function leaseEnd(events: readonly HistoryEvent[], key: string, process: string, granted: number): number {
-  const gone = statesOf(events, key).find(({ time, owner }) => time > granted && owner !== process);
-  return gone?.time ?? granted;
+  const states = indexStates(events, key);
+  const disturbances = disturbancesByProcess(events);
+  const wrong = findUnknownGrants(events, key)
+    .filter(isSelfWait)
+    .find(({ process, unanswered, grantedAt }) => {
+      const heard = operations.get(unanswered.op)?.completion?.time;
+      if (heard === undefined) return false;
+      const gone = states.find({ from: grantedAt }, ({ time, owner }) => time > grantedAt && owner !== process);
+      const wait = { from: heard, to: gone?.time ?? grantedAt };
+      return longestPeace(wait, disturbances(process).filter(wait)) >= patience;
+    });
+  return wrong && selfWaitViolation(operations, key, wrong);
 }

@@ -5,10 +5,12 @@ import { text } from '../protocol/text.ts';
 import { explainAnswer } from './explain-answer.ts';
 import type { Acquisition, Grant } from './grants.ts';
 import { acquisitionsOf, withGrantedLeases } from './grants.ts';
+import { indexStates, operationsByProcess } from './history-indexes.ts';
+import { type GroupedIndex, type IntervalIndex, indexByGroup } from './interval-index.ts';
 import { judgeLease } from './judge-lease.ts';
 import type { Judgement } from './judgement.ts';
 import { withMakers } from './makers.ts';
-import { operationsOf, statesOf } from './operations.ts';
+import { childrenOf, type Operations, operationsOf, statesOf } from './operations.ts';
 
 /** How long after a release has ended the server may still say that the key is kept, ns. */
 const slack = 100e6;
@@ -45,7 +47,16 @@ function unfounded(
   key: string,
   acquisitions: readonly Acquisition[],
 ): Judgement | undefined {
-  const wrong = acquisitions.find(({ grant, invoke }) => grant === undefined && !wentUnseen(events, key, invoke));
+  const ungranted = acquisitions.filter(({ grant }) => grant === undefined);
+  if (ungranted.length === 0) return undefined;
+  const operations = operationsOf(events);
+  const states = events.filter((event) => event.type === 'state');
+  const nodes = indexByGroup(
+    states,
+    (state) => `${state.owner} ${state.key}`,
+    ({ time }) => time,
+  );
+  const wrong = ungranted.find(({ invoke }) => !wentUnseen(operations, nodes, key, invoke));
   if (!wrong) return undefined;
   const { op, process, time } = wrong.invoke;
   return {
@@ -56,7 +67,7 @@ function unfounded(
       `${process} 以为自己拿到了 ${key}，其实没有哪台服务器给过它。`,
     ),
     operations: [op],
-    ...explainAnswer(operationsOf(events), op),
+    ...explainAnswer(operations, op),
     interval: { from: time, to: wrong.completion.time },
   };
 }
@@ -65,19 +76,22 @@ function unfounded(
  * Whether ZooKeeper has replied to an acquire that it made an ephemeral node for it, which its observer has never read: a watch
  * tells only that something has changed, and a lock may be held for less time than it takes to ask what.
  */
-function wentUnseen(events: readonly HistoryEvent[], key: string, acquire: Invoke): boolean {
-  const made = [...operationsOf(events).values()].findLast(
-    ({ invoke: { parent, operation, value }, completion }) =>
-      parent === acquire.op &&
+function wentUnseen(
+  operations: Operations,
+  nodes: GroupedIndex<string, ServerState>,
+  key: string,
+  acquire: Invoke,
+): boolean {
+  const made = childrenOf(operations, acquire.op).findLast(
+    ({ invoke: { operation, value }, completion }) =>
       operation === 'zookeeper.create' &&
       completion?.type === 'ok' &&
       Array.isArray(value) &&
       String(value[2]).startsWith('ephemeral'),
   );
   const node = String(made?.completion?.value);
-  const isSeen = ({ owner, value, time }: ServerState): boolean =>
-    owner === acquire.process && value !== null && time >= acquire.time;
-  return `${node}/`.startsWith(`${key}/`) && !statesOf(events, node).some(isSeen);
+  const seen = nodes(`${acquire.process} ${node}`).find({ from: acquire.time }, ({ value }) => value !== null);
+  return `${node}/`.startsWith(`${key}/`) && !seen;
 }
 
 /** Whether what stands for the lock of a process goes with its session: a client knows that to be over before its server does. */
@@ -94,18 +108,18 @@ function kept(
   acquisitions: readonly Acquisition[],
 ): Judgement | undefined {
   const operations = operationsOf(events);
-  const states = statesOf(events, key);
+  const states = indexStates(events, key);
+  const releasesOf = operationsByProcess(operations, 'release', key);
+  const wonBy = indexByGroup(
+    acquisitions,
+    ({ invoke }) => invoke.process,
+    ({ invoke }) => invoke.time,
+  );
   for (const { invoke, completion, grant } of acquisitions) {
     if (!grant) continue;
-    const release = [...operations.values()].find(
-      (operation) =>
-        operation.invoke.operation === 'release' &&
-        operation.invoke.key === key &&
-        operation.invoke.process === invoke.process &&
-        operation.invoke.time >= completion.time,
-    );
+    const release = releasesOf(invoke.process).find({ from: completion.time });
     if (release?.completion?.type !== 'ok') continue;
-    const next = acquisitions.find((one) => one.invoke.process === invoke.process && one.invoke.time > invoke.time);
+    const next = wonBy(invoke.process).find({ from: invoke.time }, (one) => one.invoke.time > invoke.time);
     const turn = { from: invoke, release: release.invoke, next: next?.invoke };
     const until = keptUntil(grant, release.completion.value === false ? undefined : () => heldAgain(states, turn));
     const over = until - release.completion.time;
@@ -158,17 +172,19 @@ interface Turn {
  * Until when the server said, after a release, that the key has a value again with which the process had held it: who had
  * locked twice, perhaps without knowing, and gives back once. 0: it said no such thing, or somebody has removed that.
  */
-function heldAgain(states: readonly ServerState[], { from, release, next }: Turn): number {
+function heldAgain(states: IntervalIndex<ServerState>, { from, release, next }: Turn): number {
   const isOwn = ({ owner }: ServerState): boolean => owner === from.process;
-  const before = states.filter((state) => isOwn(state) && state.time >= from.time && state.time <= release.time);
+  const before = states.filter({ from: from.time, to: release.time }, isOwn);
   const held = new Set(before.map(({ value }) => value));
+  const isLater = ({ time }: ServerState): boolean => time > release.time && !(next && time >= next.time);
   let until = 0;
-  for (const state of states) {
-    if (state.time <= release.time) continue;
-    if (next && state.time >= next.time) break;
-    // What is there later has come by another way, as from a server that was started again.
-    if (!isOwn(state) || !held.has(state.value)) return until > 0 && state.cause === 'expired' ? state.time : 0;
+  const other = states.find({ from: release.time, to: next?.time }, (state) => {
+    if (!isLater(state)) return false;
+    if (!isOwn(state) || !held.has(state.value)) return true;
     until = state.time;
-  }
-  return until;
+    return false;
+  });
+  if (!other) return until;
+  // Anything after the first other value has a different origin, such as a restarted server.
+  return until > 0 && other.cause === 'expired' ? other.time : 0;
 }

@@ -3,6 +3,7 @@ import { formatDuration } from '../protocol/duration.ts';
 import type { Completion, HistoryEvent, Invoke } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
+import { IntervalIndex, indexByGroup } from './interval-index.ts';
 import type { Judgement } from './judgement.ts';
 import type { Operation, Operations } from './operations.ts';
 import { operationsOf } from './operations.ts';
@@ -20,27 +21,35 @@ export function judgeOrder(events: readonly HistoryEvent[], key: string): Judgem
     ({ invoke }) => invoke.operation === 'acquire' && invoke.key === key && invoke.parent === undefined,
   );
   const answers = firstAnswers(operations);
-  const nodes = queueOf(events, key);
+  const nodesOf = indexByGroup(
+    queueOf(events, key),
+    ({ owner }) => owner,
+    ({ from }) => from,
+  );
   /** When it was certain that an acquire had reached the server, ns. */
   const arrived = ({ op, process, time }: Invoke): number =>
     Math.min(
       answers.get(op) ?? Number.POSITIVE_INFINITY,
-      nodes.find(({ owner, from }) => owner === process && from >= time)?.from ?? Number.POSITIVE_INFINITY,
+      nodesOf(process).find({ from: time })?.from ?? Number.POSITIVE_INFINITY,
     );
   const won = asked
     .filter((operation): operation is Won => operation.completion?.type === 'ok')
     .sort((a, b) => a.completion.time - b.completion.time);
+  const invoked = new IntervalIndex(won, ({ invoke }) => invoke.time);
+  // With start and end swapped, a query finds the acquires that lie entirely within its bounds.
+  const contained = new IntervalIndex(
+    won,
+    ({ completion }) => completion.time,
+    ({ invoke }) => invoke.time,
+  );
   let waited = false;
   for (const { invoke: passed, completion } of asked) {
     // Whoever died or gave up lets the others by.
     if (completion && completion.type !== 'ok') continue;
-    for (const late of won) {
-      if (arrived(passed) > late.invoke.time) continue;
-      if (completion === undefined || completion.time > late.completion.time) {
-        return overtaking(operations, key, passed, late);
-      }
-      waited ||= completion.time > late.invoke.time;
-    }
+    const wait = { from: arrived(passed), to: completion?.time ?? Number.POSITIVE_INFINITY };
+    const late = contained.find(wait, (other) => other.completion.time < wait.to);
+    if (late) return overtaking(operations, key, passed, late);
+    waited ||= invoked.find(wait, ({ invoke }) => invoke.time < wait.to) !== undefined;
   }
   if (!waited) {
     const nobody = text(`Nobody waited for ${key} behind another.`, `没有人排在别人后面等过 ${key}。`);

@@ -3,9 +3,10 @@ import type { HistoryEvent } from '../protocol/history.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
+import { indexByGroup } from './interval-index.ts';
 import type { Judgement } from './judgement.ts';
 import type { Operation, Operations } from './operations.ts';
-import { operationsOf } from './operations.ts';
+import { childrenOf, operationsOf } from './operations.ts';
 import type { QueueNode } from './queue.ts';
 import { nameOf, queueOf } from './queue.ts';
 
@@ -19,15 +20,19 @@ const toTidyUp = 500e6;
 export function judgeOrphan(events: readonly HistoryEvent[], key: string): Judgement {
   const operations = operationsOf(events);
   const end = events.at(-1)?.time ?? 0;
+  const nodesOf = indexByGroup(
+    queueOf(events, key),
+    ({ owner }) => owner,
+    ({ from }) => from,
+  );
   for (const acquire of operations.values()) {
     if (acquire.invoke.operation !== 'acquire' || acquire.invoke.key !== key) continue;
     const create = lostCreate(operations, acquire);
     if (!create) continue;
-    const nodes = queueOf(events, key).filter(
-      ({ owner, from }) =>
-        owner === acquire.invoke.process && from >= create.invoke.time && from <= endOf(acquire, end),
-    );
-    const [first, second] = nodes;
+    const nodes = nodesOf(acquire.invoke.process);
+    const during = { from: create.invoke.time, to: endOf(acquire, end) };
+    const first = nodes.find(during);
+    const second = nodes.find(during, (node) => node !== first);
     if (!first) continue;
     const both = second ? Math.min(first.to, second.to, end) - second.from : 0;
     if (second && both > toTidyUp) return orphaned(operations, key, { acquire, create, first, second, both });
@@ -46,11 +51,9 @@ export function judgeOrphan(events: readonly HistoryEvent[], key: string): Judge
 
 /** The first request of an acquire to make a node of which nobody knows what became. */
 function lostCreate(operations: Operations, acquire: Operation): Operation | undefined {
-  return [...operations.values()].find(
+  return childrenOf(operations, acquire.invoke.op).find(
     ({ invoke, completion }) =>
-      invoke.parent === acquire.invoke.op &&
-      invoke.operation.endsWith('.create') &&
-      (completion === undefined || completion.type === 'info'),
+      invoke.operation.endsWith('.create') && (completion === undefined || completion.type === 'info'),
   );
 }
 

@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
 import { type Acquisition, acquisitionsOf, hearing } from './grants.ts';
+import { type GroupedIndex, indexByGroup } from './interval-index.ts';
 import { judgeExclusion } from './judge-exclusion.ts';
 import { judgeLock } from './judge-lock.ts';
 import { judgeLockUnderFaults, type Patience } from './judge-lock-under-faults.ts';
@@ -48,7 +49,8 @@ export function judgeQuorumUnderFaults(
   const [accused] = judgement.outcome === 'violated' ? judgement.operations : [];
   const unfounded = acquisitions.find(({ invoke, grant }) => invoke.op === accused && grant === undefined);
   if (judgement.outcome === 'violated') return unfounded ? withoutMajority(events, key, servers, unfounded) : judgement;
-  const late = acquisitions.find((acquisition) => isLate(group, acquisition));
+  const pausesOf = indexByGroup(group, pausedProcess, ({ time }) => time);
+  const late = acquisitions.find((acquisition) => isLate(pausesOf, acquisition));
   return late ? withoutMajority(events, key, servers, late) : judgement;
 }
 
@@ -62,16 +64,16 @@ const heard = 200e6;
  * A majority's lease was over when the client was told, and the client had not stood still. One that looks at the clock
  * decides before that, and is heard of in a moment.
  */
-function isLate(group: readonly HistoryEvent[], acquisition: Acquisition): boolean {
+function isLate(pausesOf: GroupedIndex<string, HistoryEvent>, acquisition: Acquisition): boolean {
   const { grant, invoke, completion } = acquisition;
   if (grant === undefined || grant.leaseEnd + heard > completion.time) return false;
-  const { process } = invoke;
-  return !group.some((event) => {
-    const stood =
-      (event.type === 'fault' && event.fault === 'freeze' && event.target === process) ||
-      (event.type === 'life' && event.of === process && (event.phase === 'paused' || event.phase === 'resumed'));
-    return stood && event.time >= invoke.time && event.time <= completion.time;
-  });
+  return !pausesOf(invoke.process).find({ from: invoke.time, to: completion.time });
+}
+
+/** The process that an event pauses or resumes, if any. */
+function pausedProcess(event: HistoryEvent): string | undefined {
+  if (event.type === 'fault' && event.fault === 'freeze') return event.target;
+  return event.type === 'life' && (event.phase === 'paused' || event.phase === 'resumed') ? event.of : undefined;
 }
 
 /** A majority never had the key for this client, or had it no longer when the client was told. */

@@ -14,7 +14,7 @@ export function judgeRefusal(events: readonly HistoryEvent[], key: string, limit
   );
   const operations = asked.map(({ invoke }) => invoke.op);
   const times = asked.map(({ invoke, completion }) => (completion?.time ?? Number.NaN) - invoke.time);
-  const longest = Math.max(...times);
+  const longest = times.reduce((a, b) => Math.max(a, b), 0);
   const wrong = asked.find(({ completion }) => completion?.type === 'ok');
   if (asked.length === 0 || Number.isNaN(longest) || wrong) {
     const sentence = text(`Nobody was refused ${key}.`, `没有人在抢 ${key} 时被拒绝。`);

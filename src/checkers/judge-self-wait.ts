@@ -4,7 +4,7 @@ import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
 import type { Judgement } from './judgement.ts';
-import { operationsOf } from './operations.ts';
+import { type Operations, operationsOf } from './operations.ts';
 import type { UnknownGrant } from './self-wait.ts';
 import { findUnknownGrants } from './self-wait.ts';
 import { commandName } from './sentences.ts';
@@ -15,18 +15,8 @@ import { commandName } from './sentences.ts';
  */
 export function judgeSelfWait(events: readonly HistoryEvent[], key: string): Judgement {
   const grants = findUnknownGrants(events, key);
-  const wrong = grants.find((grant) => waitedForItself(grant) || wasRefusedItsOwn(grant));
-  if (wrong !== undefined) {
-    const { op, unanswered, grantedAt } = wrong;
-    return {
-      outcome: 'violated',
-      name: waitedForItself(wrong) ? 'waited-for-itself' : 'refused-its-own',
-      sentence: waitedForItself(wrong) ? waited(wrong) : refused(wrong, key),
-      operations: [op, unanswered.op],
-      ...blame(operationsOf(events), unanswered.op),
-      interval: { from: grantedAt, to: endOf(wrong) },
-    };
-  }
+  const wrong = grants.find(isSelfWait);
+  if (wrong !== undefined) return selfWaitViolation(operationsOf(events), key, wrong);
   const right = grants.find(({ completion }) => completion?.type === 'ok');
   if (right !== undefined) {
     const sentence = foundItself(right, key);
@@ -37,6 +27,24 @@ export function judgeSelfWait(events: readonly HistoryEvent[], key: string): Jud
     `没有出现“服务器已授予 ${key}、回复却丢失”的情况。`,
   );
   return { outcome: 'unknown', name: 'no-reply-lost', sentence, operations: [] };
+}
+
+/** Whether the client waited for, or gave up on, a lock that it already held. */
+export function isSelfWait(grant: UnknownGrant): boolean {
+  return waitedForItself(grant) || wasRefusedItsOwn(grant);
+}
+
+/** The verdict for a grant that satisfies {@link isSelfWait}. */
+export function selfWaitViolation(operations: Operations, key: string, wrong: UnknownGrant): Judgement {
+  const { op, unanswered, grantedAt } = wrong;
+  return {
+    outcome: 'violated',
+    name: waitedForItself(wrong) ? 'waited-for-itself' : 'refused-its-own',
+    sentence: waitedForItself(wrong) ? waited(wrong) : refused(wrong, key),
+    operations: [op, unanswered.op],
+    ...blame(operations, unanswered.op),
+    interval: { from: grantedAt, to: endOf(wrong) },
+  };
 }
 
 /** The grant went by its lease while its client was still asking. A client that deletes its own key and asks anew does not wait. */

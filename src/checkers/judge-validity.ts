@@ -1,11 +1,13 @@
 /** Judges what a client says of its own lease: whoever relies on that word works for as long as it says. */
 import { formatDuration } from '../protocol/duration.ts';
-import type { HistoryEvent } from '../protocol/history.ts';
+import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
 import { type Acquisition, acquisitionsOf } from './grants.ts';
+import { operationsByProcess } from './history-indexes.ts';
+import { type GroupedIndex, IntervalIndex } from './interval-index.ts';
 import type { Judgement } from './judgement.ts';
-import { lastCommandOf, operationsOf, statesOf } from './operations.ts';
+import { lastCommandOf, type Operation, operationsOf, statesOf } from './operations.ts';
 
 /** Less is not told from what it takes to hear a server, ns. */
 const margin = 250e6;
@@ -13,6 +15,11 @@ const margin = 250e6;
 /** A lease that is counted from after the request that won it, and so outlasts what the server has granted; undefined: none is. */
 export function judgeValidity(events: readonly HistoryEvent[], key: string): Judgement | undefined {
   const operations = operationsOf(events);
+  const samples = new IntervalIndex(
+    statesOf(events, key).filter(({ cause }) => cause === 'seen'),
+    ({ time }) => time,
+  );
+  const invokedBy = operationsByProcess(operations);
   for (const acquisition of acquisitionsOf(events, key)) {
     const { invoke, completion, grant } = acquisition;
     const { lease } = completion;
@@ -21,7 +28,7 @@ export function judgeValidity(events: readonly HistoryEvent[], key: string): Jud
     if (!lease || !grant || sent === undefined) continue;
     const isFromReply = lease.from - sent > margin;
     // Its last request may have made the lease longer, and the server's word for that may be missing: then it has to be asked.
-    const end = isFromReply ? grant.leaseEnd : lease.stated && endAsAsked(events, key, acquisition);
+    const end = isFromReply ? grant.leaseEnd : lease.stated && endAsAsked(samples, invokedBy, acquisition);
     const beyond = end === undefined ? 0 : lease.from + lease.length - end;
     if (beyond <= margin) continue;
     const [{ process }, longer] = [invoke, formatDuration(beyond)];
@@ -42,16 +49,17 @@ export function judgeValidity(events: readonly HistoryEvent[], key: string): Jud
 }
 
 /** When a lease ends, by the server's first word after it was won and before its holder did anything else; undefined: there is none. */
-function endAsAsked(events: readonly HistoryEvent[], key: string, won: Acquisition): number | undefined {
+function endAsAsked(
+  samples: IntervalIndex<ServerState>,
+  invokedBy: GroupedIndex<string, Operation>,
+  won: Acquisition,
+): number | undefined {
   const { invoke, completion, grant } = won;
-  const said = statesOf(events, key).find(({ time, cause }) => cause === 'seen' && time >= completion.time);
+  const said = samples.find({ from: completion.time });
   if (!said || said.left === null || said.value !== grant?.state.value) return undefined;
-  const hasGoneOn = events.some(
-    (event) =>
-      event.type === 'invoke' &&
-      event.process === invoke.process &&
-      event.time > completion.time &&
-      event.time < said.time,
+  const hasGoneOn = invokedBy(invoke.process).find(
+    { from: completion.time, to: said.time },
+    ({ invoke: { time } }) => time > completion.time && time < said.time,
   );
   return hasGoneOn ? undefined : said.time + said.left;
 }

@@ -2,9 +2,12 @@
 import { formatDuration } from '../protocol/duration.ts';
 import type { Completion, HistoryEvent, ServerState } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
+import type { Stretch } from './disturbance.ts';
 import { blame } from './explanation.ts';
+import { activeFaults, operationsByProcess, statesByService } from './history-indexes.ts';
+import type { IntervalIndex } from './interval-index.ts';
 import type { Judgement } from './judgement.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf, statesOf } from './operations.ts';
+import { childrenOf, lastCommandOf, type Operation, type Operations, operationsOf } from './operations.ts';
 
 /** So long after its end what an operation has undone may still be told of, ns. */
 const slack = 250e6;
@@ -34,19 +37,18 @@ export function judgeVotes(
     (operation): operation is Ended =>
       operation.invoke.key === key && isGivenUp(operation) && !dead.has(operation.invoke.process),
   );
+  const acquiresOf = operationsByProcess(operations, 'acquire');
+  const statesAt = statesByService(events, key);
+  const faultAt = activeFaults(events);
   for (const { invoke, completion } of ended) {
     const { process, op } = invoke;
-    const next = [...operations.values()].find(
-      (other) =>
-        other.invoke.operation === 'acquire' &&
-        other.invoke.process === process &&
-        other.invoke.time >= completion.time,
-    );
+    const next = acquiresOf(process).find({ from: completion.time });
     const span = { from: completion.time, to: next?.invoke.time ?? Number.POSITIVE_INFINITY };
     const left = servers.flatMap((server): Leftover[] => {
-      const until = keptUntil(statesOf(events, key), { server, process, ...span });
+      const until = keptUntil(statesAt(server), process, span);
       const kept = until !== undefined && until - span.from > slack;
-      const excused = wasStruck(events, process, server, span.from) || isUnheard(operations, op, server);
+      const fault = faultAt(server, span.from) ?? faultAt(`${process}>${server}`, span.from);
+      const excused = fault !== undefined || isUnheard(operations, op, server);
       return kept && !excused ? [{ server, until }] : [];
     });
     if (left.length === 0) continue;
@@ -87,42 +89,20 @@ function isGivenUp({ invoke, completion }: Operation): boolean {
 }
 
 /** Until when a server kept the key for the process from a moment on, as far as it said so; undefined: it did not. */
-function keptUntil(
-  states: readonly ServerState[],
-  {
-    server,
-    process,
-    from,
-    to,
-  }: { readonly server: string; readonly process: string; readonly from: number; readonly to: number },
-): number | undefined {
-  let mine = false;
+function keptUntil(states: IntervalIndex<ServerState>, process: string, { from, to }: Stretch): number | undefined {
+  let mine = states.findLast({ to: from }, ({ time }) => time < from)?.owner === process;
   let until: number | undefined;
-  for (const { service, owner, time } of states) {
-    if (service !== server) continue;
-    if (time >= to) break;
-    if (time >= from && mine) until = time;
+  for (const { owner, time } of states.filter({ from, to }, ({ time }) => time < to)) {
+    if (mine) until = time;
     // What came late was asked for before.
     mine = owner === process && (mine || time < from + slack);
   }
   return until;
 }
 
-/** Whether the server, or the client's link to it, was out of order at that moment. */
-function wasStruck(events: readonly HistoryEvent[], process: string, server: string, at: number): boolean {
-  const active = new Set<number>();
-  for (const event of events) {
-    if (event.type !== 'fault' || (event.target !== server && event.target !== `${process}>${server}`)) continue;
-    if (event.time > at) break;
-    if (event.phase === 'begin') active.add(event.id);
-    else active.delete(event.id);
-  }
-  return active.size > 0;
-}
-
 /** Whether the last that a server was sent in an operation was not answered. */
 function isUnheard(operations: Operations, op: number, server: string): boolean {
-  const last = [...operations.values()].findLast(({ invoke }) => invoke.parent === op && invoke.service === server);
+  const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.service === server);
   return last !== undefined && last.completion?.type !== 'ok';
 }
 

@@ -1,12 +1,12 @@
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
-import { disturbancesOf } from './disturbance.ts';
 import { explainAnswer } from './explain-answer.ts';
 import { explainLapse } from './explain-lapse.ts';
 import { explainStale } from './explain-stale.ts';
+import { disturbancesByProcess, operationsByProcess } from './history-indexes.ts';
 import type { Judgement } from './judgement.ts';
-import { type Operation, operationsOf } from './operations.ts';
+import { operationsOf } from './operations.ts';
 import type { Asked, Store } from './store-writes.ts';
 import { askedOf, findStale, takenBy } from './store-writes.ts';
 import type { Turn, TurnsOf } from './turns.ts';
@@ -54,7 +54,7 @@ export function judgeWrites(events: readonly HistoryEvent[], key: string, option
   const asked = askedOf(events, key, turns, taken);
   return (
     onlyClaimed(events, asked) ??
-    leftUndone(events, asked) ??
+    leftUndone(events, key, asked) ??
     workLost(events, asked, slow) ?? {
       outcome: taken.length > 0 ? 'holds' : 'unknown',
       ...orderKept(events, key, store, { turns, taken, asked }),
@@ -84,13 +84,17 @@ function onlyClaimed(events: readonly HistoryEvent[], asked: readonly Asked[]): 
 }
 
 /** It was a client's turn from before its write to well after, nothing was in its way, and still the store did not get it. */
-function leftUndone(events: readonly HistoryEvent[], asked: readonly Asked[]): Judgement | undefined {
+function leftUndone(events: readonly HistoryEvent[], key: string, asked: readonly Asked[]): Judgement | undefined {
+  const releasesOf = operationsByProcess(operationsOf(events), 'release', key);
+  const disturbances = disturbancesByProcess(events);
   for (const { write, turn, taken } of asked) {
     const { invoke, completion } = write;
     if (taken || !turn || completion?.type !== 'ok') continue;
-    const released = releaseAfter(events, write)?.time ?? completion.time + slack;
+    const release = releasesOf(invoke.process).find({ from: invoke.time }, (one) => one.invoke.time > invoke.time);
+    const released = release?.invoke.time ?? completion.time + slack;
     if (released > turn.to) continue;
-    const inTheWay = disturbancesOf(events, invoke.process).some(
+    const inTheWay = disturbances(invoke.process).find(
+      { from: turn.from, to: completion.time },
       ({ from, to }) => from < completion.time && to > turn.from,
     );
     if (inTheWay) continue;
@@ -116,18 +120,6 @@ function wroteNothing(
     ...explainAnswer(operationsOf(events), op),
     interval: { from: time, to },
   };
-}
-
-/** What its process gave back after the write: until then, unless it was lost, it had its turn. */
-function releaseAfter(events: readonly HistoryEvent[], { invoke }: Operation): Invoke | undefined {
-  return events.find(
-    (event): event is Invoke =>
-      event.type === 'invoke' &&
-      event.operation === 'release' &&
-      event.process === invoke.process &&
-      event.key === invoke.key &&
-      event.time > invoke.time,
-  );
 }
 
 /** A process that was only slow has lost its lock, and with it what it had done. */

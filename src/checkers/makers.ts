@@ -1,5 +1,6 @@
 /** Whose a value is that nobody had sent: a script has made it, and only the reply tells its client. */
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
+import { memoized } from './interval-index.ts';
 import { isWrite, keyOf, latestEffect, type Operation, operationsOf, wasRefused } from './operations.ts';
 
 /** The history, with each value of `key` that names nobody given to the one process whose command can have made it. */
@@ -12,14 +13,29 @@ export function withMakers(events: readonly HistoryEvent[], key: string): readon
     (operation) =>
       isWrite(operation.invoke.operation) && keyOf(operations, operation) === key && !wasRefused(operation),
   );
-  return events.map((event) => (isNameless(event) ? { ...event, owner: makerOf(event, writes) } : event));
+  const answered = writes.filter(({ completion }) => completion?.type === 'ok');
+  const byReply = Map.groupBy(answered, ({ completion }) => String(completion?.value));
+  const toldOf = memoized((value: string) => firstWrites(byReply.get(value) ?? []));
+  const unheard = firstWrites(writes.filter((write) => latestEffect(write) === Number.POSITIVE_INFINITY));
+  return events.map((event) =>
+    isNameless(event) ? { ...event, owner: makerOf(event, toldOf(event.value ?? ''), unheard) } : event,
+  );
 }
 
-function makerOf({ value, time }: ServerState, writes: readonly Operation[]): string | null {
-  const possible = writes.filter((write) => write.invoke.time <= time);
-  const told = possible.filter(({ completion }) => completion?.type === 'ok' && String(completion.value) === value);
-  const unheard = possible.filter((write) => latestEffect(write) === Number.POSITIVE_INFINITY);
-  const makers = new Set((told.length > 0 ? told : unheard).map(({ invoke }) => invoke.process));
-  const [maker, another] = makers;
+/** The time of each process's first write. */
+type FirstWrites = ReadonlyMap<string, number>;
+
+function firstWrites(writes: readonly Operation[]): FirstWrites {
+  const first = new Map<string, number>();
+  for (const { invoke } of writes)
+    first.set(invoke.process, Math.min(invoke.time, first.get(invoke.process) ?? invoke.time));
+  return first;
+}
+
+function makerOf({ time }: ServerState, told: FirstWrites, unheard: FirstWrites): string | null {
+  const writers = (first: FirstWrites): string[] =>
+    [...first].flatMap(([process, at]) => (at <= time ? [process] : []));
+  const certain = writers(told);
+  const [maker, another] = certain.length > 0 ? certain : writers(unheard);
   return maker !== undefined && another === undefined ? maker : null;
 }

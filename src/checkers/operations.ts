@@ -42,16 +42,37 @@ export function isWrite(operation: string): boolean {
 
 /** The line of an operation, or of the nearest operation around it that has one. */
 export function lineOf(operations: Operations, op: number): SourceLine | undefined {
-  for (let at = operations.get(op); at !== undefined; at = parentOf(operations, at)) {
+  // The parents in a damaged history can form a cycle.
+  let steps = operations.size;
+  for (let at = operations.get(op); at !== undefined && steps-- > 0; at = parentOf(operations, at)) {
     const line = at.invoke.line ?? at.completion?.line;
     if (line !== undefined) return line;
   }
   return undefined;
 }
 
+/** Caches an index for each map of operations. The index is rebuilt if the caller has added operations since. */
+export function cachedIndex<T>(build: (operations: Operations) => T): (operations: Operations) => T {
+  const cache = new WeakMap<Operations, { readonly size: number; readonly index: T }>();
+  return (operations) => {
+    const known = cache.get(operations);
+    if (known?.size === operations.size) return known.index;
+    const index = build(operations);
+    cache.set(operations, { size: operations.size, index });
+    return index;
+  };
+}
+
+const byParent = cachedIndex((operations) => Map.groupBy(operations.values(), ({ invoke }) => invoke.parent));
+
+/** The operations that `op` issued, in order of invocation. For undefined, the top-level operations. */
+export function childrenOf(operations: Operations, op: number | undefined): readonly Operation[] {
+  return byParent(operations).get(op) ?? [];
+}
+
 /** The `op` of the last command that an operation issued; its own where it issued none. */
 export function lastCommandOf(operations: Operations, op: number): number {
-  return [...operations.values()].findLast(({ invoke }) => invoke.parent === op)?.invoke.op ?? op;
+  return childrenOf(operations, op).at(-1)?.invoke.op ?? op;
 }
 
 /** The operation that issued this one. */

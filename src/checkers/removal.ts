@@ -6,7 +6,7 @@ import type { Explanation } from './explanation.ts';
 import { blame } from './explanation.ts';
 import type { Hold } from './mutual-exclusion.ts';
 import type { Operation, Operations } from './operations.ts';
-import { keyOf, latestEffect, parentOf, statesOf, wasFrozen, wasRefused } from './operations.ts';
+import { childrenOf, keyOf, latestEffect, parentOf, statesOf, wasFrozen, wasRefused } from './operations.ts';
 import { commandName } from './sentences.ts';
 
 /** A time in which something happened, both ends included; ns. */
@@ -32,12 +32,7 @@ function removes(operations: Operations, operation: Operation, key: string): boo
   if (/\.(del|delete|unlink|getdel|delex)$/.test(invoke.operation)) return true;
   if (/\.(eval|evalsha|fcall)$/.test(invoke.operation))
     return parentOf(operations, operation)?.invoke.operation === 'release';
-  return invoke.operation === 'release' && !hasCommands(operations, invoke.op);
-}
-
-function hasCommands(operations: Operations, op: number): boolean {
-  for (const { invoke } of operations.values()) if (invoke.parent === op) return true;
-  return false;
+  return invoke.operation === 'release' && childrenOf(operations, invoke.op).length === 0;
 }
 
 /**

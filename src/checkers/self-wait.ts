@@ -4,6 +4,7 @@
  * under way by a command that is never answered, and then, if it waited, gone and granted to the same acquire again.
  */
 import type { Completion, HistoryEvent, Invoke, ServerState } from '../protocol/history.ts';
+import { memoized } from './interval-index.ts';
 import type { Operation } from './operations.ts';
 import { isWrite, wasRefused } from './operations.ts';
 
@@ -44,6 +45,19 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
   const acquires = new Map<number, Acquire>();
   const latest = new Map<string, Acquire>();
   const owners = new Map<string, string | null>();
+  /** A change of owner can affect only the holders and the new owner's waiting or latest acquires. */
+  const holding = new Set<Acquire>();
+  const waitingOf = memoized((_process: string | null) => new Set<Acquire>());
+  const changeOwner = (state: ServerState): void => {
+    const waiting = waitingOf(state.owner);
+    const newest = state.owner === null ? undefined : latest.get(state.owner);
+    for (const acquire of new Set([...holding, ...waiting, ...(newest ? [newest] : [])])) {
+      passOn(acquire, state, acquire === newest);
+      if (acquire.grant || acquire.completion) waiting.delete(acquire);
+      if (acquire.grant && !acquire.gone) holding.add(acquire);
+      else holding.delete(acquire);
+    }
+  };
 
   for (const event of events) {
     switch (event.type) {
@@ -65,6 +79,7 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
         };
         acquires.set(event.op, acquire);
         latest.set(event.process, acquire);
+        waitingOf(event.process).add(acquire);
         break;
       }
       case 'ok':
@@ -77,10 +92,7 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
       }
       case 'state':
         if (event.key !== key) break;
-        if (event.owner !== (owners.get(event.service) ?? null)) {
-          for (const acquire of acquires.values())
-            passOn(acquire, event, latest.get(acquire.invoke.process) === acquire);
-        }
+        if (event.owner !== (owners.get(event.service) ?? null)) changeOwner(event);
         owners.set(event.service, event.owner);
         break;
     }

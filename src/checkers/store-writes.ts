@@ -6,6 +6,7 @@
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
  */
 import type { Completion, HistoryEvent, ServerState } from '../protocol/history.ts';
+import { indexByGroup } from './interval-index.ts';
 import { type Operation, operationsOf } from './operations.ts';
 import type { Turn } from './turns.ts';
 
@@ -50,13 +51,14 @@ export function takenBy(
   turns: readonly Turn[],
 ): readonly Taken[] {
   const writes = new Map(writesOf(events, key).map((write) => [String(write.invoke.value), write]));
+  const turnOf = turnFinder(events, key, turns);
   const taken: Taken[] = [];
   let before: string | undefined;
   for (const state of events) {
     if (state.type !== 'state' || state.key !== store.row || state.value === null || state.cause === 'seen') continue;
     const { value, fence } = store.read(state.value);
     const write = writes.get(value);
-    if (write && value !== before) taken.push({ state, write, fence, turn: turnOf(events, write, turns) });
+    if (write && value !== before) taken.push({ state, write, fence, turn: turnOf(write) });
     before = value;
   }
   return taken;
@@ -64,10 +66,11 @@ export function takenBy(
 
 /** The first write that the store took after one of a later turn. */
 export function findStale(taken: readonly Taken[], turns: readonly Turn[]): Stale | undefined {
+  const ranks = new Map(turns.map((turn, rank) => [turn, rank]));
   let newest = -1;
   let newer: Taken | undefined;
   for (const late of taken) {
-    const rank = late.turn ? turns.indexOf(late.turn) : -1;
+    const rank = late.turn ? (ranks.get(late.turn) ?? -1) : -1;
     if (rank === -1) continue;
     if (newer && rank < newest) return { newer, late };
     newest = rank;
@@ -83,10 +86,11 @@ export function askedOf(
   turns: readonly Turn[],
   taken: readonly Taken[],
 ): Asked[] {
+  const turnOf = turnFinder(events, key, turns);
   const ops = new Set(taken.map(({ write }) => write.invoke.op));
   return writesOf(events, key).map((write) => ({
     write,
-    turn: turnOf(events, write, turns),
+    turn: turnOf(write),
     taken: ops.has(write.invoke.op),
   }));
 }
@@ -97,14 +101,22 @@ function writesOf(events: readonly HistoryEvent[], key: string): Operation[] {
 }
 
 /** The turn in whose name a process writes: that of the acquire which it was told last that it had won. */
-function turnOf(events: readonly HistoryEvent[], { invoke }: Operation, turns: readonly Turn[]): Turn | undefined {
-  const won = events.findLast(
-    (event): event is Completion =>
-      event.type === 'ok' &&
-      event.operation === 'acquire' &&
-      event.process === invoke.process &&
-      event.key === invoke.key &&
-      event.time <= invoke.time,
+function turnFinder(
+  events: readonly HistoryEvent[],
+  key: string,
+  turns: readonly Turn[],
+): (write: Operation) => Turn | undefined {
+  const acquired = events.filter(
+    (event): event is Completion => event.type === 'ok' && event.operation === 'acquire' && event.key === key,
   );
-  return won && turns.find(({ op }) => op === won.op);
+  const wonBy = indexByGroup(
+    acquired,
+    ({ process }) => process,
+    ({ time }) => time,
+  );
+  const turnsByAcquire = Map.groupBy(turns, ({ op }) => op);
+  return ({ invoke }) => {
+    const won = wonBy(invoke.process).findLast({ to: invoke.time });
+    return won && turnsByAcquire.get(won.op)?.[0];
+  };
 }

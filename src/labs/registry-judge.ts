@@ -1,12 +1,13 @@
 /** Whether every answer was right when it was given, and was given where it could be; and how it came about. */
 import { blame } from '../checkers/explanation.ts';
 import type { Judgement } from '../checkers/judgement.ts';
-import { lastCommandOf, type Operations, operationsOf } from '../checkers/operations.ts';
+import { childrenOf, lastCommandOf, type Operations, operationsOf } from '../checkers/operations.ts';
 import { listing } from '../checkers/sentences.ts';
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { type Text, text } from '../protocol/text.ts';
-import { electionOf, type Lookup, lookupsOf, type Registry, roleAt, struckAt } from './registry.ts';
+import type { Registry } from './registry.ts';
+import { type Cluster, clusterOf, electionOf, type Lookup, lookupsOf } from './registry-history.ts';
 
 /** So long an answer may be waited for, ns. */
 const patience = 500e6;
@@ -18,10 +19,12 @@ export function judgeLookups(events: readonly HistoryEvent[], registry: Registry
   const lookups = lookupsOf(events, registry);
   const outdated = lookups.find((lookup) => lookup.outdated !== undefined);
   if (outdated) return judgeOutdated(events, operations, outdated);
-  const lasting = lookups.find((lookup) => isForGood(events, lookups, lookup));
+  const cluster = clusterOf(events);
+  const lastByClient = new Map(lookups.map((lookup) => [lookup.client, lookup]));
+  const lasting = lookups.find((lookup) => lastByClient.get(lookup.client) === lookup && isForGood(cluster, lookup));
   if (lasting) return judgeForGood(operations, lasting);
   const refusal = lookups.find(
-    (lookup) => lookup.address === undefined && couldKnow(events, operations, registry, lookup),
+    (lookup) => lookup.address === undefined && couldKnow(cluster, operations, registry, lookup),
   );
   if (refusal) return judgeRefusal(operations, registry, refusal);
   const known = lookups.filter(({ address }) => address !== undefined).length;
@@ -108,8 +111,9 @@ function whyOutdated(
       `${server} 没有回答，它就拿缓存里的地址顶上，还当成最新的。`,
     );
   }
-  const role = roleAt(events, server, from);
-  const cut = struckAt(events, server, from);
+  const cluster = clusterOf(events);
+  const role = cluster.roleAt(server, from);
+  const cut = cluster.faultAt(server, from);
   const since = cut ? formatDuration(from - cut.time) : undefined;
   if (role === 'undecided') {
     return text(
@@ -141,26 +145,20 @@ function whyOutdated(
 
 /** Whether nothing had ever happened to the server that it asked, or on the way there, and the server and a majority were together. */
 function couldKnow(
-  events: readonly HistoryEvent[],
+  cluster: Cluster,
   operations: Operations,
   { servers }: Registry,
   { op, client, server, from, to }: Lookup,
 ): boolean {
   // A machine may be busy: who has waited in vain for a server that serves may give it up.
-  const waited = [...operations.values()].some(
-    ({ invoke, completion }) =>
-      invoke.parent === op && to - invoke.time > patience && (completion === undefined || completion.time > to),
+  const waited = childrenOf(operations, op).some(
+    ({ invoke, completion }) => to - invoke.time > patience && (completion === undefined || completion.time > to),
   );
-  const excused = events.some(
-    (event) =>
-      event.type === 'fault' &&
-      event.time <= to &&
-      (event.target === server || event.target === client || event.target === `${client}>${server}`),
-  );
-  const served = (time: number): boolean => serves(events, server, time);
-  const together = servers.filter((one) => !struckAt(events, one, from) && !struckAt(events, one, to));
+  const excused = [server, client, `${client}>${server}`].some((target) => cluster.firstFaultOn(target) <= to);
+  const served = (time: number): boolean => serves(cluster, server, time);
+  const together = servers.filter((one) => !cluster.faultAt(one, from) && !cluster.faultAt(one, to));
   const hasLeader = together.some(
-    (one) => roleAt(events, one, from) === 'leader' && roleAt(events, one, to) === 'leader',
+    (one) => cluster.roleAt(one, from) === 'leader' && cluster.roleAt(one, to) === 'leader',
   );
   return !waited && !excused && served(from) && served(to) && hasLeader && together.length > servers.length / 2;
 }
@@ -188,16 +186,15 @@ function judgeRefusal(
 }
 
 /** Whether a client's last word is a refusal, long after the last fault, and from a server that has served since. */
-function isForGood(events: readonly HistoryEvent[], lookups: readonly Lookup[], lookup: Lookup): boolean {
-  const { address, client, server, from } = lookup;
-  if (address !== undefined || lookups.findLast((one) => one.client === client) !== lookup) return false;
+function isForGood(cluster: Cluster, { address, server, from }: Lookup): boolean {
+  if (address !== undefined) return false;
   const since = from - toRecover;
-  const isCalm = !events.some(({ type, time }) => type === 'fault' && time > since) && !struckAt(events, server, from);
-  return isCalm && [since, from].every((time) => serves(events, server, time));
+  const isCalm = cluster.lastFault <= since && !cluster.faultAt(server, from);
+  return isCalm && [since, from].every((time) => serves(cluster, server, time));
 }
 
-function serves(events: readonly HistoryEvent[], server: string, time: number): boolean {
-  return ['leader', 'follower'].includes(roleAt(events, server, time) ?? '');
+function serves(cluster: Cluster, server: string, time: number): boolean {
+  return ['leader', 'follower'].includes(cluster.roleAt(server, time) ?? '');
 }
 
 function judgeForGood(operations: Operations, { op, client, server, from, to }: Lookup): Judgement {

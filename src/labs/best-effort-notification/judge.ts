@@ -54,8 +54,9 @@ function judgeKnowledge(events: readonly HistoryEvent[]): Judgement {
       sentence: text('Nothing was paid.', '什么都没有付款。'),
       operations: [],
     };
+  const orders = Map.groupBy(last, (state) => orderIn(state)?.id);
   for (const { id, status } of payments) {
-    const has = last.find((state) => orderIn(state)?.id === id);
+    const has = orders.get(id)?.[0];
     if (!has) {
       const sentence = text(`orders does not know ${id} any more.`, `orders 里已经没有 ${id} 了。`);
       return { outcome: 'violated', name: 'order-forgotten', sentence, operations: [] };

@@ -31,12 +31,8 @@ function isTry({ process, operation }: Operation['invoke']): boolean {
 /** Judges whether the tries of each notice are bounded, and their pauses grow. */
 export function judgeTries(events: readonly HistoryEvent[]): Judgement {
   const operations = operationsOf(events);
-  const byNotice = new Map<string, Operation[]>();
-  for (const operation of operations.values()) {
-    if (!isTry(operation.invoke)) continue;
-    const notice = JSON.stringify(operation.invoke.value);
-    byNotice.set(notice, [...(byNotice.get(notice) ?? []), operation]);
-  }
+  const tries = [...operations.values()].filter(({ invoke }) => isTry(invoke));
+  const byNotice = Map.groupBy(tries, ({ invoke }) => JSON.stringify(invoke.value));
   const [longest = []] = [...byNotice.values()].toSorted((a, b) => b.length - a.length);
   const times = longest.map(({ invoke }) => invoke.time);
   const [from = 0, to = 0] = [times[0], times.at(-1)];

@@ -6,7 +6,7 @@ import { lastCommandOf, operationsOf } from '../../checkers/operations.ts';
 import { listing } from '../../checkers/sentences.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { type Lookup, lookupsOf } from '../registry.ts';
+import { type Lookup, lookupsOf } from '../registry-history.ts';
 import { systems as all, type System } from './systems.ts';
 
 export function judge(events: readonly HistoryEvent[], systems: readonly System[] = all): Judgement {

@@ -1,6 +1,7 @@
 /** The search of a registry, and the moment in which a Consul has two leaders. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { blame } from '../../checkers/explanation.ts';
+import { activeFaults } from '../../checkers/history-indexes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { lastCommandOf, operationsOf } from '../../checkers/operations.ts';
 import { tolerable } from '../../engine/pace.ts';
@@ -9,8 +10,9 @@ import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { lookupsOf, type Registry, standing, struckAt } from '../registry.ts';
+import { type Registry, standing } from '../registry.ts';
 import { Ensemble } from '../registry-ensemble.ts';
+import { lookupsOf } from '../registry-history.ts';
 import { moved, type RegistryScene } from '../registry-scenes.ts';
 import { registrySearch } from '../registry-search.ts';
 
@@ -34,9 +36,10 @@ function askedTooLate(events: readonly HistoryEvent[]): boolean {
 
 /** An answer that was given by the leader's lease alone. Where a restart outlasts that lease, this is all that can be seen. */
 function unvouched(events: readonly HistoryEvent[], registry: Registry): Judgement | undefined {
+  const faultAt = activeFaults(events);
   const lookup = lookupsOf(events, registry).find(({ address, server, from, to }) => {
-    const cut = struckAt(events, server, from);
-    return address !== undefined && cut !== undefined && cut === struckAt(events, server, to);
+    const cut = faultAt(server, from);
+    return address !== undefined && cut !== undefined && cut === faultAt(server, to);
   });
   if (!lookup) return undefined;
   const { op, client, server, from, to } = lookup;

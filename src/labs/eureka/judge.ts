@@ -1,10 +1,11 @@
 /** Whether each payment has reached one instance, of those that the registry has named. In every scene one lives and is registered. */
 import { blame } from '../../checkers/explanation.ts';
+import { activeFaults, type FaultAt, statesByService } from '../../checkers/history-indexes.ts';
+import { type GroupedIndex, memoized } from '../../checkers/interval-index.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
-import { type Operation, type Operations, operationsOf, statesOf } from '../../checkers/operations.ts';
-import type { HistoryEvent } from '../../protocol/history.ts';
+import { childrenOf, type Operation, type Operations, operationsOf } from '../../checkers/operations.ts';
+import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { struckAt } from '../registry.ts';
 
 const isOk = ({ completion }: Operation): boolean => completion?.type === 'ok';
 const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
@@ -12,10 +13,15 @@ const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call ch
 export function judge(events: readonly HistoryEvent[]): Judgement {
   const operations = operationsOf(events);
   const own = [...operations.values()].filter(({ invoke }) => invoke.process === 'checkout');
+  const listedAt = firstListings(own);
+  const wasNamed = ({ invoke }: Operation): boolean =>
+    (listedAt.get(invoke.service) ?? Number.POSITIVE_INFINITY) <= invoke.time;
+  const states = memoized((key: string) => statesByService(events, key));
+  const faultAt = activeFaults(events);
   const judged = own.flatMap(({ invoke: pay, completion }): Judgement[] => {
     if (pay.operation !== 'pay' || !completion) return [];
     const { id } = pay.value as { id: string };
-    const commands = own.filter(({ invoke }) => invoke.parent === pay.op);
+    const commands = childrenOf(operations, pay.op).filter(({ invoke }) => invoke.process === pay.process);
     const broken = (name: string, sentence: Text, guilty?: Operation): Judgement => ({
       ...{
         outcome: 'violated',
@@ -26,7 +32,7 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
       },
       ...blame(operations, guilty?.invoke.op ?? pay.op),
     });
-    const guess = commands.find((call) => isCall(call) && !wasNamed(own, call));
+    const guess = commands.find((call) => isCall(call) && !wasNamed(call));
     if (guess) {
       const { service } = guess.invoke;
       return [
@@ -51,7 +57,7 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
       return [broken('duplicate-effect', sentence, renamed)];
     }
     const failed = commands.find((command) => !isOk(command));
-    const cause = failed && obstacle(events, failed);
+    const cause = failed && obstacle(states, faultAt, failed);
     if (!charged) {
       const sentence = text(
         `${id} was not paid, though an instance of payments was up.`,
@@ -75,30 +81,35 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
 
 /** A call without an answer may have arrived; only by its id can an instance tell that the next is the same. */
 function underAnotherId(operations: Operations, calls: readonly Operation[]): Operation | undefined {
-  const all = [...operations.values()];
   const charges = calls.flatMap((call) => {
-    const charge = all.find((one) => one.invoke.parent === call.invoke.op && isOk(one));
+    const charge = childrenOf(operations, call.invoke.op).find(isOk);
     const charged = charge?.completion?.value as { id?: unknown } | undefined;
     return charged ? [{ call, id: charged.id }] : [];
   });
   return charges.find(({ id }) => id !== charges[0]?.id)?.call;
 }
 
-function wasNamed(commands: readonly Operation[], { invoke: call }: Operation): boolean {
-  return commands.some(
-    ({ completion: list }) => Array.isArray(list?.value) && list.time <= call.time && list.value.includes(call.service),
-  );
+/** When each instance first appeared in a response, ns. */
+function firstListings(commands: readonly Operation[]): ReadonlyMap<unknown, number> {
+  const first = new Map<unknown, number>();
+  for (const { completion: list } of commands) {
+    if (!Array.isArray(list?.value)) continue;
+    for (const instance of list.value) first.set(instance, Math.min(list.time, first.get(instance) ?? list.time));
+  }
+  return first;
 }
 
 /** Why a command has failed, by the servers' own word. */
-function obstacle(events: readonly HistoryEvent[], failed: Operation): Text {
+function obstacle(
+  states: (key: string) => GroupedIndex<string, ServerState>,
+  faultAt: FaultAt,
+  failed: Operation,
+): Text {
   const { service = '', time } = failed.invoke;
   if (!isCall(failed)) return text(`checkout could not reach ${service}.`, `checkout 连不上 ${service}。`);
   const has = (server: string, key: string): boolean =>
-    statesOf(events, key)
-      .findLast((state) => state.service === server && state.time <= time)
-      ?.value?.includes(service) === true;
-  if (struckAt(events, 'eureka-2', time) && has('eureka-2', 'payments') && !has('eureka-1', 'payments')) {
+    states(key)(server).findLast({ to: time })?.value?.includes(service) === true;
+  if (faultAt('eureka-2', time) && has('eureka-2', 'payments') && !has('eureka-1', 'payments')) {
     return text(
       `${service} had left, but eureka-2 was cut off and still listed it.`,
       `${service} 已经下线，可 eureka-2 被断开了，列表里还有它。`,

@@ -2,6 +2,7 @@
 import { allOf } from '../../checkers/all-of.ts';
 import { commandOf } from '../../checkers/changes.ts';
 import { blame } from '../../checkers/explanation.ts';
+import { memoized } from '../../checkers/interval-index.ts';
 import { judgeConservation } from '../../checkers/judge-conservation.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { lastCommandOf, type Operations, operationsOf } from '../../checkers/operations.ts';
@@ -18,6 +19,8 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
   return allOf(judgePayments(events), judgeConservation(events, { held: moneyIn }));
 }
 
+type FirstCharge = (order: string) => Charge | undefined;
+
 function judgePayments(events: readonly HistoryEvent[]): Judgement {
   const operations = operationsOf(events);
   const [asked, charges] = [askedOf(operations), chargesOf(events)];
@@ -28,20 +31,27 @@ function judgePayments(events: readonly HistoryEvent[]): Judgement {
       sentence: text('Nobody was answered.', '没有任何请求得到回答。'),
       operations: [],
     };
-  return (
-    judgeTwice(events, operations, charges) ??
-    asked.map((one) => judgeAnswer(events, operations, one, asked, charges)).find((wrong) => wrong) ??
-    holds(asked, charges)
-  );
+  const byOrder = Map.groupBy(charges, ({ order }) => order);
+  const firstCharge: FirstCharge = (order) => byOrder.get(order)?.[0];
+  const twice = judgeTwice(events, operations, charges, firstCharge);
+  if (twice) return twice;
+  const byKey = Map.groupBy(asked, ({ payment }) => payment.key);
+  const owner = memoized((key: string) => ownerOf(byKey.get(key) ?? [], firstCharge, operations));
+  for (const one of asked) {
+    const wrong = judgeAnswer(events, operations, one, owner(one.payment.key), firstCharge(one.payment.order));
+    if (wrong) return wrong;
+  }
+  return holds(asked, charges);
 }
 
 function judgeTwice(
   events: readonly HistoryEvent[],
   operations: Operations,
   charges: readonly Charge[],
+  firstCharge: FirstCharge,
 ): Judgement | undefined {
-  const second = charges.find(({ order }, i) => charges.findIndex((one) => one.order === order) < i);
-  const first = charges.find(({ order }) => order === second?.order);
+  const second = charges.find((charge) => firstCharge(charge.order) !== charge);
+  const first = second && firstCharge(second.order);
   if (!first || !second) return undefined;
   const commands = [first, second].map(({ state }) => commandOf(operations, state));
   const last = commands.at(-1);
@@ -71,13 +81,11 @@ function judgeAnswer(
   events: readonly HistoryEvent[],
   operations: Operations,
   one: Asked,
-  all: readonly Asked[],
-  charges: readonly Charge[],
+  first: Asked,
+  charge: Charge | undefined,
 ): Judgement | undefined {
   const { payment, answer } = one;
   const { order, key, amount } = payment;
-  const first = ownerOf(key, all, charges, operations);
-  const charge = charges.find((charged) => charged.order === order);
   const [sum, said] = [formatMoney(amount), saying(answer)];
   const by = one.served?.invoke.process ?? 'balancer';
   const wrong = (name: string, sentence: Text, cause?: Text): Judgement =>
@@ -178,14 +186,12 @@ function changeOf(
 }
 
 /** The request whose key it is: the first; of those that came before that was answered, whichever was charged. */
-function ownerOf(key: string, all: readonly Asked[], charges: readonly Charge[], operations: Operations): Asked {
-  const rivals = all.filter(({ payment }) => payment.key === key);
+function ownerOf(rivals: readonly Asked[], firstCharge: FirstCharge, operations: Operations): Asked {
   const first = rivals[0] as Asked;
   const answered = operations.get(first.op)?.completion?.time ?? 0;
   const charged = rivals.find(
     ({ op, payment }) =>
-      (operations.get(op)?.invoke.time ?? 0) < answered &&
-      charges.some(({ order, amount }) => order === payment.order && amount === payment.amount),
+      (operations.get(op)?.invoke.time ?? 0) < answered && firstCharge(payment.order)?.amount === payment.amount,
   );
   return charged ?? first;
 }

@@ -1,6 +1,7 @@
 /** How the history of this lab is read: what the balancer was asked for, what it was told, and what the database has of it. */
 import { changesOf } from '../../checkers/changes.ts';
 import type { Operation, Operations } from '../../checkers/operations.ts';
+import { childrenOf } from '../../checkers/operations.ts';
 import type { HistoryEvent, ServerState, Unrecorded } from '../../protocol/history.ts';
 import type { Answer, Payment } from './charge.ts';
 import { balancerName } from './instances.ts';
@@ -46,12 +47,11 @@ export function chargesOf(events: readonly HistoryEvent[]): Charge[] {
 
 /** All requests that the balancer has answered, in the order in which they came. */
 export function askedOf(operations: Operations): Asked[] {
-  const all = [...operations.values()];
-  return all.flatMap(({ invoke, completion }) => {
+  return [...operations.values()].flatMap(({ invoke, completion }) => {
     if (invoke.process !== balancerName || invoke.parent !== undefined || completion?.type !== 'ok') return [];
     const { op, value } = invoke;
-    const call = all.findLast((one) => one.invoke.parent === op);
-    const served = all.find((one) => one.invoke.parent === call?.invoke.op);
+    const call = childrenOf(operations, op).at(-1);
+    const [served] = childrenOf(operations, call?.invoke.op);
     return [{ op, payment: value as Payment, answer: completion.value as Answer, served }];
   });
 }

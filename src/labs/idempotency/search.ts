@@ -138,9 +138,8 @@ async function isAnswered({ done }: Operation): Promise<boolean> {
 /** As always, but an error is no answer while the payment is asked for once more. */
 function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
   const all = askedOf(operationsOf(events));
-  const given = all.filter(
-    ({ payment, answer }, i) => answer.status >= 500 && all.findLastIndex((one) => one.payment.key === payment.key) > i,
-  );
+  const lastByKey = new Map(all.map((one) => [one.payment.key, one]));
+  const given = all.filter((one) => one.answer.status >= 500 && lastByKey.get(one.payment.key) !== one);
   const unanswered = new Set(given.map(({ op }) => op));
   return judge(events.filter((event) => !(event.type === 'ok' && unanswered.has(event.op))));
 }

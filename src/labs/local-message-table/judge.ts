@@ -6,7 +6,7 @@ import { findMiscount } from '../../checkers/judge-exactly-once.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { type Operation, type Operations, operationsOf } from '../../checkers/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
-import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { judgeWithdrawals } from '../judge-withdrawals.ts';
 import { ordered, withdrawn } from '../withdrawals.ts';
@@ -64,12 +64,15 @@ function tooSoon(
   operations: Operations,
   sends: readonly Operation[],
 ): Explanation | undefined {
+  const rows = Map.groupBy(
+    events.filter((event) => event.type === 'state'),
+    ({ key }) => key,
+  );
+  const acknowledgements = firstAcknowledgements(operations);
   for (const { invoke, completion } of sends) {
     const fields = (invoke.value as readonly unknown[]).map(String);
     const [key, number] = ['key', 'number'].map((name) => fields[fields.indexOf(name) + 1]);
-    const noted = events.find(
-      (event): event is ServerState => event.type === 'state' && event.key === `inbox/${key},${number}`,
-    );
+    const noted = rows.get(`inbox/${key},${number}`)?.[0];
     const note = noted && commandOf(operations, noted);
     if (note) {
       const { process, time, op } = note.invoke;
@@ -80,12 +83,7 @@ function tooSoon(
       );
       return { cause, ...blame(operations, op) };
     }
-    const acknowledged = [...operations.values()].find(
-      (command) =>
-        command.invoke.operation === 'redis.xack' &&
-        command.completion?.value === 1 &&
-        JSON.stringify(command.invoke.value).includes(`"${completion?.value}"`),
-    );
+    const acknowledged = acknowledgements.get(String(completion?.value));
     if (!acknowledged) continue;
     const { process, time, op } = acknowledged.invoke;
     const at = formatDuration(time);
@@ -96,6 +94,16 @@ function tooSoon(
     return { cause, ...blame(operations, op) };
   }
   return undefined;
+}
+
+/** The first successful XACK of each stream entry, by entry ID. */
+function firstAcknowledgements(operations: Operations): ReadonlyMap<unknown, Operation> {
+  const first = new Map<unknown, Operation>();
+  for (const command of operations.values()) {
+    if (command.invoke.operation !== 'redis.xack' || command.completion?.value !== 1) continue;
+    for (const id of [command.invoke.value].flat(2)) if (!first.has(id)) first.set(id, command);
+  }
+  return first;
 }
 
 /** The commands that sent a message about an order. */

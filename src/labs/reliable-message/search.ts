@@ -164,19 +164,22 @@ async function settling(
 function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
   const judgement = judge(events);
   if (judgement.outcome !== 'violated') return judgement;
-  const open = halvesOf(events).find((half) => half.gone === undefined && !isAnswered(events, half.transaction));
+  const answered = answeredChecks(events);
+  const open = halvesOf(events).find((half) => half.gone === undefined && !answered.has(half.transaction));
   if (open) return underWay(open.order);
   const miscount = findMiscount(effectsOf(events, withdrawn), ordered(events));
   if (miscount?.kind !== 'never' || !isSent(events, miscount.wanted.id)) return judgement;
   return underWay(miscount.wanted.id);
 }
 
-/** Whether the producer has answered the last check of a transaction; that may be an error. */
-function isAnswered(events: readonly HistoryEvent[], transaction: string): boolean {
-  const checks = [...operationsOf(events).values()].filter(
-    ({ invoke: { operation, value } }) =>
-      operation === 'call check' && (value as { readonly transaction?: unknown } | null)?.transaction === transaction,
-  );
-  const last = checks.at(-1)?.completion?.type;
-  return last === 'ok' || last === 'fail';
+/** The transactions whose last status check got a response from the producer, even an error. */
+function answeredChecks(events: readonly HistoryEvent[]): ReadonlySet<unknown> {
+  const answered = new Set<unknown>();
+  for (const { invoke, completion } of operationsOf(events).values()) {
+    if (invoke.operation !== 'call check') continue;
+    const transaction = (invoke.value as { readonly transaction?: unknown } | null)?.transaction;
+    if (completion?.type === 'ok' || completion?.type === 'fail') answered.add(transaction);
+    else answered.delete(transaction);
+  }
+  return answered;
 }

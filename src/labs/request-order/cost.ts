@@ -33,8 +33,8 @@ export function judgeWithCost(events: readonly HistoryEvent[], measured: string)
   );
   const judgement = judge(events);
   if (judgement.outcome !== 'holds' || changes.length === 0) return judgement;
-  const began = Math.min(...changes.map(({ asked }) => asked));
-  const length = Math.max(...changes.map(({ at }) => at)) - began;
+  const began = changes.map(({ asked }) => asked).reduce((a, b) => Math.min(a, b));
+  const length = changes.map(({ at }) => at).reduce((a, b) => Math.max(a, b)) - began;
   const sent = [...operations.values()].filter(({ invoke }) => invoke.service !== undefined && invoke.time >= began);
   const took = changes.map((change) => Math.max(0, change.took)).toSorted((a, b) => a - b);
   const [p50, p99] = [quantile(took, 0.5) ?? 0, quantile(took, 0.99) ?? 0];

@@ -23,10 +23,17 @@ export function judge(events: Events): Judgement {
     return half && { id: half.key, what: text('a half message', '半消息') };
   });
   if (left.outcome === 'violated') return left;
-  const [way] = ordered(events).flatMap(({ id }) => wayOf(events, id) ?? []);
+  const byOrder = Map.groupBy(events, messageKeyOf);
+  const [way] = ordered(events).flatMap(({ id }) => wayOf(byOrder.get(id) ?? [], id) ?? []);
   if (!way || judgement.outcome !== 'holds') return judgement;
   const { en, 'zh-cn': zh } = judgement.sentence;
   return { ...judgement, name: way.name, sentence: text(`${way.words.en} ${en}`, way.words['zh-cn'] + zh) };
+}
+
+/** The key of the message that a command or a broker state refers to. It is the order's ID. */
+function messageKeyOf(event: HistoryEvent): string | undefined {
+  if (event.type === 'state') return (rowOf<Half>('half', event) ?? rowOf<Half>('messages', event))?.key;
+  return event.type === 'invoke' ? (event.value as Half | undefined)?.key : undefined;
 }
 
 /** What the broker has had of an order in a topic, at any time. */

@@ -193,15 +193,17 @@ function judge(events: readonly HistoryEvent[]): Judgement {
     operations.filter(({ invoke }) => invoke.operation.startsWith('call ')),
     ({ invoke }) => (invoke.value as { readonly id?: string } | undefined)?.id ?? '',
   );
-  const given = [...calls].find(([id, made]) => unansweredAtLast(made) >= patience && !isLoggedAsOver(events, id));
+  const rows = new Map(events.flatMap((event) => (event.type === 'state' ? [[event.key, event.value] as const] : [])));
+  const given = [...calls].find(
+    ([id, made]) => unansweredAtLast(made) >= patience && !isLoggedAsOver(rows.get(`saga_log/${id}`)),
+  );
   const left = unended ? ((unended.invoke.value as { readonly id?: string }).id ?? 'an order') : given?.[0];
   return left === undefined ? judgement : underWay(left);
 }
 
 /** What the log calls over, neither a recovery nor a person looks for. */
-function isLoggedAsOver(events: readonly HistoryEvent[], id: string): boolean {
-  const row = events.findLast((event) => event.type === 'state' && event.key === `saga_log/${id}`);
-  const { state } = JSON.parse((row?.type === 'state' && row.value) || '{}') as { readonly state?: string };
+function isLoggedAsOver(row: string | null | undefined): boolean {
+  const { state } = JSON.parse(row || '{}') as { readonly state?: string };
   return state === 'approved' || state === 'rejected';
 }
 

@@ -23,8 +23,12 @@ export function findLostBooks(events: readonly HistoryEvent[]): Judgement | unde
   const reserved = [...rows.values()].flatMap(({ saga, state }) => (state === 'done' ? [saga] : []));
   const asked = [...operationsOf(events).values()].filter(({ invoke }) => invoke.operation === 'order');
   const orders = asked.map(({ invoke }) => invoke.value as Ordered);
+  const bookOrders = Map.groupBy(
+    orders.filter(({ item }) => item === 'book'),
+    ({ id }): unknown => id,
+  );
   const due = reserved.reduce<number>((left, saga) => {
-    const order = orders.find(({ id, item }) => id === saga && item === 'book');
+    const order = bookOrders.get(saga)?.[0];
     return left - (order?.quantity ?? 0);
   }, shop.books);
   if (typeof there !== 'number' || there === due) return undefined;

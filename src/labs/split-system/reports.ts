@@ -1,5 +1,7 @@
 /** The reports of a run, each with what it should have said: a join by somebody who may read everything, right after it. */
-import { type Operation, type Operations, operationsOf } from '../../checkers/operations.ts';
+
+import { IntervalIndex, memoized } from '../../checkers/interval-index.ts';
+import { childrenOf, type Operation, operationsOf } from '../../checkers/operations.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import type { Line } from './naive.ts';
 import type { Owner } from './tables.ts';
@@ -32,36 +34,34 @@ export function isCall({ invoke }: Operation): boolean {
 /** Reports that somebody has compared with the tables. */
 export function reportsOf(events: readonly HistoryEvent[]): Report[] {
   const operations = operationsOf(events);
-  const asked = [...operations.values()].filter(({ invoke }) => invoke.parent === undefined);
-  return asked.flatMap(({ invoke, completion }, i) => {
+  const freezesOf = memoized((process: string) => longFreezes(events, process));
+  let operation: Operation | undefined;
+  return childrenOf(operations, undefined).flatMap((asked) => {
+    const { invoke, completion } = asked;
+    if (invoke.operation === 'report') operation = asked;
     if (invoke.process !== 'dba' || invoke.operation !== 'truth' || completion?.type !== 'ok') return [];
-    const operation = asked.slice(0, i).findLast((one) => one.invoke.operation === 'report');
     if (!operation) return [];
-    const commands = commandsIn(operations, operation);
-    const silent = silentOf(commands, frozenAt(events, operation));
+    const commands = childrenOf(operations, operation.invoke.op);
+    const frozen = freezesOf(operation.invoke.process).findLast({ to: operation.completion?.time });
+    const silent = silentOf(commands, frozen ?? -1);
     return [{ operation, commands, truth: completion.value as Line[], silent }];
   });
-}
-
-export function commandsIn(operations: Operations, { invoke: { op } }: Operation): Operation[] {
-  return [...operations.values()].filter(({ invoke }) => invoke.parent === op);
 }
 
 /** Whoever waits no longer than that for an answer is not wrong, ns; an answer may also come when the report is over. */
 const patience = 1e9;
 
-/** When a report's own process last began to stand still for longer than that, ns; -1: it never did. */
-function frozenAt(events: readonly HistoryEvent[], { invoke, completion }: Operation): number {
+/** The start times of a process's freezes that lasted longer than {@link patience}, ns. */
+function longFreezes(events: readonly HistoryEvent[], process: string): IntervalIndex<number> {
   const freezes = events.flatMap((event) =>
-    event.type === 'fault' && event.fault === 'freeze' && event.target === invoke.process ? [event] : [],
+    event.type === 'fault' && event.fault === 'freeze' && event.target === process ? [event] : [],
   );
-  const long = freezes.findLast(
-    ({ phase, id, time }) =>
-      phase === 'begin' &&
-      time <= (completion?.time ?? time) &&
-      freezes.some((end) => end.id === id && end.time - time > patience),
+  const ends = new Map(freezes.map(({ id, time }) => [id, time]));
+  const long = freezes.filter(({ phase, id, time }) => phase === 'begin' && (ends.get(id) ?? time) - time > patience);
+  return new IntervalIndex(
+    long.map(({ time }) => time),
+    (time) => time,
   );
-  return long?.time ?? -1;
 }
 
 /** @param frozen who was asked before that is heard too late, even if the answer was there: the limit is over, too */

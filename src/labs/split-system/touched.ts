@@ -1,10 +1,9 @@
 /** What a change of one table has touched: whose statements Postgres does not understand any more. Those who only asked one of them wait for its answer. */
 import type { Judgement } from '../../checkers/judgement.ts';
-import { type Operation, operationsOf } from '../../checkers/operations.ts';
+import { childrenOf, type Operation, operationsOf } from '../../checkers/operations.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { type Doing, monolithic, operations } from './operations.ts';
-import { commandsIn } from './reports.ts';
 
 export interface Touched {
   /** A statement of theirs has to be rewritten. */
@@ -30,7 +29,7 @@ export function touchedBy(events: readonly HistoryEvent[], nth: number, doings: 
   ]);
   if (tried.some(([, operation]) => operation?.completion === undefined)) return undefined;
   const isBroken = (operation: Operation | undefined): boolean =>
-    operation !== undefined && commandsIn(all, operation).some(isNotUnderstood);
+    operation !== undefined && childrenOf(all, operation.invoke.op).some(isNotUnderstood);
   return {
     broken: tried.filter(([, operation]) => isBroken(operation)).map(([doing]) => doing),
     behind: tried

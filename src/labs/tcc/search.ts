@@ -2,12 +2,12 @@
 
 import { lastStates } from '../../checkers/changes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
-import { operationsOf } from '../../checkers/operations.ts';
+import { type Operation, operationsOf } from '../../checkers/operations.ts';
 import type { Where } from '../../engine/crash-point.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
-import type { Operation, Stage } from '../../engine/stage.ts';
+import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
@@ -205,19 +205,17 @@ function judge(events: readonly HistoryEvent[]): Judgement {
   const judgement = judgeOrders(events);
   if (judgement.outcome !== 'violated') return judgement;
   const open = lastStates(events).flatMap((state) => begunIn(state) ?? []);
-  const unheard = open.find((id) => !isRefused(events, id));
+  const endings = lastEndings(events);
+  const unheard = open.find((id) => endings.get(id)?.completion?.type !== 'fail');
   if (unheard === undefined) return judgement;
   const reservations = judgeReservations(events);
   return reservations.outcome === 'violated' ? reservations : underWay(unheard);
 }
 
-/** Whether the account service answered with an error when it was asked last to end an order. */
-function isRefused(events: readonly HistoryEvent[], id: string): boolean {
-  const asked = [...operationsOf(events).values()].filter(
-    (one) =>
-      one.invoke.service === 'account-service' &&
-      /^call (confirm|cancel)$/.test(one.invoke.operation) &&
-      branchOf(one) === id,
+/** The last confirm or cancel call to the account service, by order. */
+function lastEndings(events: readonly HistoryEvent[]): ReadonlyMap<string | undefined, Operation> {
+  const calls = [...operationsOf(events).values()].filter(
+    ({ invoke }) => invoke.service === 'account-service' && /^call (confirm|cancel)$/.test(invoke.operation),
   );
-  return asked.at(-1)?.completion?.type === 'fail';
+  return new Map(calls.map((call) => [branchOf(call), call]));
 }

@@ -109,11 +109,7 @@ describe('the conservation of money, against the oracle', () => {
   });
 
   const bugs: [string, string, string][] = [
-    [
-      'keeps the money of a row that is gone',
-      'if (cents !== undefined && (state.value',
-      'if (state.value !== null && cents !== undefined && (state.value',
-    ],
+    ['keeps the money of a row that is gone', '(state.value === null && before === undefined)', 'state.value === null'],
     ['mixes up services in a transaction', 'last?.service === service && ', ''],
     ['looks into the middle of a transaction', 'groups.at(-1)?.push(change)', 'groups.push([change])'],
     ['takes changes without a number for one transaction', 'transaction !== undefined && ', ''],

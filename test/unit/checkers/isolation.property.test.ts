@@ -98,17 +98,21 @@ describe('anomalies of sagas, against the oracle', () => {
 
   const bugs: [string, string, string][] = [
     ['takes a compensation for a step', '!step || step.compensation', '!step'],
-    ['takes a step that goes through for dirty', 'compensation && last > i', 'compensation || last > i'],
-    ['takes what has been taken back for dirty', 'last > i', 'last > -1'],
-    ['mixes up sagas', ' && version.step.saga === step.saga', ''],
-    ['looks at the version that was read only', 'versions.slice(0, i + 1)', 'versions.slice(i, i + 1)'],
-    ['compares with any earlier version', 'versions.slice(0, i - 1)', 'versions.slice(i - 2, i - 1)'],
+    ['takes a step that goes through for dirty', 'get(step.saga) ?? -1', 'get(step.saga) ?? versions.length - 1'],
+    ['takes what has been taken back for dirty', 'to: last - 1', 'to: versions.length'],
+    ['mixes up sagas', 'lastCompensation.get(step.saga)', 'Math.max(-1, ...lastCompensation.values())'],
+    ['looks at the version that was read only', '{ from: i, to: i }', '{ from: i, to: i }, ({ from }) => from === i'],
+    [
+      'compares with any earlier version',
+      'latestByValue.get(from)',
+      'versions.slice(i - 2, i - 1).find(({ value }) => value === from)',
+    ],
     [
       'takes any write for one that read the last version',
-      'if (from === lost.value) return undefined;',
-      'if (from !== lost.value) return undefined;',
+      'if (from === lost.value) return [];',
+      'if (from !== lost.value) return [];',
     ],
-    ['reads every version at any time', 'since <= to && until >= from', 'since <= to'],
+    ['reads every version at any time', '({ until }) => until', '() => Infinity'],
     ['does not see whose transaction it was', '?? steps.get(transactionOf(state))', ''],
   ];
   for (const [name, original, bug] of bugs) {

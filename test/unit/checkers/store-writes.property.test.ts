@@ -116,12 +116,8 @@ describe('the order of writes, against the oracle', () => {
     ['takes a row that stays for a write again', 'if (write && value !== before)', 'if (write)'],
     ['compares with the last write only when it is of the same process', 'rank < newest', 'rank < newest - 1'],
     ['takes writes of one turn for late', 'rank < newest', 'rank <= newest'],
-    [
-      'takes the first turn of a process for all its turns',
-      'events.findLast(\n    (event): event',
-      'events.find(\n    (event): event',
-    ],
-    ['mixes up processes', 'event.process === invoke.process &&\n', ''],
+    ['takes the first turn of a process for all its turns', '.findLast({ to', '.find({ to'],
+    ['mixes up processes', 'wonBy(invoke.process)', 'indexByGroup(acquired, () => 0, ({ time }) => time)(0)'],
   ];
   for (const [name, original, bug] of bugs) {
     it(`would notice a checker that ${name}`, async () => {

@@ -1,0 +1,61 @@
+/** Builds long histories from recorded runs, for measuring how the checkers scale. */
+import type { Lab, Scene } from '../../src/engine/lab.ts';
+import { scheduledScene } from '../../src/engine/search/scheduled-scene.ts';
+import type { History, HistoryEvent } from '../../src/protocol/history.ts';
+import { recorded, recordedNames } from './recorded.ts';
+
+export interface CheckerCase {
+  readonly name: string;
+  readonly history: History;
+  readonly scene: Scene;
+}
+
+/** Pairs each recording of a lab's clients with its scene's checker, and with the checker that a search uses. */
+export function checkerCases(lab: Lab): CheckerCase[] {
+  const searched = lab.search ? [scheduledScene(lab.search, { seed: 0, faults: [] })] : [];
+  return recordedNames()
+    .filter((name) => name.startsWith(`${lab.id}/`))
+    .flatMap((name) => {
+      const { header, events } = recorded(name);
+      return [...lab.scenes.filter(({ id }) => id === header.scene), ...searched].map((scene) => ({
+        name: scene.id === header.scene ? name : `${name} (search)`,
+        history: { header: { ...header, scene: scene.id }, events },
+        scene,
+      }));
+    });
+}
+
+/** Order and payment IDs. The lock labs' checkers look for order-42, so that one keeps its name. */
+const businessId = /\b(?:order|key|pay|payment)-(?!42\b)\d+\b/g;
+
+/**
+ * Concatenates copies of a run. Each has its own times, operations and faults; only the last keeps its verdict.
+ * @param newIds gives each copy its own orders too, so that a checker does not stop at the first duplicate
+ */
+export function repeated(events: readonly HistoryEvent[], copies: number, newIds = true): HistoryEvent[] {
+  const duration = (events.at(-1)?.time ?? 0) + 1e9;
+  const ids = new Map<number, number>();
+  const json = JSON.stringify(events);
+  const result: HistoryEvent[] = [];
+  for (let copy = 0; copy < copies; copy++) {
+    const shift = copy * duration;
+    const renumber = (id: number): number => {
+      if (!ids.has(id)) ids.set(id, ids.size);
+      return (ids.get(id) ?? 0) * copies + copy;
+    };
+    const renamed = newIds && copy > 0 ? json.replace(businessId, `$&x${copy}`) : json;
+    for (const event of JSON.parse(renamed) as HistoryEvent[]) {
+      if (event.type === 'verdict' && copy < copies - 1) continue;
+      event.index = result.length;
+      event.time += shift;
+      if ('op' in event) event.op = renumber(event.op);
+      if ('parent' in event && event.parent !== undefined) event.parent = renumber(event.parent);
+      if ('lease' in event && event.lease) event.lease.from += shift;
+      if (event.type === 'watch') event.setBy = renumber(event.setBy);
+      if (event.type === 'fault') event.id = renumber(event.id);
+      if (event.type === 'state' && event.since !== undefined) event.since += shift;
+      result.push(event);
+    }
+  }
+  return result;
+}

@@ -1,11 +1,25 @@
 /** Prepares users' text for a terminal. */
+import { printable, printableLines } from '../redaction/printable.ts';
+import { processRedactor, redact } from '../redaction/secrets.ts';
 
-/** Escapes control characters, line separators and bidirectional overrides. The escapes are also valid in JSON strings. */
-export function printable(raw: string): string {
-  return raw.replace(
-    /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+export { printable, printableLines };
+
+/** JSON fields with a path that scripts open. */
+const pathFields = ['file', 'history', 'page', 'path', 'folder', 'junit'];
+
+/** One redacted line. Line breaks are escaped, so the text cannot imitate a line of the report. */
+export function safeLine(raw: string): string {
+  return printable(redact(raw));
+}
+
+/** Redacted text that may have several lines. */
+export function safeText(raw: string): string {
+  return printableLines(redact(raw));
+}
+
+/** Redacted JSON on one line. Fields that hold paths, and `keptFields`, are not redacted. */
+export function safeJson(value: object, keptFields: readonly string[] = []): string {
+  return printable(JSON.stringify(processRedactor().json(value, [...pathFields, ...keptFields])));
 }
 
 /** Characters from the CJK blocks onward count as two columns. */

@@ -8,6 +8,8 @@ import { clientEntry } from '../paths.ts';
 import { type FromClient, fromClient, type ToClient } from '../protocol/client.ts';
 import { clientHeap, controlLine, descriptors, watched } from '../protocol/control.ts';
 import type { SourceLine } from '../protocol/history.ts';
+import { redactOutput } from '../redaction/secrets.ts';
+import { ownerEnvironment } from '../runtimes/leftovers.ts';
 import { canWatch, watchFrom, withParent } from './outside.ts';
 import { standsAt } from './standstill.ts';
 import { markVariable } from './strays.ts';
@@ -88,6 +90,7 @@ export class ClientProcess {
         NODE_EXTRA_CA_CERTS: undefined,
         ELECTRON_RUN_AS_NODE: '1',
         [markVariable]: mark,
+        ...ownerEnvironment(),
       },
     });
     const channels = this.#child.stdio as readonly unknown[] as readonly (Duplex | null)[];
@@ -126,7 +129,7 @@ export class ClientProcess {
         if (inspectorsTalk.test(line)) return;
         // V8's last words before it aborts.
         if (/^FATAL ERROR: .*out of memory/i.test(line)) this.#excess = 'memory';
-        if (this.#lines++ < outputLimit.lines) this.#events?.output(line);
+        if (this.#lines++ < outputLimit.lines) this.#events?.output(redactOutput(line));
       });
       stream?.on('data', (chunk: string) => {
         this.#written += chunk.length;
@@ -251,11 +254,13 @@ export class ClientProcess {
 }
 
 function readLines(stream: NodeJS.ReadableStream | null, line: (text: string) => void): void {
+  const { characters } = outputLimit;
   let rest = '';
   stream?.setEncoding('utf8');
   stream?.on('data', (chunk: string) => {
     const lines = (rest + chunk).split('\n');
-    rest = (lines.pop() ?? '').slice(0, outputLimit.characters);
-    for (const text of lines) line(text.slice(0, outputLimit.characters));
+    rest = (lines.pop() ?? '').slice(0, characters + 1);
+    // The ellipsis lets redaction recognize a truncated password.
+    for (const text of lines) line(text.length > characters ? `${text.slice(0, characters - 1)}…` : text);
   });
 }

@@ -1,5 +1,6 @@
 /** The logins of a run's servers: each has a password that is made for this run, and that only the processes know which log in by it. */
 import { randomBytes } from 'node:crypto';
+import { processRedactor } from '../redaction/secrets.ts';
 import type { Login } from '../servers/service.ts';
 import type { LabService } from './lab.ts';
 
@@ -31,6 +32,7 @@ export class Logins {
 
   #passwordOf(user: string): string {
     const password = this.#passwords.get(user) ?? randomBytes(18).toString('base64url');
+    if (!this.#passwords.has(user)) processRedactor().addTemporaryPassword(password);
     this.#passwords.set(user, password);
     return password;
   }

@@ -1,5 +1,6 @@
 /** Collects the events of a run, from all processes, into one history; wakes whoever waits for an event. */
 import type { HistoryEvent, Unrecorded } from '../protocol/history.ts';
+import { redactEvent } from '../redaction/events.ts';
 import { stuck } from './stuck.ts';
 
 /** Events of different processes arrive in slightly different order than they happened; so long they are kept to be sorted, ms. */
@@ -26,7 +27,7 @@ export class Recorder {
   readonly #settled: (events: readonly HistoryEvent[]) => void;
   #timer: NodeJS.Timeout | undefined;
 
-  /** @param settled called with events once they are numbered and in order */
+  /** @param settled called with redacted events once they are numbered and in order */
   constructor(settled: (events: readonly HistoryEvent[]) => void) {
     this.#settled = settled;
   }
@@ -82,13 +83,15 @@ export class Recorder {
     if (old.length === 0) return;
     const numbered = old.map((event) => {
       const settled = { ...event, index: this.#events.length } as HistoryEvent;
-      this.#events.push(settled);
-      return settled;
+      const redacted = redactEvent(settled);
+      // Checkers read the original events, so redaction cannot change a verdict.
+      this.#events.push(settled.type === 'verdict' ? redacted : settled);
+      return redacted;
     });
     this.#settled(numbered);
   }
 
-  /** All events so far, sorted by time. */
+  /** All events so far, sorted by time. Only the verdict is redacted. */
   sorted(): HistoryEvent[] {
     this.settle();
     return this.#events.toSorted((a, b) => a.time - b.time || a.index - b.index);

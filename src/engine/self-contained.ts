@@ -1,7 +1,7 @@
 /** Whether a learner's file can be loaded a second time in its process as if that were new. */
 import { readFile } from 'node:fs/promises';
 import { isModule } from '../languages.ts';
-import { savedText } from '../saved-text.ts';
+import { sourceText } from '../saved-text.ts';
 
 /** Modules of Node that remember nothing of who has used them. */
 const stateless = /^(node:)?(assert(\/strict)?|crypto|events|os|perf_hooks|timers(\/promises)?|util)$/;
@@ -28,6 +28,6 @@ export function isSelfContained(source: string): boolean {
 export async function isSelfContainedFile(file: string): Promise<boolean> {
   if (!isModule(file)) return false;
   return readFile(file)
-    .then((saved) => isSelfContained(savedText(saved, file)))
+    .then((saved) => isSelfContained(sourceText(saved)))
     .catch(() => false);
 }

@@ -3,6 +3,8 @@ import { HumanError } from '../protocol/errors.ts';
 import type { SourceLine } from '../protocol/history.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
+import { redactOutput } from '../redaction/secrets.ts';
+import { adviceFor, memoryAdvice, outputAdvice } from './error-advice.ts';
 
 export const troubleKinds = [
   'does-not-compile',
@@ -37,7 +39,7 @@ export class TroubleError extends HumanError {
 }
 
 export function troubleError(trouble: Trouble): TroubleError {
-  const { sentence, next } = words[trouble.kind](trouble);
+  const { sentence, next } = words[trouble.kind]({ ...trouble, error: redactOutput(trouble.error) });
   return new TroubleError(trouble, sentence, next);
 }
 
@@ -62,21 +64,6 @@ function nextOfUnloaded(error: string): Text {
   return text('Mend that, save, and run it again.', '改好后保存，再运行一次。');
 }
 
-function nextOfThrown({ error }: Trouble): Text {
-  const missing = /No module named '([\w.]+)'/.exec(error ?? '')?.[1];
-  if (missing !== undefined) {
-    const command = `python3 -m pip install ${missing}`;
-    return text(
-      `Install it for the Python that runs the file: ${command}`,
-      `请为运行该文件的 Python 安装它：${command}`,
-    );
-  }
-  return text(
-    'A command rejects when its connection breaks: the code has to expect that.',
-    '连接断开时命令会以异常结束：代码必须考虑到这一点。',
-  );
-}
-
 const words: Readonly<Record<TroubleKind, (trouble: Trouble) => { sentence: Text; next: Text }>> = {
   'does-not-compile': ({ error }) => ({
     sentence: text(`The code does not compile: ${error}`, `代码无法编译：${error}`),
@@ -96,7 +83,7 @@ const words: Readonly<Record<TroubleKind, (trouble: Trouble) => { sentence: Text
           `${trouble.process}'s code threw${at(trouble).en}: ${trouble.error}`,
           `${trouble.process} 的代码抛出了异常${at(trouble)['zh-cn']}：${trouble.error}`,
         ),
-    next: nextOfThrown(trouble),
+    next: adviceFor(trouble.error),
   }),
   hung: (trouble) => ({
     sentence: trouble.operation
@@ -125,10 +112,10 @@ const words: Readonly<Record<TroubleKind, (trouble: Trouble) => { sentence: Text
       `${process} wrote more than 4 MiB of output, and was ended.`,
       `${process} 的输出超过 4 MiB，已被终止。`,
     ),
-    next: text('Write less, and not in a loop.', '请减少输出，不要在循环里打印。'),
+    next: outputAdvice,
   }),
   'out-of-memory': ({ process }) => ({
     sentence: text(`${process} ran out of memory, and was ended.`, `${process} 内存耗尽，已被终止。`),
-    next: text('Look for what grows without an end.', '请检查是什么在无限增长。'),
+    next: memoryAdvice,
   }),
 };

@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { HumanError } from '../protocol/errors.ts';
 import type { Finding } from '../protocol/host.ts';
+import { processRedactor } from '../redaction/secrets.ts';
 import type { Parts } from './actions.ts';
 import { readFindings } from './checks.ts';
 import { doctorPage } from './doctor-page.ts';
@@ -16,7 +17,7 @@ export async function runDoctor({ opening, process, code }: Parts): Promise<void
     const found = readFindings(await process.ask({ method: 'doctor' }, options));
     return [...wrong, ...found];
   });
-  await code.showMade('Doctor.md', doctorPage(findings, languageNow()));
+  await code.showMade('Doctor.md', doctorPage(processRedactor().json(findings, ['id', 'command']), languageNow()));
 }
 
 async function wrongSetting(opening: Opening): Promise<Finding[]> {

@@ -3,6 +3,7 @@ import * as vscode from 'vscode';
 import type { ErrorReport } from '../protocol/errors.ts';
 import { reportOf } from '../protocol/errors.ts';
 import type { Text } from '../protocol/text.ts';
+import { redact } from '../redaction/secrets.ts';
 import { commands } from './ids.ts';
 import { languageNow } from './language.ts';
 
@@ -51,7 +52,7 @@ export function showError(error: unknown, log: vscode.LogOutputChannel): void {
 
 /** The cause and the next step. */
 export function errorSentences({ text, next }: ErrorReport): string {
-  return withoutLinks([text, ...(next ? [next] : [])].map(say).map(ended).join(' '));
+  return withoutLinks([text, ...(next ? [next] : [])].map(say).map(redact).map(ended).join(' '));
 }
 
 /** Notifications and prompts render Markdown links, which can run commands. Key names and server messages must stay text. */

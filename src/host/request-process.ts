@@ -1,8 +1,10 @@
 /** A child process of the extension host. It starts at the first request and serves requests concurrently. */
 import type { ChildProcess } from 'node:child_process';
+import { createInterface } from 'node:readline';
 import { errorOf, HumanError } from '../protocol/errors.ts';
 import type { CancelRequest, LogLevel, Response } from '../protocol/requests.ts';
 import { type Text, text } from '../protocol/text.ts';
+import { redact, registerPasswordsIn } from '../redaction/secrets.ts';
 
 /** A request before it is numbered. */
 export type WithoutId<Request> = Request extends { id: number } ? Omit<Request, 'id'> : never;
@@ -77,6 +79,7 @@ export class RequestProcess<
    */
   async ask(ask: Ask, options?: Options): Promise<unknown> {
     options?.signal?.throwIfAborted();
+    registerPasswordsIn(ask);
     const child = this.#child ?? this.#start();
     const id = this.#nextId++;
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
@@ -126,7 +129,8 @@ export class RequestProcess<
     child.on('error', (error) => this.#ended(child, error.message));
     child.on('exit', (code, signal) => this.#ended(child, signal ?? `exit code ${code}`));
     for (const stream of [child.stdout, child.stderr]) {
-      stream?.setEncoding('utf8').on('data', (chunk: string) => log('warn', chunk.trimEnd()));
+      // Whole lines, because a password that is split across chunks would escape redaction.
+      if (stream) createInterface({ input: stream }).on('line', (line) => log('warn', line));
     }
     log('info', `The ${name.en} ${child.pid ?? '(no pid)'} started.`);
     up?.();
@@ -206,5 +210,5 @@ export class RequestProcess<
 /** Results are omitted because they may contain passwords. */
 function shorten(message: unknown): string {
   const json = JSON.stringify(message, (key, value: unknown) => (key === 'result' ? undefined : value));
-  return (json ?? String(message)).slice(0, 300);
+  return redact(json ?? String(message)).slice(0, 300);
 }

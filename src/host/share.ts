@@ -3,8 +3,10 @@ import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import * as vscode from 'vscode';
 import { readHistory } from '../history/read.ts';
+import { registerPasswordsIn } from '../redaction/secrets.ts';
 import { sharePage } from '../sharing/page.ts';
 import type { Parts } from './actions.ts';
+import { currentSettings } from './current-settings.ts';
 import { languageNow } from './language.ts';
 import { labOf } from './replay.ts';
 
@@ -18,6 +20,8 @@ export async function shareRun(file: string, { catalogue, session, dist }: Parts
   const { lab, scene, client } = history.header;
   const page = await askWhereToSave(vscode.l10n.t('Share this run'), `${lab}-${scene}-${client}.html`);
   if (!page) return;
+  // The history may predate redaction, and no lab may have been opened yet.
+  registerPasswordsIn(currentSettings());
   const { mine } = session.standing;
   await sharePage(history, page.fsPath, {
     lab: labOf(history.header, await catalogue()),

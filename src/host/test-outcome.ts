@@ -3,6 +3,8 @@ import { isAbsolute } from 'node:path';
 import type { LogLine, SourceLine, Verdict } from '../protocol/history.ts';
 import type { Language, Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
+import { printable } from '../redaction/printable.ts';
+import { redact } from '../redaction/secrets.ts';
 
 export interface TestOutcome {
   /** skipped: the run was stopped, and says nothing. */
@@ -23,6 +25,11 @@ export function testOutcome({ outcome, reason, sentence, cause, line, expected }
   return { state, message, ...(line && isAbsolute(line.file) ? { line } : {}) };
 }
 
+/** Tabs indent Java stack traces, and a program on Windows ends its lines with a carriage return. */
+function terminalLine(line: string): string {
+  return printable(redact(line).replace(/\r$/, '').replaceAll('\t', '    '));
+}
+
 /** What a run has to say, as the terminal of test results takes it. */
 export function outputOf(
   title: string,
@@ -31,5 +38,5 @@ export function outputOf(
   language: Language,
 ): string {
   const lines = [...output.map(({ of, text: words }) => `  ${of}: ${words}`), ...message[language].split('\n')];
-  return `${[title, ...lines].join('\r\n')}\r\n`;
+  return `${[title, ...lines].map(terminalLine).join('\r\n')}\r\n`;
 }

@@ -2,7 +2,7 @@
 import * as vscode from 'vscode';
 import { exerciseFile } from '../exercises/places.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
-import { reportOf } from '../protocol/errors.ts';
+import { redactedReport } from '../redaction/reports.ts';
 import type { Actions, Parts } from './actions.ts';
 import { debugScene } from './debug.ts';
 import { languageNow } from './language.ts';
@@ -134,7 +134,7 @@ export class Tests {
       else if (outcome.state === 'skipped') run.skipped(item);
       else run[outcome.state](item, message, judged.duration);
     } catch (error) {
-      const report = reportOf(error);
+      const report = redactedReport(error);
       if (report.code === 'cancelled') return run.skipped(item);
       this.#parts.log.error(report.stack ?? `${report.code}: ${report.text.en}`);
       const words = [report.text, report.next].filter((part) => part !== undefined).map(say);

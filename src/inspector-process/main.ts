@@ -5,7 +5,7 @@ import type { Session } from '../inspector/session.ts';
 import type { KeyPatterns } from '../protocol/inspector/controls.ts';
 import { type InspectorRequest, inspectorRequest } from '../protocol/inspector/process.ts';
 import { parseSettings } from '../protocol/settings.ts';
-import { releaseAll } from '../runtimes/leftovers.ts';
+import { cleanUpWhenKilled, releaseAll } from '../runtimes/leftovers.ts';
 import { type Handlers, sendToHost, serveRequests } from '../serve-requests.ts';
 import { EventFeed } from './event-feed.ts';
 
@@ -54,6 +54,7 @@ const handlers: Handlers<InspectorRequest> = {
   environment: async ({ inherited }) => (await started(sandbox)).environment(inherited),
 };
 
+cleanUpWhenKilled();
 await serveRequests(inspectorRequest, handlers, async () => {
   await Promise.allSettled([sandbox, attached].map(async (session) => (await session)?.close()));
   await releaseAll();

@@ -19,16 +19,16 @@ export function signal(pid: number, name: NodeJS.Signals): void {
 }
 
 /**
- * Ids of all descendants of a process. A process group would not do: each of Postgres's backends makes its own.
+ * Ids of all descendants of these processes. A process group would not do: each of Postgres's backends makes its own.
  * Not for Windows, where ending a process ends its tree.
  */
-export async function descendants(pid: number): Promise<number[]> {
+export async function descendants(...pids: number[]): Promise<number[]> {
   const parents = process.platform === 'linux' ? parentsFromProc() : await parentsFromPs();
   const found: number[] = [];
-  const queue = [pid];
+  const queue = [...pids];
   for (let next = queue.pop(); next !== undefined; next = queue.pop()) {
     for (const [child, parent] of parents) {
-      if (parent !== next) continue;
+      if (parent !== next || pids.includes(child)) continue;
       found.push(child);
       queue.push(child);
     }

@@ -3,16 +3,19 @@
  * appended with one small write that survives our SIGKILL. At the next start {@link sweep} reads the files of owners that
  * are no more and ends what they left.
  */
+import { randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { cacheFolder } from '../cache.ts';
 import { HumanError } from '../protocol/errors.ts';
+import { startCleanupWatcher } from './cleanup-watcher.ts';
 import { removeOwn, sweepContainers } from './container-labels.ts';
 import { endServer } from './end-process.ts';
 import type { EngineAddress } from './engine-address.ts';
+import { killMarked } from './marked-processes.ts';
 import type { ProcessIdentity } from './owner.ts';
 import { boot, identify, isDead, machine, self } from './owner.ts';
 
@@ -23,6 +26,7 @@ const note = v.variant('note', [
   v.object({ note: v.literal('ended'), pid: v.number() }),
   v.object({ note: v.literal('folder'), path: v.string() }),
   v.object({ note: v.literal('removed'), path: v.string() }),
+  v.object({ note: v.literal('marker'), marker: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)) }),
   v.object({ note: v.literal('engine'), address: v.string() }),
 ]);
 type Note = v.InferOutput<typeof note>;
@@ -32,14 +36,24 @@ interface Holdings {
   readonly processes: Map<number, ProcessIdentity>;
   readonly folders: Set<string>;
   readonly engines: Set<EngineAddress>;
+  /** See {@link ownerEnvironment}. */
+  marker?: string | undefined;
 }
 
 const folderPrefix = 'distributed-lab-';
+const markerVariable = 'DISTRIBUTED_LAB_OWNER';
 const held: Holdings = { processes: new Map(), folders: new Set(), engines: new Set() };
 let file: { readonly path: string; readonly descriptor: number } | undefined;
+let isWatched = false;
+let stopWatcher: (() => Promise<void>) | undefined;
+
+/** Has leftovers removed as soon as this process dies, rather than at the next start. Call it before starting anything. */
+export function cleanUpWhenKilled(): void {
+  isWatched = true;
+}
 
 function recordsFolder(): string {
-  return join(cacheFolder(), 'run');
+  return resolve(cacheFolder(), 'run');
 }
 
 function write(line: Note): void {
@@ -49,6 +63,7 @@ function write(line: Note): void {
     const path = join(folder, `${self.pid}-${self.start}.jsonl`);
     file = { path, descriptor: openSync(path, 'a', 0o600) };
     write({ note: 'owner', ...self, machine, boot });
+    if (isWatched) stopWatcher = startCleanupWatcher(path);
   }
   writeSync(file.descriptor, `${JSON.stringify(line)}\n`);
 }
@@ -58,6 +73,20 @@ export function recordProcess(pid: number): void {
   const process = identify(pid);
   held.processes.set(pid, process);
   write({ note: 'process', ...process });
+}
+
+/** Variables that mark a child process, and everything it starts, to be killed after this process. */
+export function ownerEnvironment(): Record<string, string> {
+  if (held.marker === undefined) {
+    const marker = randomBytes(16).toString('hex');
+    write({ note: 'marker', marker });
+    held.marker = marker;
+  }
+  return { [markerVariable]: held.marker };
+}
+
+async function killMarkedOf({ marker }: Holdings): Promise<number> {
+  return marker === undefined ? 0 : killMarked(`${markerVariable}=${marker}`);
 }
 
 /** The process has ended. */
@@ -99,6 +128,7 @@ async function removeTree(path: string): Promise<void> {
 export async function releaseAll(): Promise<void> {
   const { processes, folders, engines } = held;
   const ended = await Promise.allSettled([
+    killMarkedOf(held),
     ...[...processes.values()].map((process) => endServer(process)),
     ...[...engines].map((engine) => removeOwn(engine)),
   ]);
@@ -106,11 +136,13 @@ export async function releaseAll(): Promise<void> {
   processes.clear();
   folders.clear();
   engines.clear();
+  held.marker = undefined;
   if (!file) return;
   closeSync(file.descriptor);
   // What could not be ended stays on record for the next start.
   if ([...ended, ...removed].every(({ status }) => status === 'fulfilled')) rmSync(file.path, { force: true });
   file = undefined;
+  await stopWatcher?.();
 }
 
 /** What a sweep has ended. */
@@ -123,11 +155,13 @@ export interface Swept {
 /**
  * Ends what owners of this machine that are no more have left. What belongs to a living owner, to another machine, or to
  * nobody we know is never touched. Does not throw for what it cannot end; that stays recorded for the next time.
+ * @param records limits the sweep to these files
  */
-export async function sweep(log: (line: string) => void = () => {}): Promise<Swept> {
+export async function sweep(log: (line: string) => void = () => {}, records?: readonly string[]): Promise<Swept> {
   const swept = { processes: 0, folders: 0, containers: 0 };
-  for (const [path, holdings] of await deadRecords()) {
+  for (const [path, holdings] of await deadRecords(records)) {
     try {
+      swept.processes += await killMarkedOf(holdings);
       for (const process of holdings.processes.values()) if (await endServer(process)) swept.processes += 1;
       for (const folder of holdings.folders) {
         await removeTree(folder);
@@ -157,11 +191,14 @@ export async function leftovers(): Promise<number> {
   return (await deadRecords()).length;
 }
 
-async function deadRecords(): Promise<[path: string, holdings: Holdings][]> {
-  const names = await readdir(recordsFolder()).catch(() => [] as string[]);
+async function allRecords(): Promise<string[]> {
+  const files = await readdir(recordsFolder()).catch(() => [] as string[]);
+  return files.filter((name) => name.endsWith('.jsonl')).map((name) => join(recordsFolder(), name));
+}
+
+async function deadRecords(records?: readonly string[]): Promise<[path: string, holdings: Holdings][]> {
   const dead: [string, Holdings][] = [];
-  for (const name of names.filter((name) => name.endsWith('.jsonl'))) {
-    const path = join(recordsFolder(), name);
+  for (const path of records ?? (await allRecords())) {
     const notes = parse(await readFile(path, 'utf8').catch(() => ''));
     const owner = notes[0];
     if (owner?.note !== 'owner' || owner.machine !== machine) continue;
@@ -194,6 +231,7 @@ function holdingsOf(notes: readonly Note[]): Holdings {
     if (line.note === 'ended') holdings.processes.delete(line.pid);
     if (line.note === 'folder') holdings.folders.add(line.path);
     if (line.note === 'removed') holdings.folders.delete(line.path);
+    if (line.note === 'marker') holdings.marker = line.marker;
     if (line.note === 'engine') holdings.engines.add(line.address);
   }
   return holdings;

@@ -1,11 +1,12 @@
 /** The code that a run has to do with, as it goes with it. */
 import { readFile, stat } from 'node:fs/promises';
-import { basename, isAbsolute, sep } from 'node:path';
+import { isAbsolute } from 'node:path';
 import { documentPath, readDocument } from '../documents/documents.ts';
 import { isReadable } from '../languages.ts';
 import type { History, SourceLine } from '../protocol/history.ts';
 import type { SharedFile } from '../protocol/shared-run.ts';
 import { text } from '../protocol/text.ts';
+import { sourceText } from '../saved-text.ts';
 
 /** Where code is found. */
 export interface Shelves {
@@ -44,22 +45,10 @@ async function readShared(file: string, startedAt: number, shelves: Shelves): Pr
     }
     // Whoever wrote the history may have named a file with passwords.
     if (!isReadable(file) || !shelves.isOwn(file)) return undefined;
-    const [code, { mtimeMs }] = await Promise.all([readFile(file, 'utf8'), stat(file)]);
+    const [code, { mtimeMs }] = await Promise.all([readFile(file).then(sourceText), stat(file)]);
     return { file, code: text(code, code), isNewer: mtimeMs > startedAt };
   } catch {
     // Moved or deleted since: the run is shown without it.
     return undefined;
   }
-}
-
-/**
- * What stands for the files of a person's machine where others read: their names, without the folders they are in.
- * @param json what may name them
- * @param home the person's own folder, which other words of a run may name
- */
-export function withoutFolders(json: string, files: readonly string[], home: string): string {
-  const inJson = (path: string): string => JSON.stringify(path).slice(1, -1);
-  const named = files.filter((file) => isAbsolute(file)).sort((a, b) => b.length - a.length);
-  const short = named.reduce((rest, file) => rest.replaceAll(inJson(file), inJson(basename(file))), json);
-  return short.replaceAll(inJson(home + sep), '~/');
 }

@@ -1,5 +1,4 @@
 /** An inspection as one HTML file that opens offline. */
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inspectionElement } from '../history/page.ts';
@@ -7,8 +6,9 @@ import type { HistoryEvent } from '../protocol/history.ts';
 import type { SharedInspection } from '../protocol/inspector/shared.ts';
 import type { Inspection } from '../protocol/inspector/state.ts';
 import { type Language, text } from '../protocol/text.ts';
+import { processRedactor } from '../redaction/secrets.ts';
 import { offlinePage } from './document.ts';
-import { pathFilter } from './path-filter.ts';
+import { inspectionRedactor } from './redact-inspection.ts';
 import { ValueFilter } from './value-filter.ts';
 
 export interface InspectionSharing {
@@ -41,12 +41,12 @@ export async function sharedInspection({
   folders,
 }: InspectionSharing): Promise<SharedInspection> {
   const values = new ValueFilter();
-  const withoutPaths = pathFilter(folders, homedir());
+  const redacted = inspectionRedactor(folders, processRedactor());
   const events: HistoryEvent[] = [];
   if (!includeValues) await forEachEvent(inspection, (event) => values.learn(event));
   await forEachEvent(inspection, (event) => {
     const kept = includeValues ? event : values.filter(event);
-    if (kept) events.push(withoutPaths(kept));
+    if (kept) events.push(redacted(kept));
   });
   return { inspection: { ...inspection, events }, includesValues: includeValues };
 }

@@ -1,16 +1,16 @@
 /** A run as one HTML file that opens anywhere, without a network and without us. */
 
-import { homedir } from 'node:os';
 import { historyElement, jsonInPage } from '../history/page.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
 import { codeChoices } from '../protocol/choices.ts';
 import type { History } from '../protocol/history.ts';
-import { type SharedRun, sharedIds } from '../protocol/shared-run.ts';
+import { sharedIds } from '../protocol/shared-run.ts';
 import type { Language } from '../protocol/text.ts';
 import { offlinePage, writePage } from './document.ts';
-import { filesNamed, readFiles, type Shelves, withoutFolders } from './files.ts';
+import { filesNamed, readFiles, type Shelves } from './files.ts';
+import { redactRun, type WholeRun } from './redact-run.ts';
 
-/** What stands before the {@link SharedRun} in a page. */
+/** What stands before the `SharedRun` in a page. */
 export const beginOfRun = `<script type="application/json" id="${sharedIds.run}">`;
 
 export interface Sharing extends Shelves {
@@ -32,11 +32,6 @@ export async function sharePage(history: History, page: string, sharing: Sharing
   await writePage(page, await pageOf(await withFiles(history, sharing), sharing));
 }
 
-interface WholeRun {
-  readonly history: History;
-  readonly shared: SharedRun;
-}
-
 /** What others need of a run, and nothing of the folders of this machine. */
 async function withFiles(history: History, sharing: Sharing): Promise<WholeRun> {
   const { scene, client } = history.header;
@@ -48,7 +43,7 @@ async function withFiles(history: History, sharing: Sharing): Promise<WholeRun> 
   const scenes = lab.scenes.filter(({ id }) => id === scene);
   const whole: WholeRun = { history, shared: { lab: { ...lab, scenes, exercise: { ...exercise, hints: [] } }, files } };
   const own = folder === undefined ? named : [...named, folder];
-  return JSON.parse(withoutFolders(JSON.stringify(whole), own, homedir())) as WholeRun;
+  return redactRun(whole, own);
 }
 
 function pageOf({ history, shared }: WholeRun, { assets, language }: Sharing): Promise<string> {

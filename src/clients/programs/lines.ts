@@ -51,5 +51,6 @@ export function readLine(line: string): Answer | 'lost' | undefined {
 }
 
 export function wrongLine(line: string, why: string): Error {
-  return new Error(`The program answered ${line.slice(0, 100)}, ${why}. What is no answer belongs on standard error.`);
+  const shown = line.length > 100 ? `${line.slice(0, 100)}…` : line;
+  return new Error(`The program answered ${shown}, ${why}. What is no answer belongs on standard error.`);
 }

@@ -6,7 +6,7 @@ import { commandOf } from '../../languages.ts';
 import { memoryLimit, memoryOf } from '../../watch.ts';
 import { Misfit } from '../roles/role.ts';
 import { type Answer, type Asked, protocol, readLine, wrongLine } from './lines.ts';
-import { running } from './running.ts';
+import { running, signalPrograms } from './running.ts';
 import type { Tasks } from './tasks.ts';
 
 /** As long as a program may take until it says that it is ready, ms: less than the lab waits for a client. */
@@ -117,7 +117,8 @@ export class Program {
     this.#ended ??= why;
     clearInterval(this.#watch);
     this.#child.kill('SIGKILL');
-    running.delete(this.#child);
+    // Kills the rest of its process group. Windows has none, and may already have reused the ID.
+    if (running.delete(this.#child) && process.platform !== 'win32') signalPrograms('SIGKILL', [this.#child]);
     for (const { reject } of this.#waiting.values()) reject(this.#ended);
   }
 }

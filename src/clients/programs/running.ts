@@ -9,9 +9,12 @@ const isWindows = process.platform === 'win32';
  * Stops all of them, has them go on, or ends them. Windows can only end them, and takes SIGCONT for that as well.
  * Source: https://nodejs.org/api/process.html#signal-events
  */
-export function signalPrograms(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
+export function signalPrograms(
+  signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL',
+  programs: Iterable<ChildProcess> = running,
+): void {
   if (isWindows && signal !== 'SIGKILL') return;
-  for (const { pid } of running) {
+  for (const { pid } of programs) {
     try {
       // With all that it has started.
       if (pid !== undefined) process.kill(isWindows ? pid : -pid, signal);

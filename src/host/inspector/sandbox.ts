@@ -5,6 +5,7 @@ import { HumanError } from '../../protocol/errors.ts';
 import { environment, type SandboxAccess, sandboxAccess } from '../../protocol/inspector/process.ts';
 import { serviceName } from '../../protocol/servers.ts';
 import { text } from '../../protocol/text.ts';
+import { redact, registerPasswordsIn } from '../../redaction/secrets.ts';
 import { copySecret } from '../clipboard.ts';
 import { currentSettings } from '../current-settings.ts';
 import { say, withoutLinks } from '../messages.ts';
@@ -128,8 +129,9 @@ export class SandboxActions {
       return this.session.start({ method: 'sandbox', settings, workspace: localFolders()[0] }, options);
     });
     const access = v.parse(sandboxAccess, result);
+    registerPasswordsIn(access.variables);
     if (access.notices.length > 0)
-      void vscode.window.showWarningMessage(withoutLinks(access.notices.map(say).join(' ')));
+      void vscode.window.showWarningMessage(withoutLinks(access.notices.map(say).map(redact).join(' ')));
     return access;
   }
 }

@@ -4,6 +4,7 @@ import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { hostAndPort } from '../../protocol/inspector/server-url.ts';
 import { factsOf } from '../../protocol/servers.ts';
 import { type Text, text } from '../../protocol/text.ts';
+import { redactOutput, registerPassword } from '../../redaction/secrets.ts';
 import { aclCommand } from '../../servers/redis/sampler-commands.ts';
 import type { SecureEndpoint } from '../../servers/socket.ts';
 
@@ -88,7 +89,8 @@ export function explain(
   const zh = `${name}（${hostAndPort(endpoint)}）`;
   // Redis echoes the beginning of an unknown command's arguments, and that command may be AUTH.
   const message = (error instanceof Error ? error.message : String(error)).replace(/, with args.*/s, '');
-  const detail = (password ? message.replaceAll(password, '***') : message)
+  registerPassword(password);
+  const detail = redactOutput(message)
     .replace(/\p{Cc}+/gu, ' ')
     .slice(0, 200)
     .replace(/[. ]+$/, '');

@@ -5,6 +5,7 @@ import { createSecureContext } from 'node:tls';
 import { HumanError } from '../../protocol/errors.ts';
 import type { ServerUrl } from '../../protocol/inspector/server-url.ts';
 import { text } from '../../protocol/text.ts';
+import { registerPassword } from '../../redaction/secrets.ts';
 import type { SecureEndpoint, TlsSettings } from '../../servers/socket.ts';
 import type { Target } from './connect.ts';
 import { explain, passwordVariables } from './errors.ts';
@@ -53,6 +54,7 @@ export async function targetOf(url: ServerUrl, environment: NodeJS.ProcessEnv): 
   const { kind, hosts, user, database } = url;
   const variable = passwordVariables[kind];
   const password = url.password ?? (variable && environment[variable]);
+  registerPassword(password);
   const tls = await tlsSettings(url.tls);
   const endpoints = hosts.map(
     (host): SecureEndpoint => ({

@@ -1,5 +1,6 @@
 /** The accounts that applications use. They are the same on every runtime, unlike the runtimes' own SQL accounts. */
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import { registerPassword } from '../../redaction/secrets.ts';
 import { rowsOf, withMariaDb } from '../../servers/mariadb/connection.ts';
 import { withPostgres } from '../../servers/postgres/connection.ts';
 import type { Endpoint } from '../../servers/service.ts';
@@ -8,6 +9,7 @@ const user = 'sandbox';
 
 /** Creates the account where necessary, and returns the server's endpoint with that account. */
 export async function applicationAccount(kind: InspectedKind, server: Endpoint, password: string): Promise<Endpoint> {
+  registerPassword(password);
   switch (kind) {
     case 'redis':
     case 'zookeeper':

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { homedir } from 'node:os';
 import { InspectionState } from '../../../src/protocol/inspector/state.ts';
 import { text } from '../../../src/protocol/text.ts';
+import { Redactor } from '../../../src/redaction/redactor.ts';
 import { sharedInspection } from '../../../src/sharing/inspection-page.ts';
-import { pathFilter } from '../../../src/sharing/path-filter.ts';
+import { inspectionRedactor } from '../../../src/sharing/redact-inspection.ts';
 import { blockedShop } from '../../support/inspection-fixture.ts';
 
 const folders = ['/projects/shop'];
@@ -40,7 +41,10 @@ describe('a shared inspection', () => {
   });
 
   it('shortens Windows paths and files outside the workspace', () => {
-    const filter = pathFilter(['c:\\Users\\ann\\shop (2)', '/app', '/'], 'C:\\Users\\ann');
+    const filter = inspectionRedactor(
+      ['c:\\Users\\ann\\shop (2)', '/app', '/'],
+      new Redactor([{ path: 'C:\\Users\\ann', label: '~' }]),
+    );
     const command = {
       type: 'invoke',
       index: 0,

@@ -1,0 +1,36 @@
+/** Redacts history events. Names, numbers and source locations stay, so the result can be checked and opened as before. */
+import type { HistoryEvent } from '../protocol/history.ts';
+import { mask } from './credentials.ts';
+import { mapStrings, type Redactor } from './redactor.ts';
+import { processRedactor } from './secrets.ts';
+
+/** The fields that can contain text from a program or a server. */
+const dataFields = ['key', 'value', 'token', 'queue', 'error', 'reason', 'sentence', 'cause'];
+const credentialCommands = /\.(?:auth|config|acl|migrate|hello)$/i;
+/** The lengths at which a stored history may have truncated these fields without an ellipsis. */
+const truncatedAt = { text: 2000, words: 200 };
+
+function maybeTruncated(text: string, limit: number, redact: (text: string) => string): string {
+  return text.length === limit ? redact(`${text}…`).replace(/…$/, '') : redact(text);
+}
+
+export function redactEvent<E extends HistoryEvent>(event: E, redactor: Redactor = processRedactor()): E {
+  if (event.type === 'log') {
+    return { ...event, text: maybeTruncated(event.text, truncatedAt.text, (text) => redactor.output(text)) };
+  }
+  if (event.type === 'fault' && event.at) {
+    const words = maybeTruncated(event.at.words, truncatedAt.words, (text) => redactor.text(text));
+    // A mask can be longer than the text it replaces, and the format limits this field.
+    return { ...event, at: { ...event.at, words: words.slice(0, 500) } };
+  }
+  const copy: Record<string, unknown> = { ...event };
+  const hasCredentials = 'operation' in event && credentialCommands.test(event.operation);
+  for (const field of dataFields) {
+    if (copy[field] === undefined) continue;
+    if (hasCredentials) copy[field] = mapStrings(copy[field], (text) => (redactor.isPassword(text) ? mask : text));
+    copy[field] = redactor.json(copy[field]);
+  }
+  // Checkers interpret the errors of servers, but only quote those that the client's code throws.
+  if (event.type === 'info' && event.service === undefined && event.error) copy.error = redactor.output(event.error);
+  return copy as E;
+}

@@ -1,0 +1,47 @@
+/** Replaces the paths of folders, in any separator style, letter case and encoding, including file URLs. */
+import { encodedPattern, replaceTruncated, spellingsOf } from './encodings.ts';
+
+export interface Folder {
+  readonly path: string;
+  /** Replaces the path. With '.', paths inside the folder become relative. */
+  readonly label: string;
+}
+
+/** Backslashes are doubled in JSON. A single one before a quote escapes the quote. */
+const separator = String.raw`(?:\\?/|\\{4}|\\{2}|\\(?!")|%2f|%5c)`;
+const urlOrLongPathPrefix = String.raw`(?:file:(?:\\?/){0,3}|\\{2,4}\?\\{1,2})?`;
+
+function patternOf(segments: readonly string[]): RegExp {
+  // macOS may report a name in decomposed form.
+  const names = segments.map(
+    (name) => `(?:${[...new Set([name, name.normalize('NFC'), name.normalize('NFD')])].map(encodedPattern).join('|')})`,
+  );
+  // Git Bash writes C: as /c, and WSL as /mnt/c.
+  if (/^[a-z]:$/i.test(segments[0] ?? '')) names[0] = `(?:/?${names[0]}|(?:/mnt)?/${segments[0]?.[0]})`;
+  // A top-level folder such as /app must not match in /locks/app, nor /root in mysql://root@host.
+  const boundary = segments.length === 2 ? String.raw`(?:(?<![\w~]|:/)|(?<=\\[nrt]|\[\d{1,2}m))` : '';
+  return new RegExp(
+    `${boundary}${urlOrLongPathPrefix}${names.join(separator)}(?:(${separator})|(?![\\w-]|\\.\\w))`,
+    'gi',
+  );
+}
+
+function replacerOf({ path, label }: Folder): (text: string) => string {
+  const segments = path.replace(/[\\/]+$/, '').split(/[\\/]+/);
+  if (segments.length < 2) return (text) => text;
+  const pattern = patternOf(segments);
+  const spellings = [...new Set([path, segments.join('/')].flatMap(spellingsOf))];
+  // A truncated path is recognized once it reaches the folder's own name.
+  const minLength = Math.max(5, segments.slice(0, -1).join('/').length + 2);
+  return (text) => {
+    const short = text.replace(pattern, (_, slash = '') => (label === '.' && slash ? '' : label + slash));
+    if (!short.includes('…')) return short;
+    return spellings.reduce((rest, spelling) => replaceTruncated(rest, spelling, minLength, label), short);
+  };
+}
+
+/** The innermost folder wins. The root of a file system is ignored. */
+export function folderShortener(folders: readonly Folder[]): (text: string) => string {
+  const replacers = folders.toSorted((a, b) => b.path.length - a.path.length).map(replacerOf);
+  return (text) => (/[\\/%]/.test(text) ? replacers.reduce((rest, replace) => replace(rest), text) : text);
+}

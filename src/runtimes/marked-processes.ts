@@ -1,0 +1,54 @@
+/** Finds processes by a random marker in their environment. Orphans keep the marker, and a reused process ID lacks it. */
+import { execFile } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { descendants } from './end-process.ts';
+
+/** A process may start others while it is being killed. */
+const maxRounds = 10;
+
+/**
+ * Kills every process whose environment contains `entry`. Does nothing on Windows, which does not expose environments.
+ * @returns the number of marked processes
+ */
+export async function killMarked(entry: string): Promise<number> {
+  const killed = new Set<number>();
+  for (let round = 0; round < maxRounds; round++) {
+    const pids = await marked(entry);
+    if (pids.length === 0) break;
+    // A child that was given its own environment is found through its parent or its process group.
+    const children = await descendants(...pids);
+    for (const target of [...pids.flatMap((pid) => [-pid, pid]), ...children]) {
+      try {
+        process.kill(target, 'SIGKILL');
+      } catch {
+        // The process has exited, or leads no group.
+      }
+    }
+    for (const pid of pids) killed.add(pid);
+  }
+  return killed.size;
+}
+
+async function marked(entry: string): Promise<number[]> {
+  if (process.platform === 'win32') return [];
+  const pids = process.platform === 'linux' ? markedInProc(entry) : await markedInPs(entry);
+  return pids.filter((pid) => pid > 1 && pid !== process.pid);
+}
+
+function markedInProc(entry: string): number[] {
+  return readdirSync('/proc').flatMap((name) => {
+    if (!/^\d+$/.test(name)) return [];
+    try {
+      // A process that is ended but not yet reaped has an empty environment.
+      return readFileSync(`/proc/${name}/environ`, 'latin1').includes(entry) ? [Number(name)] : [];
+    } catch {
+      return [];
+    }
+  });
+}
+
+async function markedInPs(entry: string): Promise<number[]> {
+  const { stdout } = await promisify(execFile)('ps', ['-axEww', '-o', 'pid=,command='], { maxBuffer: 64 * 2 ** 20 });
+  return stdout.split('\n').flatMap((line) => (line.includes(entry) ? [Number.parseInt(line, 10)] : []));
+}

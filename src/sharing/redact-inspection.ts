@@ -1,0 +1,26 @@
+/** Removes passwords and local folder names from inspection events. */
+import { win32 } from 'node:path';
+import type { HistoryEvent } from '../protocol/history.ts';
+import { redactEvent } from '../redaction/events.ts';
+import { mapStrings, type Redactor } from '../redaction/redactor.ts';
+import { withRealPath } from '../redaction/secrets.ts';
+
+/** Paths in the workspace's `folders` become relative, and other source files keep only their name. */
+export function inspectionRedactor(folders: readonly string[], base: Redactor): (event: HistoryEvent) => HistoryEvent {
+  const redactor = base.withFolders(folders.flatMap((path) => withRealPath({ path, label: '.' })));
+
+  function inText(text: string, field?: string): string {
+    const short = redactor.text(text);
+    return field === 'file' && (/^[~<]/.test(short) || win32.isAbsolute(short)) ? win32.basename(short) : short;
+  }
+
+  return (event) => {
+    if (event.type !== 'state') return mapStrings(redactEvent(event, redactor), inText);
+    return {
+      ...event,
+      key: event.key.replace(/(?<=\/).*/s, (id) => inText(id)),
+      owner: event.owner && inText(event.owner),
+      value: event.value && JSON.stringify(mapStrings(JSON.parse(event.value), inText)),
+    };
+  };
+}

@@ -1,0 +1,162 @@
+/** Nothing keeps running after the terminal of `dlab` closes or `dlab` is killed. */
+import assert from 'node:assert/strict';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { chmod, mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { signal } from '../../src/runtimes/end-process.ts';
+import { releaseAll, temporaryFolder } from '../../src/runtimes/leftovers.ts';
+import { processes, type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
+import { itInProof } from '../support/proving.ts';
+
+const dlab = [process.execPath, join(import.meta.dirname, '../../src/cli/main.ts')];
+/** Runs its arguments in a pseudo-terminal, which closes when this script is killed. */
+const terminalScript = `
+import os, pty, sys
+pid, master = pty.fork()
+if pid == 0:
+    os.execv(sys.argv[1], sys.argv[1:])
+try:
+    while data := os.read(master, 4096):
+        os.write(1, data)
+except OSError:
+    pass
+`;
+/** A lock that ignores SIGHUP and the end of its input. One child has its own session, and one its own environment. */
+const stubbornLock = `
+import json, os, signal, subprocess, sys, time, uuid, redis
+signal.signal(signal.SIGHUP, signal.SIG_IGN)
+subprocess.Popen(["/bin/sleep", "300"], start_new_session=True)
+subprocess.Popen(["/bin/sleep", "300"], env={})
+client = redis.Redis.from_url(os.environ["REDIS_URL"])
+release = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])"
+try:
+    for line in sys.stdin:
+        request, ok = json.loads(line), True
+        if request["op"] == "acquire":
+            token = uuid.uuid4().hex
+        for attempt in range(6000):
+            try:
+                if request["op"] == "release":
+                    ok = client.eval(release, 1, request["key"], token) == 1
+                if request["op"] != "acquire" or client.set(request["key"], token, nx=True, px=request["ttl"]):
+                    break
+            except redis.RedisError:
+                pass
+            time.sleep(0.05)
+        print(json.dumps({"id": request["id"], "ok": ok}), flush=True)
+finally:
+    time.sleep(300)
+`;
+const local = ['--runtime', 'processes'];
+const program = ['--command', '/usr/bin/python3 lock.py', ...local];
+const freezingRun = ['run', 'redis-lock', '--scene', 'wrong-release', ...program];
+
+function procFile({ pid }: Running, name: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'latin1');
+  } catch {
+    return '';
+  }
+}
+
+const isFrozenProgram = (one: Running): boolean =>
+  one.command.endsWith('lock.py') && /\) T /.test(procFile(one, 'stat'));
+const isClient = ({ command }: Running): boolean => command.includes('--inspect-port');
+
+describe('cleanup after dlab ends abruptly', function () {
+  this.timeout(240_000);
+  let folder: string;
+  let started: Running[];
+
+  beforeEach(async () => {
+    started = [];
+    folder = await temporaryFolder('cleanup');
+    // Postgres runs as another user when the tests run as root.
+    await chmod(folder, 0o755);
+    await mkdir(join(folder, 'tmp'));
+    await writeFile(join(folder, 'lock.py'), stubbornLock);
+  });
+  afterEach(async () => {
+    for (const { pid } of remaining()) signal(pid, 'SIGKILL');
+    await releaseAll();
+  });
+
+  function remaining(): Running[] {
+    return [...stillRunning(started), ...processes().filter((one) => procFile(one, 'environ').includes(folder))];
+  }
+
+  function start(command: readonly string[]): ChildProcess {
+    // With a cache of its own, no other test removes these leftovers.
+    const env = { ...process.env, DISTRIBUTED_LAB_CACHE: join(folder, 'cache'), TMPDIR: join(folder, 'tmp') };
+    return spawn(command[0] ?? '', command.slice(1), { cwd: folder, env, stdio: ['ignore', 'pipe', 'ignore'] });
+  }
+
+  async function startUntil(command: readonly string[], isReady: (one: Running) => boolean): Promise<ChildProcess> {
+    const child = start(command);
+    let output = '';
+    child.stdout?.on('data', (chunk) => {
+      output += chunk;
+    });
+    assert.ok(child.pid);
+    const { pid } = child;
+    await untilNone('dlab is not ready', 180_000, () => {
+      assert.equal(child.exitCode, null, output);
+      started = treeOf(pid);
+      return started.some(isReady) ? [] : [output];
+    });
+    return child;
+  }
+
+  function killWatcher(): void {
+    for (const { pid, command } of started) if (command.startsWith('/bin/sh -c read')) signal(pid, 'SIGKILL');
+  }
+
+  async function assertNothingLeft(): Promise<void> {
+    await untilNone('processes are left', 40_000, remaining);
+    const folders = readdirSync(join(folder, 'tmp')).filter((name) => name.startsWith('distributed-lab-'));
+    assert.deepEqual(folders, []);
+  }
+
+  async function closeTerminal(args: readonly string[], isReady: (one: Running) => boolean): Promise<void> {
+    const terminal = await startUntil(['/usr/bin/python3', '-c', terminalScript, ...dlab, ...args], isReady);
+    // The command must clean up by itself.
+    killWatcher();
+    terminal.kill('SIGKILL');
+    await assertNothingLeft();
+  }
+
+  it('leaves nothing when the terminal closes during dlab break, while a program is frozen', () =>
+    closeTerminal(['break', 'redis-lock', '--seed', '1', '--seconds', '170', ...program], isFrozenProgram));
+
+  it('leaves nothing when the terminal closes during dlab up with a command', () =>
+    closeTerminal(['up', 'redis', ...local, '--', '/bin/sleep', '300'], ({ command }) => command === '/bin/sleep 300'));
+
+  itInProof('leaves nothing when the terminal closes during dlab run', () =>
+    closeTerminal(freezingRun, isFrozenProgram),
+  );
+
+  itInProof('leaves nothing when the terminal closes during dlab verify', () =>
+    closeTerminal(['verify', 'redis-lock', ...local], isClient),
+  );
+
+  itInProof('leaves nothing when the terminal closes during a search with ZooKeeper and Postgres', () =>
+    closeTerminal(['break', 'zk-session-pause', '--client', 'reference', ...local], isClient),
+  );
+
+  it('ends servers, programs and their children after SIGKILL, without another start', async () => {
+    (await startUntil([...dlab, ...freezingRun], isFrozenProgram)).kill('SIGKILL');
+    await assertNothingLeft();
+  });
+
+  it('ends them at the next start if the watcher was killed too', async () => {
+    const child = await startUntil([...dlab, ...freezingRun], isFrozenProgram);
+    killWatcher();
+    child.kill('SIGKILL');
+    await once(child, 'exit');
+    assert.ok(remaining().some(({ command }) => command.endsWith('lock.py')));
+    await once(start([...dlab, 'up', 'redis', ...local, '--', 'true']), 'exit');
+    await assertNothingLeft();
+  });
+});

@@ -168,6 +168,7 @@ const programs: BuildOptions = {
     'lab-process': 'src/lab-process/main.ts',
     'inspector-process': 'src/inspector-process/main.ts',
     dlab: 'src/cli/main.ts',
+    cleanup: 'src/runtimes/cleanup-main.ts',
     'client-watchdog': 'src/clients/watchdog.ts',
     'client-typescript': 'src/clients/typescript-hooks.ts',
   },

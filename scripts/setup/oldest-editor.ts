@@ -1,5 +1,5 @@
 /** The oldest VS Code that `engines.vscode` allows, as code-server on the Node version of that release. */
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/cache.ts';
 import { text } from '../../src/protocol/text.ts';
@@ -8,6 +8,9 @@ import { makeFolder, npm } from './npm-packages.ts';
 import { step } from './step.ts';
 
 export const oldestEditor = { codeServer: '4.104.0', node: '22.18.0' } as const;
+
+/** Newer versions of two addons, because the release's own have no prebuilt binaries on npm. */
+const prebuilt = { pty: '1.2.0-beta.15', argon2: '0.44.0' } as const;
 
 const folder = (): string => join(cacheFolder(), 'code-server', oldestEditor.codeServer);
 
@@ -26,9 +29,9 @@ export async function installOldestEditor(): Promise<void> {
         node,
         async (inner) => void (await npm(inner, ['install', `node@${oldestEditor.node}`], detail)),
       );
+      writeFileSync(join(place, 'package.json'), JSON.stringify({ overrides: { argon2: prebuilt.argon2 } }));
       const vscode = await installCodeServerIn(place, oldestEditor.codeServer, detail);
-      // The release's own version of the terminal addon has no prebuilt binaries.
-      await npm(vscode, ['install', '--ignore-scripts', '--omit=dev', 'node-pty@1.2.0-beta.15'], detail);
+      await npm(vscode, ['install', '--ignore-scripts', '--omit=dev', `node-pty@${prebuilt.pty}`], detail);
     }),
   );
 }

@@ -7,14 +7,16 @@
  * https://pay.weixin.qq.com/wiki/doc/api/wxpay/en/guide/pos/ReasonableQueryMechanism.shtml; Alipay's are 4, 10, 10 minutes,
  * then 1, 2, 6, 15 hours. What is to be told is written with the change, in one transaction, as in an outbox.
  *
- * What it promises: whoever can be reached in time is told at least once, also when the sender dies in between.
+ * Guarantees: a notice is retried on schedule until it is acknowledged or has used all its tries, even if the sender crashes.
  *
- * Under which conditions: a notice says what a thing has become and not by how much it has changed, with a version, so that one
- * that is lost, late or doubled harms nobody; and the receiver acknowledges it after it has been committed there.
+ * Requirements: a notice carries a version and the new state, not a difference, so that lost, late and duplicate notices are
+ * harmless. The receiver acknowledges only after its commit. PgBouncer's transaction mode is supported.
  *
- * Where it is not enough: not everybody is reached. `reconcile` is for those who were not.
+ * Limits: delivery is not guaranteed; receivers catch up with `reconcile`. A try is counted before it is made, so a crash or a
+ * broken database connection can use one up without sending anything.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
 
@@ -104,13 +106,14 @@ export async function sendDue(database: Database, delivery: Delivery): Promise<n
      RETURNING key, version::float8 AS version, body, tries`,
     [limit, intervals],
   );
-  await Promise.all(
+  const results = await Promise.allSettled(
     rows.map(async ({ key, version, body, tries }) => {
       const problem = await attempt(send, { key, version, body }, limit);
       if (problem === undefined) return acknowledged(database, key, version);
       return failed(database, key, version, problem, tries > intervals.length);
     }),
   );
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
   return untilNext(database, intervals.length);
 }
 
@@ -129,7 +132,7 @@ export async function sendUntil(
   const { limit = 5000 } = delivery;
   while (!signal.aborted) {
     const next = await untilAfter(signal, limit, sendDue(database, delivery)).catch((error: unknown) => {
-      if (!signal.aborted) failed(error);
+      if (!signal.aborted) report(failed, error);
       return undefined;
     });
     await pause(Math.min(next ?? look, look), undefined, { signal }).catch(() => {});
@@ -170,11 +173,13 @@ async function attempt(send: Delivery['send'], notice: Notice, limit: number): P
   const late = new Promise<never>((_, reject) => {
     signal.addEventListener('abort', () => reject(new Error(`no answer within ${limit} ms`)));
   });
+  // If `send` throws synchronously, nothing else handles this rejection, and it would end the process.
+  late.catch(() => {});
   try {
     const status = await Promise.race([send(notice, signal), late]);
     return status >= 200 && status < 300 ? undefined : `answered with ${status}`;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return errorText(error);
   }
 }
 
@@ -274,4 +279,17 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
     };
     work.finally(end).then(resolve, reject);
   });
+}
+
+/** Converts any thrown value to text that Postgres can store, which excludes NUL bytes. */
+function errorText(error: unknown): string {
+  const message = (error as { message?: unknown } | null)?.message ?? error;
+  return (typeof message === 'string' ? message : inspect(error)).replaceAll('\0', '\\0');
+}
+
+/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+function report(failed: (error: unknown) => void, error: unknown): void {
+  try {
+    failed(error);
+  } catch {}
 }

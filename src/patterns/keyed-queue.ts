@@ -7,16 +7,17 @@
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html; the hash, FNV-1a,
  * http://www.isthe.com/chongo/tech/comp/fnv/
  *
- * What it promises: each message has its effect once, in the order of its key's numbers, whichever worker does it, however
- * often it was sent and in whichever order it came. A worker that was paused, and whose partition has moved meanwhile, changes
- * nothing any more: the row that says who owns a partition is read in the transaction of each change.
+ * Guarantees: each message takes effect once, in the order of its key's numbers, despite duplicates, reordering and a connection
+ * that breaks during COMMIT. A transaction commits only if the partition's epoch and the key's number are unchanged, so a paused
+ * worker cannot write after a takeover. A handler may outlast the lease, up to `timeout`.
  *
- * Under which conditions: Redis keeps the streams up to `position`; whoever runs them may trim what is before that. To change
- * the number of partitions, drain them first: it moves keys. In a Redis Cluster the stream's name has braces, '{queue}', so
- * that all partitions are on one node: a worker reads them with one command.
+ * Requirements: Redis keeps every entry after `position`; earlier entries may be trimmed. Each queue has its own tables. Drain
+ * the queue before you change the number of partitions. On Redis Cluster, give the stream a hash tag ('{queue}'), because one
+ * command reads all partitions. PgBouncer's transaction mode is supported.
  *
- * Where it is not enough: there is no order between keys; and a key one of whose messages always fails, or was never sent,
- * stands still. The others of its partition go on, but its `position` stays, and a new worker reads again from there.
+ * Limits: there is no order between keys. A message that always fails, or was never sent, blocks its key. Other keys continue,
+ * but `position` stops advancing, and the next owner reads again from there. A handler that blocks the event loop for two
+ * leases looks like a frozen worker, and Postgres ends its transaction.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 
@@ -73,6 +74,8 @@ export interface WorkerOptions extends QueueOptions {
   readonly lease?: number;
   /** Pause before a message that failed is tried again, ms (default: 100). Those of its key wait. */
   readonly retry?: number;
+  /** A transaction that takes longer than this is rolled back and retried, ms (default: 300,000). */
+  readonly timeout?: number;
   /** Told of what fails; the worker goes on after it. */
   readonly failed?: (error: unknown) => void;
 }
@@ -88,27 +91,37 @@ CREATE TABLE queue_partition (
 );
 CREATE TABLE queue_key (key text PRIMARY KEY, number bigint NOT NULL);`;
 
-// What is ours by name was ours before we began anew.
+// A restarted worker reclaims its partitions by name. One that an open transaction has locked is returned without an epoch.
 const claim = `
-UPDATE queue_partition
-SET owner = $2, epoch = epoch + 1, until = clock_timestamp() + $3 * interval '1 ms'
-WHERE partition = ANY($1::int[]) AND (until < clock_timestamp() OR owner = $2)
-RETURNING partition, epoch, position`;
+WITH free AS (
+  SELECT partition FROM queue_partition
+  WHERE partition = ANY($1::int[]) AND (until < clock_timestamp() OR owner = $2) FOR UPDATE SKIP LOCKED
+), claimed AS (
+  UPDATE queue_partition SET owner = $2, epoch = epoch + 1, until = clock_timestamp() + $3 * interval '1 ms'
+  WHERE partition IN (SELECT partition FROM free) RETURNING partition, epoch, position
+)
+SELECT partition, claimed.epoch, claimed.position FROM queue_partition LEFT JOIN claimed USING (partition)
+WHERE partition = ANY($1::int[]) AND (claimed.epoch IS NOT NULL OR until < clock_timestamp() OR owner = $2)`;
 
 const keep = `
 UPDATE queue_partition SET position = $3, until = clock_timestamp() + $4 * interval '1 ms'
 WHERE partition = $1 AND epoch = $2`;
 
-// The limit: a worker that freezes in its transaction keeps its locks, and so keeps its successor out.
+// The timeout releases the locks of a frozen worker. With $4, the partition's lock prevents claims but allows renewals.
 const begin = `
 SELECT set_config('idle_in_transaction_session_timeout', $2, true),
-  (SELECT number FROM queue_key WHERE key = $1) AS number`;
+  (SELECT number FROM queue_key WHERE key = $1) AS number,
+  (SELECT epoch FROM queue_partition WHERE partition = $3) AS epoch,
+  (SELECT true FROM queue_partition WHERE partition = $3 AND $4 FOR KEY SHARE) AS pinned`;
 
-// The lock on the partition's row makes a claim wait until this is committed.
+// The partition's lock prevents a claim until COMMIT. The number may have changed even under the same epoch: an earlier
+// transaction whose connection broke can still be committing.
 const note = `
-INSERT INTO queue_key (key, number)
-SELECT $1, $2 FROM (SELECT FROM queue_partition WHERE partition = $3 AND epoch = $4 FOR SHARE) AS mine
-ON CONFLICT (key) DO UPDATE SET number = EXCLUDED.number`;
+WITH mine AS (SELECT FROM queue_partition WHERE partition = $3 AND epoch = $4 FOR SHARE), advanced AS (
+  INSERT INTO queue_key (key, number) SELECT $1, $2 FROM mine
+  ON CONFLICT (key) DO UPDATE SET number = EXCLUDED.number WHERE queue_key.number = $5 RETURNING key
+)
+SELECT EXISTS (SELECT FROM mine) AS owned, EXISTS (SELECT FROM advanced) AS advanced`;
 
 /** Which partition a key belongs to: the same in every process, every language and every year. */
 export function partitionOf(key: string, partitions: number): number {
@@ -122,6 +135,7 @@ export function partitionOf(key: string, partitions: number): number {
  * @throws the error of Redis; whether it was sent is unknown then
  */
 export async function send(streams: Streams, message: Message, { stream, partitions }: QueueOptions): Promise<void> {
+  refuseNodeRedis(streams);
   const { key, number, payload } = message;
   const fields = ['key', key, 'number', String(number), 'payload', payload];
   await streams.xadd(`${stream}:${partitionOf(key, partitions)}`, '*', ...fields);
@@ -144,6 +158,12 @@ interface Entry {
 
 /** So many messages of a key that stands still are kept in hand; the others are read again when their turn comes. */
 const most = 100;
+/** A worker takes on no more work while this many transactions are running or waiting for a connection. */
+const maxRunning = 100;
+/** How often a worker checks on running transactions and locked partitions, ms. */
+const pollInterval = 50;
+/** How long running transactions may continue after an abort, ms. */
+const gracePeriod = 1000;
 
 /** What is in hand of one key, by number. */
 interface Lane {
@@ -151,8 +171,11 @@ interface Lane {
   entries: Entry[];
   /** When it is tried next, on the clock of `performance.now()`, ms. One that waits for an earlier message: when that comes. */
   due: number;
-  /** After this id in the stream there are some that had no place in hand. */
-  missed?: string;
+  running: boolean;
+  /** Drops to 1 after a failure and doubles after a commit, so that a failing message cannot hold back its predecessors. */
+  batchSize: number;
+  /** Entries that did not fit in memory: the stream ID to read again from, and their lowest number. */
+  missed?: { readonly after: string; readonly number: number } | undefined;
 }
 
 /** A partition that is ours, as far as we know. */
@@ -161,8 +184,7 @@ interface Owned {
   readonly epoch: string;
   /** Id of the last entry that was read. */
   cursor: string;
-  /** Up to here all is done; and what of that the database knows. */
-  position: string;
+  /** The position in the database. All entries up to it are done. */
   saved: string;
   /** When it is to be renewed, on the clock of `performance.now()`, ms. */
   renew: number;
@@ -177,33 +199,47 @@ export class KeyedQueueWorker {
   readonly #handle: Handle;
   readonly #options: Required<WorkerOptions>;
   readonly #owned = new Map<number, Owned>();
+  /** Running transactions, each with the controller that cancels it. */
+  readonly #running = new Map<Promise<void>, AbortController>();
+  /**
+   * Set once a partition was lost during a transaction. Renewals may be waiting for a connection that a handler occupies, so
+   * later transactions lock their partition from the start. Otherwise two workers could interrupt each other forever.
+   */
+  #pinsPartitions = false;
+  #completed = 0;
   #claimDue = 0;
   /** From when on partitions that are not at home here, and free, are taken: their worker may be about to start. */
   #standIn = Number.POSITIVE_INFINITY;
 
   constructor(streams: Streams, database: Database, handle: Handle, options: WorkerOptions) {
+    refuseNodeRedis(streams);
     this.#streams = streams;
     this.#database = database;
     this.#handle = handle;
     const home = Array.from({ length: options.partitions }, (_, i) => i);
-    this.#options = { home, lease: 10_000, retry: 100, failed: () => {}, ...options };
+    this.#options = { home, lease: 10_000, retry: 100, timeout: 300_000, failed: () => {}, ...options };
   }
 
-  /** Works until the signal says so; errors are told and outlived. */
+  /**
+   * Processes messages until the signal aborts, and reports errors to `failed`. After the abort no handler starts, and running
+   * transactions get one second to finish before they are rolled back.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const { lease, failed } = this.#options;
     let open = false;
     while (!signal.aborted) {
       try {
-        if (!open) await this.open();
+        if (!open) await unlessAborted(signal, this.open());
         open = true;
-        await this.turn(lease / 2, signal);
+        await this.#startWork(lease / 2, signal);
+        await this.#checkpoint(signal);
       } catch (error) {
-        if (signal.aborted) return;
-        failed(error);
+        if (signal.aborted) break;
+        report(failed, error);
         await pause(100 + Math.random() * 100, undefined, { signal }).catch(() => {});
       }
     }
+    await this.#stop(signal.reason);
   }
 
   /** Makes the rows of the partitions where there are none. */
@@ -223,16 +259,51 @@ export class KeyedQueueWorker {
 
   /**
    * Takes partitions that are free, receives what there is or comes within `wait` ms, and does it.
-   * @param signal ends the wait for messages
+   * @param signal stops the turn as it stops {@link run}
    * @returns how many messages are done with
    * @throws the error of either server, the signal's reason
    */
   async turn(wait: number, signal?: AbortSignal): Promise<number> {
-    await this.#claim();
+    const before = this.#completed;
+    try {
+      await this.#startWork(wait, signal);
+      do await this.#checkpoint(signal);
+      while (this.#running.size > 0 || [...this.#owned.values()].some((owned) => doneUpTo(owned) !== owned.saved));
+    } catch (error) {
+      await this.#stop(error);
+      throw error;
+    }
+    return this.#completed - before;
+  }
+
+  /** Claims partitions, reads messages, and starts a transaction for each key that is due. */
+  async #startWork(wait: number, signal: AbortSignal | undefined): Promise<void> {
+    signal?.throwIfAborted();
+    if (this.#running.size >= maxRunning) return;
+    await unlessAborted(signal, this.#claim());
     const ms = Math.max(1, Math.ceil(Math.min(wait, this.#nextDue() - performance.now())));
     await unlessAborted(signal, this.#receive(ms, signal));
-    const done = await Promise.all([...this.#owned.values()].map((owned) => this.#work(owned)));
-    return done.reduce((sum, count) => sum + count, 0);
+    const now = performance.now();
+    for (const owned of this.#owned.values()) {
+      for (const lane of owned.lanes.values()) {
+        if (lane.running || lane.due > now) continue;
+        const cancel = new AbortController();
+        const task = this.#process(owned, lane, cancel, signal).finally(() => this.#running.delete(task));
+        this.#running.set(task, cancel);
+      }
+    }
+  }
+
+  /** Waits briefly for running transactions, then saves positions and renews leases. Slow transactions keep running. */
+  async #checkpoint(signal: AbortSignal | undefined): Promise<void> {
+    await waitAtMost(Math.min(pollInterval, this.#options.lease / 8), this.#running.keys());
+    signal?.throwIfAborted();
+    await unlessAborted(signal, Promise.all([...this.#owned.values()].map((owned) => this.#keep(owned))));
+  }
+
+  async #stop(reason: unknown): Promise<void> {
+    await waitAtMost(gracePeriod, this.#running.keys());
+    for (const cancel of this.#running.values()) cancel.abort(reason);
   }
 
   async #claim(): Promise<void> {
@@ -244,14 +315,18 @@ export class KeyedQueueWorker {
     const asked = [free, name, lease];
     const claimed =
       free.length > 0 &&
-      (await this.#database.query<{ partition: number; epoch: string; position: string }>(claim, asked));
+      (await this.#database.query<{ partition: number; epoch: string | null; position: string }>(claim, asked));
     this.#claimDue = now + lease / 4;
     for (const { partition, epoch, position } of claimed ? claimed.rows : []) {
-      const at = { cursor: position, position, saved: position };
+      if (epoch === null) {
+        this.#claimDue = Math.min(this.#claimDue, now + pollInterval);
+        continue;
+      }
       this.#owned.set(partition, {
         partition,
         epoch,
-        ...at,
+        cursor: position,
+        saved: position,
         renew: now + lease / 2,
         entries: new Map(),
         lanes: new Map(),
@@ -261,76 +336,97 @@ export class KeyedQueueWorker {
 
   /** When there is something to do, whatever comes. */
   #nextDue(): number {
-    const owned = [...this.#owned.values()];
-    const lanes = owned.flatMap((one) => [...one.lanes.values()]);
-    return Math.min(this.#claimDue, ...owned.map(({ renew }) => renew), ...lanes.map(({ due }) => due));
+    if (this.#running.size > 0) return 0;
+    let next = this.#claimDue;
+    for (const owned of this.#owned.values()) {
+      next = Math.min(next, doneUpTo(owned) === owned.saved ? owned.renew : 0);
+      for (const { due } of owned.lanes.values()) next = Math.min(next, due);
+    }
+    return next;
   }
 
   async #receive(ms: number, signal: AbortSignal | undefined): Promise<void> {
     const owned = [...this.#owned.values()];
-    if (owned.length === 0) return void (await pause(ms));
+    if (owned.length === 0) return pause(ms, undefined, { signal });
     const names = owned.map(({ partition }) => `${this.#options.stream}:${partition}`);
     const cursors = owned.map(({ cursor }) => cursor);
     const answer = await this.#streams.xread('COUNT', 100, 'BLOCK', ms, 'STREAMS', ...names, ...cursors);
     // Nobody waits for it any more: it is read again.
     if (signal?.aborted) return;
     for (const [name, entries] of (answer as [string, RawEntry[]][] | null) ?? []) {
-      const of = owned[names.indexOf(name)] as Owned;
+      // The reply includes the client's key prefix, if it has one.
+      const index = names.findIndex((asked) => name.endsWith(asked));
+      const of = owned[index] as Owned;
+      // A transaction that ended during the read has rewound the cursor.
+      if (of.cursor !== cursors[index]) continue;
       for (const [id, fields] of entries) {
         const message = messageOf(fields);
         if (message) line(of, { id, after: of.cursor, message });
-        else this.#options.failed(new Error(`Entry ${id} is no message.`));
+        else report(this.#options.failed, new Error(`Skipped stream entry ${id}: it lacks a key, number or payload.`));
         of.cursor = id;
       }
     }
   }
 
-  /** Does what is due of a partition, its keys side by side. @returns how many messages are done with */
-  async #work(owned: Owned): Promise<number> {
-    const now = performance.now();
-    const due = [...owned.lanes.values()].filter((lane) => lane.due <= now);
-    const before = owned.entries.size;
-    await Promise.all(due.map((lane) => this.#goThrough(owned, lane)));
-    owned.position = doneUpTo(owned);
-    if (owned.position !== owned.saved || now >= owned.renew) await this.#keep(owned);
-    return before - owned.entries.size;
-  }
-
-  /** Does the messages of one key, as far as they follow one another, in one transaction. */
-  async #goThrough(owned: Owned, lane: Lane): Promise<void> {
-    const { lease, retry, failed } = this.#options;
+  /** Runs one transaction for a key, and schedules the next one. It never rejects. */
+  async #process(owned: Owned, lane: Lane, cancel: AbortController, stop: AbortSignal | undefined): Promise<void> {
+    const { lease, retry, timeout, failed } = this.#options;
+    const expire = (): void =>
+      cancel.abort(new Error(`The transaction for key '${lane.key}' exceeded the timeout of ${timeout} ms.`));
+    const timer = setTimeout(expire, Math.min(timeout, 2 ** 31 - 1)).unref();
+    lane.running = true;
     try {
-      const last = await this.#database.transaction(async (session) => {
-        const { rows } = await session.query<{ number: string | null }>(begin, [lane.key, String(2 * lease)]);
-        const known = Number(rows[0]?.number ?? 0);
-        let number = known;
-        for (const { message } of lane.entries) {
-          if (message.number !== number + 1) continue;
-          await this.#handle(session, message);
-          number += 1;
-        }
-        if (number === known) return known;
-        const { rowCount } = await session.query(note, [lane.key, number, owned.partition, owned.epoch]);
-        if (rowCount === 0) throw new Moved(owned.partition);
-        return number;
-      });
-      for (const { id, message } of lane.entries) if (message.number <= last) owned.entries.delete(id);
-      lane.entries = lane.entries.filter(({ id }) => owned.entries.has(id));
-      lane.due = Number.POSITIVE_INFINITY;
-      if (lane.entries.length > 0) return;
-      owned.lanes.delete(lane.key);
-      if (lane.missed) owned.cursor = earliest([owned.cursor, lane.missed]);
+      const committing = this.#database.transaction((session) =>
+        withKeepalive(session, lease / 2, cancel.signal, (kept) => this.#apply(kept, owned, lane, stop)),
+      );
+      const last = await unlessAborted(cancel.signal, committing);
+      lane.batchSize = Math.min(most, 2 * lane.batchSize);
+      this.#completed += advance(owned, lane, last);
     } catch (error) {
       lane.due = performance.now() + retry;
+      lane.batchSize = 1;
       if (error instanceof Moved) this.#lose(owned);
-      failed(error);
+      if (!stop?.aborted) report(failed, error);
+    } finally {
+      clearTimeout(timer);
+      lane.running = false;
     }
   }
 
-  /** Says how far it has come, and that it is there. */
-  async #keep(owned: Owned): Promise<void> {
-    const { partition, epoch, position } = owned;
+  /** Applies consecutive messages for up to a quarter of the lease. @returns the key's number after the transaction */
+  async #apply(session: Session, owned: Owned, lane: Lane, stop?: AbortSignal): Promise<number> {
     const { lease } = this.#options;
+    const { partition, epoch } = owned;
+    const values = [lane.key, String(2 * lease), partition, this.#pinsPartitions];
+    const { rows } = await session.query<{ number: string | null; epoch: string }>(begin, values);
+    if (rows[0]?.epoch !== epoch) throw new Moved(partition);
+    const known = Number(rows[0]?.number ?? 0);
+    const deadline = performance.now() + lease / 4;
+    let number = known;
+    for (const { message } of [...lane.entries]) {
+      if (stop?.aborted) break;
+      if (message.number !== number + 1) continue;
+      await this.#handle(session, message);
+      number += 1;
+      if (number - known >= lane.batchSize || performance.now() >= deadline) break;
+    }
+    if (number === known) return known;
+    const progress = [lane.key, number, partition, epoch, known];
+    const [result] = (await session.query<{ owned: boolean; advanced: boolean }>(note, progress)).rows;
+    if (!result?.owned) {
+      this.#pinsPartitions = true;
+      throw new Moved(partition);
+    }
+    if (!result.advanced) throw new Error(`Another transaction has already applied messages of key '${lane.key}'.`);
+    return number;
+  }
+
+  /** Saves the position and renews the lease, if either is due. */
+  async #keep(owned: Owned): Promise<void> {
+    const { partition, epoch } = owned;
+    const { lease } = this.#options;
+    const position = doneUpTo(owned);
+    if (position === owned.saved && performance.now() < owned.renew) return;
     owned.renew = performance.now() + lease / 2;
     const { rowCount } = await this.#database.query(keep, [partition, epoch, position, lease]);
     if (rowCount === 0) this.#lose(owned);
@@ -348,7 +444,7 @@ function line(owned: Owned, entry: Entry): void {
   const { key, number } = entry.message;
   if (owned.entries.has(entry.id)) return;
   owned.entries.set(entry.id, entry);
-  const lane = owned.lanes.get(key) ?? { key, entries: [], due: 0 };
+  const lane = owned.lanes.get(key) ?? { key, entries: [], due: 0, running: false, batchSize: most };
   owned.lanes.set(key, lane);
   const after = lane.entries.findIndex(({ message }) => message.number > number);
   lane.entries.splice(after === -1 ? lane.entries.length : after, 0, entry);
@@ -358,13 +454,31 @@ function line(owned: Owned, entry: Entry): void {
   // The last of its numbers: whatever the key waits for is before that.
   const last = lane.entries.pop() as Entry;
   owned.entries.delete(last.id);
-  lane.missed = earliest([lane.missed ?? last.after, last.after]);
+  lane.missed = {
+    after: earliest([lane.missed?.after ?? last.after, last.after]),
+    number: Math.min(lane.missed?.number ?? last.message.number, last.message.number),
+  };
+}
+
+/** Removes a key's entries up to the committed number `last`. @returns how many it removed */
+function advance(owned: Owned, lane: Lane, last: number): number {
+  const done = lane.entries.filter(({ message }) => message.number <= last);
+  for (const { id } of done) owned.entries.delete(id);
+  lane.entries = lane.entries.slice(done.length);
+  const next = lane.entries[0]?.message.number;
+  lane.due = next === last + 1 ? 0 : Number.POSITIVE_INFINITY;
+  if (lane.missed && (next === undefined || lane.missed.number <= last + 1)) {
+    owned.cursor = earliest([owned.cursor, lane.missed.after]);
+    lane.missed = undefined;
+  }
+  if (next === undefined) owned.lanes.delete(lane.key);
+  return done.length;
 }
 
 /** Up to which id all is done: what was read, but for what is in hand or had no place there. */
 function doneUpTo({ cursor, entries, lanes }: Owned): string {
   const open = Array.from(entries.values(), ({ after }) => after);
-  for (const { missed } of lanes.values()) if (missed) open.push(missed);
+  for (const { missed } of lanes.values()) if (missed) open.push(missed.after);
   return earliest([cursor, ...open]);
 }
 
@@ -381,9 +495,46 @@ type RawEntry = readonly [id: string, fields: readonly string[]];
 
 /** undefined: `send` has not made it. */
 function messageOf(list: readonly string[]): Message | undefined {
-  const [key, number, payload] = ['key', 'number', 'payload'].map((name) => list[list.indexOf(name) + 1]);
+  const field = (name: string): string | undefined => list.find((_, i) => i % 2 === 1 && list[i - 1] === name);
+  const [key, number, payload] = ['key', 'number', 'payload'].map(field);
   if (key === undefined || payload === undefined || !Number.isSafeInteger(Number(number))) return undefined;
   return { key, number: Number(number), payload };
+}
+
+/**
+ * Runs `work` and pings its session every `ms` while it is idle, so that the idle timeout ends only a frozen worker's
+ * transaction. Once the signal aborts, this rejects and the session refuses further queries.
+ */
+async function withKeepalive<T>(
+  session: Session,
+  ms: number,
+  signal: AbortSignal,
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  let active = 0;
+  let ping: Promise<unknown> | undefined;
+  const timer = setInterval(async () => {
+    if (active > 0 || ping) return;
+    ping = session.query('SELECT 1').catch(() => {});
+    await ping;
+    ping = undefined;
+  }, ms).unref();
+  const query: Session['query'] = async (statement, values) => {
+    active += 1;
+    try {
+      if (ping) await ping;
+      signal.throwIfAborted();
+      return await session.query(statement, values);
+    } finally {
+      active -= 1;
+    }
+  };
+  try {
+    return await unlessAborted(signal, work({ ...session, query }));
+  } finally {
+    clearInterval(timer);
+    await ping;
+  }
 }
 
 /** Resolves as `work` does, unless the signal comes before that. @throws its reason */
@@ -395,4 +546,24 @@ function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Pr
     else signal.addEventListener('abort', giveUp);
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', giveUp));
   });
+}
+
+/** Waits until all tasks have settled, but no longer than `ms`. */
+function waitAtMost(ms: number, tasks: Iterable<Promise<unknown>>): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, ms);
+    void Promise.allSettled(tasks).then(() => resolve(clearTimeout(timer)));
+  });
+}
+
+/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+function report(failed: (error: unknown) => void, error: unknown): void {
+  try {
+    failed(error);
+  } catch {}
+}
+
+/** node-redis has methods with similar names, but different arguments and replies. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -8,15 +8,15 @@
  * https://queue.acm.org/detail.cfm?id=1394128; Chris Richardson, "Transactional outbox",
  * https://microservices.io/patterns/data/transactional-outbox.html
  *
- * What it promises: a message whose transaction committed is published at least once, one whose transaction was rolled back
- * never, and the first appearances of a key's messages are in the order of its commits.
+ * Guarantees: a message is published at least once if its transaction committed, and never otherwise. The messages of a key
+ * first appear in the order of their commits. The relay's lock and settings last for one transaction, so it can share a pool
+ * and run behind PgBouncer in transaction mode.
  *
- * Under which conditions: Redis keeps what it has acknowledged; one that loses its data loses what was marked as sent. Rows
- * that were sent may be deleted at any time; the stream is for whoever runs it to trim.
+ * Requirements: Redis keeps what it has acknowledged; otherwise messages marked as sent are lost. `listen` needs a direct
+ * connection to Postgres. Sent rows may be deleted at any time. The relay does not trim the stream.
  *
- * Where it is not enough: a message may appear more than once. A relay that ends between publishing and marking, or that goes
- * on after it has lost its claim, publishes again, as does a connection whose answer was lost, and only the receiver can tell:
- * each message has a number within its key for that.
+ * Limits: a message may appear more than once, for example after a crash between publishing and marking, a lost claim or a lost
+ * reply. The receiver detects duplicates by key and number.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 
@@ -57,7 +57,7 @@ export interface RelayOptions {
   readonly batch?: number;
   /** Longest time between two looks at the table, ms (default: 5000): what an idle relay asks, and what a NOTIFY saves. */
   readonly look?: number;
-  /** After so much silence of a relay Postgres ends its session, and with it its claim, ms (default: 3 looks, at least 1000). */
+  /** Postgres ends a publishing transaction that is idle this long, releasing its claim, ms (default: 3 looks, at least 1000). */
   readonly silence?: number;
   /** Wakes the relay when messages are announced; without it, messages wait for the next look. */
   readonly listen?: Listen;
@@ -95,6 +95,14 @@ const channel = 'outbox';
 
 /** The advisory lock of whoever publishes: 'dlob' in ASCII. */
 const claimLock = 0x646c6f62;
+
+// A mark that a server crash undoes only causes a duplicate, so COMMIT need not wait for the disk.
+const claimStatement = `
+SELECT pg_try_advisory_xact_lock($2) AS claimed,
+  set_config('idle_in_transaction_session_timeout', $1, true), set_config('synchronous_commit', 'off', true)`;
+
+/** Keeps transactions short during a backlog, and limits how many marks a crash can undo. */
+const batchesPerTransaction = 10;
 
 // The number comes first, and the id after it.
 const enqueueStatement = `
@@ -142,27 +150,42 @@ export function announcer(database: Session, most = 25): () => void {
  * @returns how many it published
  * @throws the error of either server; what was published and not marked is then published again
  */
-export async function publishUnsent(
+export async function publishUnsent(session: Session, streams: Streams, options: PublishOptions): Promise<number> {
+  refuseNodeRedis(streams);
+  let published = 0;
+  await publishBatches(session, streams, options, Number.POSITIVE_INFINITY, (rows) => {
+    published += rows.length;
+  });
+  return published;
+}
+
+type PublishOptions = Pick<RelayOptions, 'stream' | 'batch'> & { readonly signal?: AbortSignal };
+
+/** Publishes and marks up to `limit` batches. @returns whether more rows may be waiting */
+async function publishBatches(
   session: Session,
   streams: Streams,
-  { stream, batch = 1000, signal }: Pick<RelayOptions, 'stream' | 'batch'> & { readonly signal?: AbortSignal },
-): Promise<number> {
-  let published = 0;
+  { stream, batch = 1000, signal }: PublishOptions,
+  limit: number,
+  onPublished: (rows: readonly Row[]) => void,
+): Promise<boolean> {
+  let batches = 0;
   let before: readonly Row[] = [];
   let rows = await readUnsent(session, batch, []);
   while (rows.length > 0) {
-    const last = rows.length < batch || signal?.aborted;
+    batches += 1;
+    const last = rows.length < batch || batches === limit || signal?.aborted;
     // While Redis has a batch, Postgres marks the one before and reads the next. To mark first would be to lose it with us.
     const around = mark(session, before).then(() => (last ? [] : readUnsent(session, batch, rows)));
     const [sent, next] = await Promise.allSettled([publish(streams, stream, rows), around]);
     if (sent.status === 'rejected') throw sent.reason;
+    onPublished(rows);
     if (next.status === 'rejected') throw next.reason;
-    published += rows.length;
     before = rows;
     rows = next.value;
   }
   await mark(session, before);
-  return published;
+  return batches === limit;
 }
 
 /** A row of the outbox. Postgres's bigint comes as a string. */
@@ -208,58 +231,78 @@ async function mark(session: Session, rows: readonly Row[]): Promise<void> {
   await session.query('UPDATE outbox SET sent_at = now() WHERE id = ANY($1::bigint[])', [rows.map(({ id }) => id)]);
 }
 
+/** Marks rows that were read on an earlier connection. It compares whole rows, because IDs can be reused after a failover. */
+async function markAgain(session: Session, rows: readonly Row[]): Promise<void> {
+  await session.query(
+    `UPDATE outbox SET sent_at = now() WHERE sent_at IS NULL AND (id, key, number, payload) IN (
+       SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[]))`,
+    (['id', 'key', 'number', 'payload'] as const).map((column) => rows.map((row) => row[column])),
+  );
+}
+
 /**
- * Publishes until the signal says so; errors are told and outlived. Of several relays one publishes, the one whose session
- * has the claim, and the others stand by. A relay that freezes loses its session to its own silence. When it thaws it may
- * publish what it had in hand once more, but nothing that its successor has not published in order before. A server that is
- * silent when the signal comes is given one second more.
+ * Publishes until the signal aborts, and reports errors to `failed`. Only the relay that holds the claim publishes. A frozen relay
+ * loses it after `silence` ms, and may publish duplicates when it resumes. After the abort, pending work gets one more second.
  */
 export async function relay(database: Database, streams: Streams, options: RelayOptions): Promise<void> {
+  refuseNodeRedis(streams);
   const { look = 5000, listen, failed = () => {}, signal } = options;
   const bell = new Bell(signal);
-  const stop = await listen?.(channel, () => bell.ring()).catch((error: unknown) => void failed(error));
+  const subscribe = async (): Promise<(() => void) | undefined> => listen?.(channel, () => bell.ring());
+  const listening = subscribe().catch((error: unknown) => void report(failed, error));
+  await untilAfter(signal, 1000, listening).catch(() => {});
+  const unmarked: (readonly Row[])[] = [];
+  let expectsRows = false;
+  const publishOnce = async (session: Session): Promise<Pass> => {
+    // Without this, a batch that takes longer than `silence` would be published forever.
+    for (const rows of unmarked) await markAgain(session, rows);
+    unmarked.length = 0;
+    if (!expectsRows && (await readUnsent(session, 1, [])).length === 0) return 'drained';
+    return publishWithClaim(session, streams, options, unmarked);
+  };
   while (!signal.aborted) {
     try {
-      const publishing = database.session((session) => publishInTurn(session, streams, bell, options));
-      await untilAfter(signal, 1000, publishing);
+      const pass = await untilAfter(signal, 1000, database.session(publishOnce));
+      if (pass === 'standby') await pause(Math.min(look, 250), undefined, { signal });
+      expectsRows = pass === 'drained' && !signal.aborted ? await bell.rings(look) : pass === 'more';
     } catch (error) {
       if (signal.aborted) break;
-      failed(error);
+      report(failed, error);
       await pause(Math.min(look, 100 + Math.random() * 100), undefined, { signal }).catch(() => {});
     }
   }
-  stop?.();
+  // A subscription that is still being set up ends as soon as it exists.
+  listening.then((stop) => stop?.()).catch((error: unknown) => report(failed, error));
 }
 
-/** Waits for the claim, and publishes as long as the session has it. */
-async function publishInTurn(session: Session, streams: Streams, bell: Bell, options: RelayOptions): Promise<void> {
-  const { look = 5000, silence = Math.max(1000, 3 * look), signal } = options;
-  await session.query("SELECT set_config('idle_session_timeout', $1, false)", [String(silence)]);
-  // A mark that a crash of the server takes back costs a message sent twice, and not a wait for the disk each time.
-  await session.query('SET synchronous_commit = off');
+/** The result of one pass over the outbox. 'standby': another relay holds the claim. */
+type Pass = 'drained' | 'more' | 'standby';
+
+/** Publishes in one transaction. @param unmarked receives the published batches until their marks are committed */
+async function publishWithClaim(
+  session: Session,
+  streams: Streams,
+  options: RelayOptions,
+  unmarked: (readonly Row[])[],
+): Promise<Pass> {
+  const { look = 5000, silence = Math.max(1000, 3 * look) } = options;
   try {
-    while (!signal.aborted && !(await claimed(session))) {
-      // A message that nobody publishes wakes who stands by as well; under load it does not ask each time.
-      await pause(Math.min(look, 250), undefined, { signal }).catch(() => {});
-      await bell.rings(look);
+    await session.query('BEGIN');
+    const { rows } = await session.query<{ claimed: boolean }>(claimStatement, [String(silence), claimLock]);
+    let pass: Pass = 'standby';
+    if (rows[0]?.claimed === true) {
+      const more = await publishBatches(session, streams, options, batchesPerTransaction, (sent) =>
+        unmarked.push(sent),
+      );
+      pass = more ? 'more' : 'drained';
     }
-    while (!signal.aborted) {
-      await publishUnsent(session, streams, options);
-      await bell.rings(look);
-    }
-  } finally {
-    // A session that broke has given all of it back already.
-    await session.query('SELECT pg_advisory_unlock_all()').catch(() => {});
-    for (const setting of ['idle_session_timeout', 'synchronous_commit']) {
-      await session.query(`RESET ${setting}`).catch(() => {});
-    }
+    await session.query('COMMIT');
+    unmarked.length = 0;
+    return pass;
+  } catch (error) {
+    await session.query('ROLLBACK').catch(() => {});
+    throw error;
   }
-}
-
-/** Whether the session has the claim from now on: until it gives it back, or ends. */
-async function claimed(session: Session): Promise<boolean> {
-  const { rows } = await session.query<{ claimed: boolean }>('SELECT pg_try_advisory_lock($1) AS claimed', [claimLock]);
-  return rows[0]?.claimed === true;
 }
 
 /** Remembers that it rang while nobody listened: what commits between a look and the wait after it is not left lying. */
@@ -276,8 +319,8 @@ class Bell {
     this.#heard?.();
   }
 
-  /** Resolves when it rings, or has rung since it was last heard; after `ms` at the latest. */
-  async rings(ms: number): Promise<void> {
+  /** Resolves when it rings, or has rung since it was last heard; after `ms` at the latest. @returns whether it rang */
+  async rings(ms: number): Promise<boolean> {
     if (!this.#rung) {
       const { promise, resolve } = Promise.withResolvers<void>();
       const limit = setTimeout(resolve, ms);
@@ -285,7 +328,9 @@ class Bell {
       await promise;
       clearTimeout(limit);
     }
+    const rung = this.#rung;
     this.#rung = false;
+    return rung;
   }
 }
 
@@ -305,4 +350,16 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
     };
     work.finally(end).then(resolve, reject);
   });
+}
+
+/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+function report(failed: (error: unknown) => void, error: unknown): void {
+  try {
+    failed(error);
+  } catch {}
+}
+
+/** node-redis has methods with similar names, but different arguments and replies. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

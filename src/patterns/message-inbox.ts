@@ -8,17 +8,19 @@
  * https://microservices.io/patterns/communication-style/idempotent-consumer.html; consumer groups,
  * https://redis.io/docs/latest/develop/data-types/streams/
  *
- * What it promises: each message has its effect exactly once, and those of a key in the order of their numbers, however
- * often, in whichever order and by however many consumers they are taken, since the row of a number can be written only after
- * that of the number before. A message that fails is tried five times and then parked: the later ones of its key
- * wait behind it, all others go on. A try counts once its handler has begun, and not when the connection was at fault.
+ * Guarantees: each message takes effect exactly once, in the order of its key's numbers, despite duplicates, reordering and
+ * concurrent consumers: a number's row can be written only after the previous number's. A message whose handler fails five times
+ * is parked, together with the later messages of its key. Other keys continue. Any thrown value counts as a failure, except for
+ * a broken connection and the codes in `transientCodes`, which are retried without limit.
  *
- * Under which conditions: the newest row of each key stays, and each key is numbered without gaps by one sender
- * (`local-message-table.ts`).
+ * Requirements: the newest row of each key is kept, and one sender numbers each key without gaps (`local-message-table.ts`).
+ * Set `idle_in_transaction_session_timeout` above the slowest handler's duration, or a frozen consumer blocks its keys.
+ * PgBouncer's transaction mode is supported.
  *
- * Where it is not enough: what a handler does elsewhere, as a mail, is not undone with its transaction. And a message that was
- * never delivered is waited for: the ones after it stay pending in the stream, where they can be seen.
+ * Limits: a rollback does not undo what a handler does elsewhere, such as sending mail. Messages behind a missing number stay
+ * pending in the stream. So does a failing message with a NUL byte in its key or payload, which Postgres cannot store.
  */
+import { inspect } from 'node:util';
 
 /** One session at a Postgres: one query at a time. */
 export interface Session {
@@ -102,44 +104,63 @@ SELECT $1, $2, $3, 0, 'waits behind number ' || number, true FROM (
 ) AS first
 ON CONFLICT (key, number) DO UPDATE SET parked = true`;
 
-const unpark = 'DELETE FROM inbox_trouble WHERE key = $1 AND number = $2 AND parked';
+const forgetTries = 'DELETE FROM inbox_trouble WHERE key = $1 AND number = $2';
+const unpark = `${forgetTries} AND parked`;
 
 // A message that comes from a consumer which has ended may be what ended it: its try is counted before it is made.
 const countTry = `
 INSERT INTO inbox_trouble AS t (key, number, payload, tries, error, parked)
 SELECT $1, $2, $3, 2, 'its consumer ended', false
 WHERE inbox_turn($1, $2) AND NOT EXISTS (SELECT FROM inbox WHERE key = $1 AND number = $2)
-ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + 1, parked = t.tries >= $4
-RETURNING parked`;
+ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + 1
+RETURNING tries`;
 
 // $5: 1 for a try that was not counted yet.
 const noteFailure = `
 INSERT INTO inbox_trouble AS t (key, number, payload, tries, error, parked)
-SELECT $1, $2, $3, 1, $4, $6 <= 1
+SELECT $1, $2, $3, 1, $4, false
 WHERE NOT EXISTS (SELECT FROM inbox WHERE key = $1 AND number = $2)
-ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + $5, error = $4, parked = t.tries + $5 >= $6
-RETURNING parked`;
+ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + $5, error = $4
+RETURNING tries`;
 
-/** Not a message's fault: connection, resources, operator, deadlock (classes of SQLSTATE, and Node's own codes). */
-const passing = /^(08|40|53|57|E[A-Z])/;
+// Follows `receive`, whose row served only as a lock.
+const park = `
+WITH unlocked AS (DELETE FROM inbox WHERE key = $1 AND number = $2)
+UPDATE inbox_trouble SET parked = true WHERE key = $1 AND number = $2`;
 
-/** A try of one message, as its handler has made it. */
+/** SQLSTATEs and Node.js error codes that say nothing about the message. */
+const transientCodes: ReadonlySet<unknown> = new Set([
+  // Connection failures. 08P01 is excluded: a wrong number of parameters causes it.
+  ...['08000', '08001', '08003', '08004', '08006', '08007'],
+  // Serialization failure, unknown outcome, deadlock.
+  ...['40001', '40003', '40P01'],
+  // The server lacks resources, is restarting, or has become read-only.
+  ...['53000', '53100', '53200', '53300', '57P01', '57P02', '57P03', '57P05', '25006'],
+  ...['ECONNABORTED', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE', 'ETIMEDOUT'],
+  ...['EAI_AGAIN', 'EHOSTUNREACH', 'ENETDOWN', 'ENETUNREACH'],
+]);
+
+/** One call of the handler. */
 interface Try {
-  /** What its session has thrown. */
+  /** Errors of the handler's queries, including those that it caught. */
   readonly errors: unknown[];
-  ended: boolean;
+  state: 'running' | 'returned' | 'threw';
 }
 
-/**
- * Whether an error says something of the message that was tried: not before its handler had begun, and not when a connection
- * has failed, whose errors have no code in pg.
- */
-function isAbout(tried: Try | undefined, error: unknown): boolean {
-  const codeOf = (one: unknown): string => String((one as { code?: unknown } | null)?.code ?? '');
-  const isAnswer = (one: unknown): boolean => /^[0-9A-Z]{5}$/.test(codeOf(one)) && !passing.test(codeOf(one));
-  if (!tried || passing.test(codeOf(error)) || !tried.errors.every(isAnswer)) return false;
-  // A COMMIT fails by what was deferred, or by an error that the handler has caught; or its connection did.
-  return !tried.ended || isAnswer(error) || tried.errors.length > 0;
+/** Whether a query failed because of what it asked for. The connection errors of pg have no code; PgBouncer's are FATAL. */
+function isStatementError(error: unknown): boolean {
+  // pg could not serialize a parameter.
+  if (error instanceof TypeError || error instanceof RangeError) return true;
+  const { code, severity } = (error ?? {}) as { code?: unknown; severity?: unknown };
+  return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) && !transientCodes.has(code) && severity !== 'FATAL';
+}
+
+/** Whether a failed transaction uses up one of the message's tries. */
+function countsAsFailure(tried: Try | undefined, error: unknown): boolean {
+  if (!tried || tried.state === 'running' || !tried.errors.every(isStatementError)) return false;
+  if (tried.state === 'threw') return !transientCodes.has((error as { code?: unknown } | null)?.code);
+  // COMMIT failed because of a deferred constraint, an error that the handler caught, or the connection.
+  return isStatementError(error) || tried.errors.length > 0;
 }
 
 /** What has become of a message; 'early': one before it has not been handled yet. */
@@ -175,10 +196,14 @@ async function handleReceived(
   const { key, number, payload } = message;
   if (received) {
     await handle(session, message);
-    if (noted) await session.query('DELETE FROM inbox_trouble WHERE key = $1 AND number = $2', [key, number]);
+    if (noted) await session.query(forgetTries, [key, number]);
     return 'handled';
   }
-  if (await wasHandled(session, key, number)) return 'again';
+  if (await wasHandled(session, key, number)) {
+    // A try may have been counted while another transaction was committing this message.
+    if (noted) await session.query(`${forgetTries} AND NOT parked`, [key, number]);
+    return 'again';
+  }
   return (await session.query(parkBehind, [key, number, payload])).rowCount === 1 ? 'parked' : 'early';
 }
 
@@ -239,7 +264,7 @@ export class Inbox {
     this.#database = database;
     this.#handle = handle;
     this.#tries = tries;
-    this.#failed = failed;
+    this.#failed = (error) => report(failed, error);
   }
 
   /** Takes messages in one transaction, for one COMMIT; when one of them fails, the others have one each. It never rejects. */
@@ -249,10 +274,15 @@ export class Inbox {
     let at = -1;
     let last: Try | undefined;
     const handle: Handle = async (session, message) => {
-      const now: Try = { errors: [], ended: false };
+      const now: Try = { errors: [], state: 'running' };
       last = now;
-      await this.#handle(remembering(session, now.errors), message);
-      now.ended = true;
+      try {
+        await this.#handle(remembering(session, now.errors), message);
+        now.state = 'returned';
+      } catch (error) {
+        now.state = 'threw';
+        throw error;
+      }
     };
     try {
       if (await this.#countedOut(deliveries[0])) return ['done'];
@@ -264,6 +294,7 @@ export class Inbox {
         );
         for (at = 0; at < deliveries.length; at += 1) {
           const { message, tried } = deliveries[at] as Delivery;
+          last = undefined;
           const fate = await handleReceived(session, message, handle, received.has(at), tried !== 'never');
           outcomes.push(fate === 'early' ? 'early' : 'done');
         }
@@ -273,7 +304,7 @@ export class Inbox {
       this.#failed(error);
       // Where it is the COMMIT that failed, each is to blame or none.
       const guilty = deliveries.length === 1 ? deliveries[0] : deliveries[at];
-      const outcome = guilty && (isAbout(last, error) ? await this.#note(guilty, error) : 'failed');
+      const outcome = guilty && (countsAsFailure(last, error) ? await this.#note(guilty, error) : 'failed');
       return this.#oneByOne(deliveries, outcome && { guilty, outcome });
     }
   };
@@ -299,17 +330,33 @@ export class Inbox {
   async #countedOut(delivery: Delivery | undefined): Promise<boolean> {
     if (delivery?.tried !== 'perhaps') return false;
     const { key, number, payload } = delivery.message;
-    const { rows } = await this.#database.query<{ parked: boolean }>(countTry, [key, number, payload, this.#tries]);
-    return rows[0]?.parked === true;
+    const { rows } = await this.#database.query<{ tries: number }>(countTry, [key, number, payload]);
+    // The first redelivery is always tried: the previous consumer may never have called the handler.
+    return (rows[0]?.tries ?? 0) > Math.max(2, this.#tries) && this.#park(delivery.message);
   }
 
   /** Notes that a message has failed, and parks it after its last try. */
   async #note({ message, tried }: Delivery, error: unknown): Promise<Outcome> {
-    const { message: why = String(error) } = error as { message?: string };
     const { key, number, payload } = message;
-    const values = [key, number, payload, why, tried === 'perhaps' ? 0 : 1, this.#tries];
-    const noted = await this.#database.query<{ parked: boolean }>(noteFailure, values).catch(this.#failed);
-    return noted?.rows[0]?.parked ? 'done' : 'failed';
+    try {
+      const values = [key, number, payload, errorText(error), tried === 'perhaps' ? 0 : 1];
+      const { rows } = await this.#database.query<{ tries: number }>(noteFailure, values);
+      return (rows[0]?.tries ?? 0) >= this.#tries && (await this.#park(message)) ? 'done' : 'failed';
+    } catch (noteError) {
+      this.#failed(noteError);
+      return 'failed';
+    }
+  }
+
+  /**
+   * Parks a message unless it has been handled. `receive` waits for any transaction that is still handling or committing it;
+   * parking such a message would block its key although nothing had failed.
+   */
+  #park(message: Message): Promise<boolean> {
+    return this.#database.transaction(async (session) => {
+      if (!(await receive(session, [message])).has(0)) return false;
+      return (await session.query(park, [message.key, message.number])).rowCount === 1;
+    });
   }
 }
 
@@ -325,4 +372,17 @@ function remembering(session: Session, errors: unknown[]): Session {
       }
     },
   };
+}
+
+/** Converts any thrown value to text that Postgres can store, which excludes NUL bytes. */
+function errorText(error: unknown): string {
+  const message = (error as { message?: unknown } | null)?.message ?? error;
+  return (typeof message === 'string' ? message : inspect(error)).replaceAll('\0', '\\0');
+}
+
+/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+function report(failed: (error: unknown) => void, error: unknown): void {
+  try {
+    failed(error);
+  } catch {}
 }

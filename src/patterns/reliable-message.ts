@@ -10,13 +10,18 @@
  * In Redis a half message is an entry of the stream `{topic}:half`. A consumer group of it counts the checks: they are the
  * deliveries of its pending entries. To commit is to move the entry to the stream `topic`, in one script.
  *
- * What it promises: a message is delivered if and only if its local transaction committed, at least once. The producer's table
- * says what has become of a transaction; to answer that there is none is to write there that there will be none.
+ * Guarantees: a message is delivered, at least once, if and only if its local transaction committed. A check that finds no
+ * transaction records a rollback, so that a late producer cannot commit afterwards.
  *
- * Under which conditions: the broker keeps its data, and the producer is reached again before the checks run out.
+ * Requirements: the broker keeps its data, and reaches the producer before the last check. No transaction ID is used twice, not
+ * even for a retry. Do not use both 'a' and '{a}' as topics: they share their half messages. PgBouncer's transaction mode is
+ * supported.
  *
- * Where it is not enough: there is no order, and a message may be delivered more than once; the receiver has to know it by its
- * key (`message-inbox.ts`).
+ * Limits: there is no order, and a message may be delivered more than once. The receiver detects duplicates by key
+ * (`message-inbox.ts`).
+ *
+ * Upgrades: an earlier version added braces even to a topic that has a hash tag ('{{shop}:orders}:half'). Half messages under
+ * that legacy name are still checked, listed and decided.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -83,6 +88,8 @@ export interface CheckOptions {
   readonly checks?: number;
   /** How long a producer may take to answer, ms (default: 3000). */
   readonly patience?: number;
+  /** Prevents further checks from starting. */
+  readonly signal?: AbortSignal;
 }
 
 /** The producer's table of its transactions. A row may be deleted when no half message of it is left and no producer can be late. */
@@ -126,21 +133,25 @@ export async function sendInTransaction<T>(
 ): Promise<T> {
   const half = await broker.prepare(id, payload);
   let worked = false;
+  let abandoned = false;
   let result: T;
   try {
     result = await database.transaction(async (session) => {
       if ((await session.query(beginStatement, [id])).rowCount === 0) throw new TransactionRefused(id);
       const made = await work(session);
+      // An abort can reject `transaction` while `work` is still running. The half message is gone by then.
+      if (abandoned) throw new Error(`Transaction ${id} was abandoned before its work finished.`);
       worked = true;
       return made;
     });
   } catch (error) {
+    abandoned = true;
     // A COMMIT that was sent may have come through, whatever became of its reply.
-    if (!worked) await broker.rollback(half).catch(() => {});
+    if (!worked) await orElse(false, () => broker.rollback(half));
     throw error;
   }
   // What the broker does not hear now, it asks for later.
-  await broker.commit(half).catch(() => {});
+  await orElse(false, () => broker.commit(half));
   return result;
 }
 
@@ -182,6 +193,31 @@ end
 redis.call('xack', KEYS[1], ARGV[2], ARGV[1])
 return 1`;
 
+// Adds a half message whose sequence number is too high to equal an ID in the legacy stream, where an older producer may still
+// be writing. An ID therefore identifies one message across both streams.
+const prepareScript = `
+local id = redis.call('xadd', KEYS[1], '*', unpack(ARGV))
+local time, sequence = string.match(id, '(%d+)-(%d+)')
+if tonumber(sequence) >= 1000000000 then return id end
+redis.call('xdel', KEYS[1], id)
+return redis.call('xadd', KEYS[1], time .. '-1000000000', unpack(ARGV))`;
+
+// Returns the length of the legacy stream, and creates its group only if it has entries.
+const openLegacyScript = `
+local length = redis.call('xlen', KEYS[1])
+if length > 0 then redis.pcall('xgroup', 'CREATE', KEYS[1], ARGV[1], '0') end
+return length`;
+
+const readScript = "return redis.call('xrange', KEYS[1], ARGV[1], ARGV[1])";
+
+/** The keys that hold undecided messages. */
+interface Store {
+  readonly half: string;
+  readonly parked: string;
+}
+
+type Decision = 'commit' | 'rollback' | 'park';
+
 const group = 'checks';
 /** Half messages that are looked at together. */
 const page = 100;
@@ -190,43 +226,47 @@ const page = 100;
 export class TransactionBroker {
   readonly topic: string;
   readonly #streams: BrokerStreams;
-  readonly #half: string;
-  readonly #parked: string;
+  readonly #store: Store;
+  readonly #legacy: Store | undefined;
 
   constructor(streams: BrokerStreams, topic: string) {
+    refuseNodeRedis(streams);
     this.#streams = streams;
     this.topic = topic;
     // A Redis Cluster goes by what stands in the first braces, or by the whole name where there are none.
-    const beside = /^[^{]*\{[^}]+\}/.test(topic) ? topic : `{${topic}}`;
-    this.#half = `${beside}:half`;
-    this.#parked = `${beside}:parked`;
+    const hasHashTag = /^[^{]*\{[^}]+\}/.test(topic);
+    const storeAt = (prefix: string): Store => ({ half: `${prefix}:half`, parked: `${prefix}:parked` });
+    this.#store = storeAt(hasHashTag ? topic : `{${topic}}`);
+    this.#legacy = hasHashTag ? storeAt(`{${topic}}`) : undefined;
   }
 
   /** Keeps a half message. @returns its name at the broker */
   async prepare(transaction: string, payload: string): Promise<string> {
     const fields = ['key', transaction, 'number', '1', 'payload', payload];
-    const half = await this.#streams.xadd(this.#half, '*', ...fields);
+    if (this.#legacy) return String(await this.#streams.eval(prepareScript, 1, this.#store.half, ...fields));
+    const half = await this.#streams.xadd(this.#store.half, '*', ...fields);
     return half ?? '';
   }
 
   /** Delivers it, parked or not. @returns false when it was decided before */
   commit(half: string): Promise<boolean> {
-    return this.#decide(half, 'commit');
+    return this.#decideAnywhere(half, 'commit');
   }
 
   /** Drops it, parked or not. @returns false when it was decided before */
   rollback(half: string): Promise<boolean> {
-    return this.#decide(half, 'rollback');
+    return this.#decideAnywhere(half, 'rollback');
   }
 
   /** The messages that were unknown after their last check: the transaction of each, by the name of the half message. */
-  parked(): Promise<Record<string, string>> {
-    return this.#streams.hgetall(this.#parked);
+  async parked(): Promise<Record<string, string>> {
+    const legacy = await this.#inLegacy(({ parked }) => this.#streams.hgetall(parked));
+    return { ...legacy, ...(await this.#streams.hgetall(this.#store.parked)) };
   }
 
   /** Makes the group that counts the checks, where there is none. */
   async open(): Promise<void> {
-    await this.#streams.xgroup('CREATE', this.#half, group, '0', 'MKSTREAM').catch((error: Error) => {
+    await this.#streams.xgroup('CREATE', this.#store.half, group, '0', 'MKSTREAM').catch((error: Error) => {
       if (!error.message.startsWith('BUSYGROUP')) throw error;
     });
   }
@@ -236,18 +276,11 @@ export class TransactionBroker {
    * @throws the error of Redis
    */
   async check(ask: Ask, options: CheckOptions): Promise<void> {
-    const { name, first = 6000, interval = 30_000 } = options;
-    // A half message is counted from when it is received here, which has to be often.
-    const received = () => this.#streams.xreadgroup('GROUP', group, name, 'COUNT', page, 'STREAMS', this.#half, '>');
-    while ((await received()) !== null);
-    const idle = Math.min(first, interval);
-    for (let from = '-'; from !== ''; ) {
-      const pending = await this.#streams.xpending(this.#half, group, 'IDLE', idle, from, '+', page);
-      const halves = pending as [id: string, name: string, idle: number, deliveries: number][];
-      const due = halves.filter(([, , ms, deliveries]) => ms >= (deliveries === 1 ? first : interval));
-      await Promise.all(due.map(([id, , , deliveries]) => this.#checkOne(ask, id, deliveries, options)));
-      from = halves.length === page ? `(${halves.at(-1)?.[0]}` : '';
-    }
+    await this.#checkStore(this.#store, ask, options);
+    await this.#inLegacy(async (legacy) => {
+      const length = Number(await this.#streams.eval(openLegacyScript, 1, legacy.half, group));
+      if (length > 0) await this.#checkStore(legacy, ask, options);
+    });
   }
 
   /**
@@ -271,31 +304,94 @@ export class TransactionBroker {
       try {
         await untilAfter(signal, patience, checkAll());
       } catch (error) {
-        if (!signal.aborted) failed(error);
+        if (!signal.aborted) report(failed, error);
       }
       await pause(look, undefined, { signal }).catch(() => {});
     }
   }
 
+  async #checkStore(store: Store, ask: Ask, options: CheckOptions): Promise<void> {
+    const { name, first = 6000, interval = 30_000, signal } = options;
+    // A half message's age counts from this read. It ends at the first partial page: a busy topic may never return an empty one.
+    for (let received = page; received === page && !signal?.aborted; ) {
+      const reply = await this.#streams.xreadgroup('GROUP', group, name, 'COUNT', page, 'STREAMS', store.half, '>');
+      received = (reply as [string, unknown[]][] | null)?.[0]?.[1].length ?? 0;
+    }
+    const idle = Math.min(first, interval);
+    for (let from = '-'; from !== '' && !signal?.aborted; ) {
+      const pending = await this.#streams.xpending(store.half, group, 'IDLE', idle, from, '+', page);
+      // ioredis returns integers as strings if `stringNumbers` is set.
+      const halves = (pending as [string, string, unknown, unknown][]).map(([id, , ms, deliveries]) => ({
+        id,
+        ms: Number(ms),
+        deliveries: Number(deliveries),
+      }));
+      const due = halves.filter(({ ms, deliveries }) => ms >= (deliveries === 1 ? first : interval));
+      if (signal?.aborted) return;
+      await Promise.all(due.map(({ id, deliveries }) => this.#checkOne(store, ask, id, deliveries, options)));
+      from = halves.length === page ? `(${halves.at(-1)?.id}` : '';
+    }
+  }
+
   /** @param nth of its checks this is */
-  async #checkOne(ask: Ask, half: string, nth: number, options: CheckOptions): Promise<void> {
+  async #checkOne(store: Store, ask: Ask, half: string, nth: number, options: CheckOptions): Promise<void> {
     const { name, first = 6000, interval = 30_000, checks = 15, patience = 3000 } = options;
-    const claimed = await this.#streams.xclaim(this.#half, group, name, nth === 1 ? first : interval, half);
+    const claimed = await this.#streams.xclaim(store.half, group, name, nth === 1 ? first : interval, half);
     const fields = (claimed as [string, string[]][])[0]?.[1];
     // Somebody else was faster, or it has been decided.
     if (!fields) return;
     const limit = new AbortController();
     const silence = pause(patience, 'unknown' as const, limit).catch(() => 'unknown' as const);
-    const state = await Promise.race([ask(fields[1] ?? ''), silence]).catch(() => 'unknown' as const);
+    const state = await Promise.race([orElse('unknown', () => ask(fields[1] ?? '')), silence]);
     limit.abort();
-    if (state === 'committed') await this.commit(half);
-    else if (state === 'rolled-back') await this.rollback(half);
-    else if (nth >= checks) await this.#decide(half, 'park');
+    if (state === 'committed') await this.#decide(store, half, 'commit');
+    else if (state === 'rolled-back') await this.#decide(store, half, 'rollback');
+    else if (nth >= checks) await this.#decide(store, half, 'park');
   }
 
-  async #decide(half: string, what: 'commit' | 'rollback' | 'park'): Promise<boolean> {
-    const keys = [this.#half, this.topic, this.#parked];
-    return (await this.#streams.eval(decideScript, 3, ...keys, half, group, what)) === 1;
+  async #decideAnywhere(half: string, what: Decision): Promise<boolean> {
+    if (await this.#decide(this.#store, half, what)) return true;
+    return (await this.#inLegacy((legacy) => this.#decide(legacy, half, what))) ?? false;
+  }
+
+  async #decide(store: Store, half: string, what: Decision): Promise<boolean> {
+    const run = async (target: string, decision: Decision): Promise<boolean> =>
+      Number(await this.#streams.eval(decideScript, 3, store.half, target, store.parked, half, group, decision)) === 1;
+    try {
+      return await run(this.topic, what);
+    } catch (error) {
+      if (store !== this.#legacy || !isReply(error, 'CROSSSLOT')) throw error;
+    }
+    // On Redis Cluster the legacy keys are not in the topic's slot. Copy, then delete: an interruption only causes a duplicate.
+    if (what === 'commit') {
+      const [entry] = (await this.#streams.eval(readScript, 1, store.half, half)) as [string, string[]][];
+      if (!entry) return false;
+      await this.#streams.xadd(this.topic, '*', ...entry[1]);
+    }
+    return run(store.half, what === 'park' ? 'park' : 'rollback');
+  }
+
+  /** Runs `use` on the legacy keys, unless the topic has none or the user's ACL excludes them. */
+  async #inLegacy<T>(use: (legacy: Store) => Promise<T>): Promise<T | undefined> {
+    try {
+      return this.#legacy && (await use(this.#legacy));
+    } catch (error) {
+      if (isReply(error, 'NOPERM')) return undefined;
+      throw error;
+    }
+  }
+}
+
+function isReply(error: unknown, code: string): boolean {
+  return error instanceof Error && error.message.startsWith(code);
+}
+
+/** Returns `fallback` if `call` rejects or throws synchronously. */
+async function orElse<T>(fallback: T, call: () => Promise<T>): Promise<T> {
+  try {
+    return await call();
+  } catch {
+    return fallback;
   }
 }
 
@@ -315,4 +411,16 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
     };
     work.finally(end).then(resolve, reject);
   });
+}
+
+/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+function report(failed: (error: unknown) => void, error: unknown): void {
+  try {
+    failed(error);
+  } catch {}
+}
+
+/** node-redis has methods with similar names, but different arguments and replies. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

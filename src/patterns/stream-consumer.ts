@@ -5,14 +5,15 @@
  *
  * Source: consumer groups, https://redis.io/docs/latest/develop/data-types/streams/
  *
- * What it promises: a message is acknowledged only after `take` has said that it is done with it, and no message of its key
- * is taken before that, by this consumer.
+ * Guarantees: a message is acknowledged only after `take` has reported it done, and a key is in only one call of `take` at a
+ * time. A blocked key cannot fill the consumer: after a second, its backlog is left pending in Redis and read again later.
  *
- * Under which conditions: Redis 6.2 or later keeps the stream until its messages are acknowledged. Messages whose answer was
- * lost on its way here come again after `idle` ms.
+ * Requirements: Redis 6.2 or later keeps the stream until its messages are acknowledged. If a reply is lost, its messages are
+ * delivered again after `idle` ms.
  *
- * Where it is not enough: another consumer of the group may have the next message of a key. Those that come too early, `take`
- * sends back.
+ * Limits: another consumer may hold the next message of a key, or take over one that is in progress for longer than `idle`;
+ * `take` must detect both. A slow call of `take` delays all keys in that call. Reading pauses while `most` different keys are
+ * blocked, as they are during a database outage.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 
@@ -76,7 +77,7 @@ export interface Delivery {
 }
 
 /**
- * Does what messages ask for, those of a key one after the other; it never rejects.
+ * Does what messages ask for, those of a key one after the other. If it throws, the messages count as failed.
  * @returns for each of them 'done': whatever has become of it, it need not come again; 'failed': to be tried again; 'early':
  * one before it is not done yet
  */
@@ -93,14 +94,18 @@ export interface ConsumerOptions {
   readonly idle?: number;
   /** How many are taking messages at a time (default: 8). All messages of a key go to one of them. */
   readonly parallel?: number;
-  /** Most messages that it has in hand (default: 100). */
+  /** Reading pauses while this many messages are in memory, not counting stuck calls of `take` (default: 100). */
   readonly most?: number;
-  /** Told of the errors of Redis; the consumer begins anew after it. */
+  /** Receives the errors of Redis and of `take`. The consumer continues afterwards. */
   readonly failed?: (error: unknown) => void;
 }
 
 /** So long an answer may be late once the consumer is to end, ms. */
 const patience = 1000;
+/** How often the consumer checks on running calls of `take`, ms. */
+const pollInterval = 50;
+/** A key that makes no progress for this long must make room for others, ms. */
+const blockedAfter = 1000;
 
 /** A message in hand. */
 interface Entry {
@@ -118,6 +123,12 @@ interface Lane {
   due: number;
   /** Tries of its first that came to nothing. */
   vain: number;
+  /** The entries that `take` is working on. */
+  active: readonly Entry[];
+  /** When the lane was created or last completed a message, on the clock of `performance.now()`, ms. */
+  progressed: number;
+  /** Whether entries were dropped from memory. They are still pending in Redis. */
+  evicted: boolean;
 }
 
 export class StreamConsumer {
@@ -128,37 +139,48 @@ export class StreamConsumer {
   readonly #inHand = new Set<string>();
   /** Where in the stream it reads next: first what this name was given before and did not acknowledge, then '>', what is new. */
   #from = '0-0';
+  /** Whether the next read must start again at this consumer's first pending message. */
+  #rewind = false;
+  readonly #running = new Set<Promise<void>>();
+  /** IDs of completed messages that are not acknowledged yet. */
+  readonly #done: string[] = [];
   #claimFrom = '0-0';
   #claimDue = 0;
 
   constructor(streams: ConsumerStreams, take: Take, options: ConsumerOptions) {
+    refuseNodeRedis(streams);
     this.#streams = streams;
     this.#take = take;
     this.#options = { retry: 100, idle: 30_000, parallel: 8, most: 100, failed: () => {}, ...options };
   }
 
   /**
-   * Takes messages until the signal says so, which it looks at each second; errors are told and outlived. A Redis that is silent
-   * then is given one second more.
+   * Processes messages until the signal aborts, and reports errors to `failed`. After the abort, each pending command and call
+   * of `take` gets one more second. Messages that are unfinished by then stay pending in Redis.
    */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
         await untilAfter(signal, patience, this.open());
-        while (!signal.aborted) await this.turn(1000, signal);
+        while (!signal.aborted) {
+          await this.#startWork(1000, signal);
+          // Slow calls keep running while the next round serves other keys.
+          await waitAtMost(pollInterval, this.#running);
+          await this.#acknowledge(signal);
+        }
       } catch (error) {
-        if (signal.aborted) return;
-        this.#options.failed(error);
+        if (signal.aborted) break;
+        report(this.#options.failed, error);
         await pause(100 + Math.random() * 100, undefined, { signal }).catch(() => {});
       }
     }
+    await waitAtMost(patience, this.#running);
+    await this.#acknowledge(signal).catch(() => {});
   }
 
   /** Makes the group where there is none, and begins with what was given to this name before. */
   async open(): Promise<void> {
     const { stream, group } = this.#options;
-    this.#lanes.clear();
-    this.#inHand.clear();
     this.#from = '0-0';
     await this.#streams.xgroup('CREATE', stream, group, '0', 'MKSTREAM').catch((error: Error) => {
       if (!error.message.startsWith('BUSYGROUP')) throw error;
@@ -167,29 +189,76 @@ export class StreamConsumer {
 
   /**
    * Receives what there is, or comes within `wait` ms, takes what is due, and acknowledges what is done.
-   * @param signal ends the wait for an answer of Redis that is late
+   * @param signal ends the wait for Redis and for `take` after one more second
    * @returns how many messages it is done with
    * @throws the error of Redis, the signal's reason
    */
   async turn(wait: number, signal?: AbortSignal): Promise<number> {
-    const { stream, group, parallel, most } = this.#options;
+    await this.#startWork(wait, signal);
+    await untilAfter(signal, patience, Promise.all(this.#running));
+    return this.#acknowledge(signal);
+  }
+
+  /** Reads messages, and distributes the keys that are due over the free calls of `take`. */
+  async #startWork(wait: number, signal: AbortSignal | undefined): Promise<void> {
+    const { stream, group, parallel } = this.#options;
     const gone = performance.now() >= this.#claimDue ? await untilAfter(signal, patience, this.#claim()) : [];
-    const until = Math.min(this.#claimDue, ...[...this.#lanes.values()].map(({ due }) => due));
-    const ms = Math.max(0, Math.ceil(Math.min(wait, until - performance.now())));
-    // What comes is given to this consumer, so that an answer which is under way is waited for.
-    if (this.#inHand.size < most) gone.push(...(await untilAfter(signal, ms + patience, this.#read(ms))));
-    else await pause(ms);
+    const ms = Math.max(0, Math.ceil(Math.min(wait, this.#nextDue() - performance.now())));
+    const room = this.#room();
+    // Redis assigns the messages to this consumer, so wait for the reply even after an abort.
+    if (room > 0) gone.push(...(await untilAfter(signal, ms + patience, this.#read(ms, room))));
+    else if (this.#running.size === 0) await pause(ms, undefined, { signal }).catch(() => {});
+    if (gone.length > 0) await untilAfter(signal, patience, this.#streams.xack(stream, group, ...gone));
 
     const now = performance.now();
-    const due = [...this.#lanes.values()].filter((lane) => lane.due <= now);
-    const shares = Array.from({ length: Math.min(parallel, due.length) }, (_, i) =>
-      due.filter((_, lane) => lane % parallel === i),
-    );
-    const done = (await Promise.all(shares.map((lanes) => this.#goThrough(lanes)))).flat();
-    const acknowledged = [...gone, ...done];
-    if (acknowledged.length > 0) await untilAfter(signal, patience, this.#streams.xack(stream, group, ...acknowledged));
-    for (const id of done) this.#inHand.delete(id);
-    return done.length;
+    if (this.#room() <= 0 && this.#running.size < parallel) this.#evictBacklogs(now);
+    const due = [...this.#lanes.values()].filter((lane) => lane.active.length === 0 && lane.due <= now);
+    const calls = Math.min(parallel - this.#running.size, due.length);
+    for (let call = 0; call < calls; call += 1) {
+      const lanes = due.filter((_, i) => i % calls === call);
+      const task = this.#goThrough(lanes).finally(() => this.#running.delete(task));
+      this.#running.add(task);
+    }
+  }
+
+  /** How many more messages fit. A key whose call of `take` is stuck counts as one message. */
+  #room(): number {
+    const blockedSince = performance.now() - blockedAfter;
+    let room = this.#options.most - this.#inHand.size;
+    if (this.#running.size >= this.#options.parallel) return room;
+    for (const { active, progressed } of this.#lanes.values()) {
+      if (active.length > 0 && progressed <= blockedSince) room += active.length - 1;
+    }
+    return room;
+  }
+
+  /** When there is work to do even if no message arrives. */
+  #nextDue(): number {
+    if (this.#done.length > 0 || this.#running.size > 0) return 0;
+    let next = this.#claimDue;
+    for (const { due } of this.#lanes.values()) next = Math.min(next, due);
+    return next;
+  }
+
+  /** @returns how many messages it acknowledged */
+  async #acknowledge(signal: AbortSignal | undefined): Promise<number> {
+    const { stream, group } = this.#options;
+    const count = this.#done.length;
+    if (count > 0) await untilAfter(signal, patience, this.#streams.xack(stream, group, ...this.#done));
+    for (const id of this.#done.splice(0, count)) this.#inHand.delete(id);
+    return count;
+  }
+
+  /** Keeps only the first message of each blocked key, and those that `take` is working on. */
+  #evictBacklogs(now: number): void {
+    for (const lane of this.#lanes.values()) {
+      const attempted = lane.vain > 0 || lane.active.length > 0;
+      if (!attempted || now - lane.progressed < blockedAfter) continue;
+      const backlog = lane.entries.slice(1).filter((entry) => !lane.active.includes(entry));
+      for (const { id } of backlog) this.#inHand.delete(id);
+      lane.entries = lane.entries.filter(({ id }) => this.#inHand.has(id));
+      lane.evicted ||= backlog.length > 0;
+    }
   }
 
   /** What consumers have had for too long, which may be dead. What is in our own hand is among it, and known. */
@@ -204,9 +273,10 @@ export class StreamConsumer {
     return this.#receive(entries, 'perhaps');
   }
 
-  async #read(ms: number): Promise<string[]> {
-    const { stream, group, name, most } = this.#options;
-    const count = most - this.#inHand.size;
+  async #read(ms: number, count: number): Promise<string[]> {
+    const { stream, group, name } = this.#options;
+    if (this.#rewind) this.#from = '0-0';
+    this.#rewind = false;
     const from = this.#from;
     const asked = ['GROUP', group, name, 'COUNT', count] as const;
     const wanted = ['STREAMS', stream, from] as const;
@@ -217,7 +287,7 @@ export class StreamConsumer {
     const entries = (answer as [string, RawEntry[]][] | null)?.[0]?.[1] ?? [];
     if (from === '>') return this.#receive(entries, 'never');
     this.#from = entries.at(-1)?.[0] ?? '>';
-    return entries.length === 0 ? this.#read(ms) : this.#receive(entries, 'perhaps');
+    return entries.length === 0 ? this.#read(ms, count) : this.#receive(entries, 'perhaps');
   }
 
   /** Puts entries into the lanes of their keys. @returns ids of those that the stream has lost */
@@ -227,7 +297,7 @@ export class StreamConsumer {
       this.#inHand.add(id);
       const message = messageOf(id, fields);
       const { key, number } = message;
-      const lane = this.#lanes.get(key) ?? { key, entries: [], due: 0, vain: 0 };
+      const lane = this.#lanes.get(key) ?? newLane(key);
       this.#lanes.set(key, lane);
       const after = lane.entries.findIndex((entry) => entry.message.number > number);
       lane.entries.splice(after === -1 ? lane.entries.length : after, 0, { id, message, tried });
@@ -236,20 +306,37 @@ export class StreamConsumer {
     return entries.flatMap(([id, fields]) => (fields === null ? [id] : []));
   }
 
-  /** Takes the messages of some lanes, as far as it can. @returns ids of those that are done */
-  async #goThrough(lanes: readonly Lane[]): Promise<string[]> {
-    const entries = lanes.flatMap((lane) => lane.entries);
-    const fates = await this.#take(entries);
-    const fateOf = new Map(entries.map((entry, i) => [entry, fates[i]]));
+  /** Passes the messages of some lanes to `take`, and schedules the unfinished ones. It never rejects. */
+  async #goThrough(lanes: readonly Lane[]): Promise<void> {
+    for (const lane of lanes) lane.active = [...lane.entries];
+    const entries = lanes.flatMap((lane) => lane.active);
+    let fateOf: ReadonlyMap<Entry, string | undefined>;
+    try {
+      const fates = await this.#take(entries);
+      fateOf = new Map(entries.map((entry, i) => [entry, fates[i]]));
+    } catch (error) {
+      report(this.#options.failed, error);
+      for (const entry of entries) if (entry.tried === 'never') entry.tried = 'perhaps';
+      if (lanes.length > 1) {
+        // Retry each key alone, so that one bad message does not fail the others.
+        for (const lane of lanes) await this.#goThrough([lane]);
+        return;
+      }
+      fateOf = new Map(entries.map((entry) => [entry, 'failed']));
+    }
     for (const lane of lanes) {
       const left = lane.entries.filter((entry) => fateOf.get(entry) !== 'done');
-      if (left.length < lane.entries.length) lane.vain = 0;
+      if (left.length < lane.entries.length) {
+        this.#rewind ||= lane.evicted;
+        Object.assign(lane, newLane(lane.key));
+      }
       lane.entries = left;
+      lane.active = [];
       const [first] = left;
       if (!first) this.#lanes.delete(lane.key);
-      else this.#wait(lane, first, fateOf.get(first) === 'failed');
+      else if (fateOf.has(first)) this.#wait(lane, first, fateOf.get(first) === 'failed');
     }
-    return entries.filter((entry) => fateOf.get(entry) === 'done').map(({ id }) => id);
+    for (const entry of entries) if (fateOf.get(entry) === 'done') this.#done.push(entry.id);
   }
 
   /** The lane's first is tried again later. What is early waits for one that may be under way elsewhere: it looks sooner. */
@@ -258,6 +345,10 @@ export class StreamConsumer {
     if (failed) first.tried = 'here';
     lane.due = performance.now() + Math.min((failed ? retry : retry / 10) * 2 ** lane.vain++, 10 * retry);
   }
+}
+
+function newLane(key: string): Lane {
+  return { key, entries: [], due: 0, vain: 0, active: [], progressed: performance.now(), evicted: false };
 }
 
 /** An entry of a stream as Redis tells it; without fields when it is pending and has been deleted. */
@@ -289,4 +380,24 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
     };
     work.finally(end).then(resolve, reject);
   });
+}
+
+/** Waits until all tasks have settled, but no longer than `ms`. */
+function waitAtMost(ms: number, tasks: Iterable<Promise<unknown>>): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, ms);
+    void Promise.allSettled(tasks).then(() => resolve(clearTimeout(timer)));
+  });
+}
+
+/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+function report(failed: (error: unknown) => void, error: unknown): void {
+  try {
+    failed(error);
+  } catch {}
+}
+
+/** node-redis has methods with similar names, but different arguments and replies. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

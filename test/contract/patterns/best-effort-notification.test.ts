@@ -380,7 +380,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'is sent though the database has failed before',
-    bug: [['if (!signal.aborted) failed(error);', 'throw error;']],
+    bug: [['if (!signal.aborted) report(failed, error);', 'throw error;']],
     async run(pattern) {
       const over = new AbortController();
       await listen((response) => {

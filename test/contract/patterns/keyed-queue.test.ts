@@ -94,9 +94,12 @@ async function endLeases(): Promise<void> {
 /** A process that stands still when it first comes to a boundary, until it is let go. */
 async function standing(place: string): Promise<{ mortal: Mortal; stands: Promise<void>; letGo: () => void }> {
   const [stands, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let frozen = false;
   const mortal = await start({
     at: (at) => {
-      if (!at.startsWith(place)) return undefined;
+      // A frozen process does not renew its leases either.
+      frozen ||= at.startsWith(place);
+      if (!frozen) return undefined;
       stands.resolve();
       return go.promise;
     },
@@ -138,12 +141,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'does keys side by side: one that takes long does not keep the others waiting',
-    bug: [
-      [
-        'await Promise.all(due.map((lane) => this.#goThrough(owned, lane)));',
-        'for (const lane of due) await this.#goThrough(owned, lane);',
-      ],
-    ],
+    bug: [['this.#running.set(task, cancel);', 'await task;']],
     async run(pattern) {
       await send(pattern, 'a/1', 'b/1');
       const go = Promise.withResolvers<void>();
@@ -164,7 +162,10 @@ const cases: readonly Case[] = [
   },
   {
     name: 'refuses, by its epoch, a paused worker that returns after its partition has moved',
-    bug: [['WHERE partition = $3 AND epoch = $4', 'WHERE partition = $3 AND $4::bigint > 0']],
+    bug: [
+      ['WHERE partition = $3 AND epoch = $4', 'WHERE partition = $3 AND $4::bigint > 0'],
+      ['queue_key.number = $5', '$5::bigint >= 0'],
+    ],
     async run(pattern) {
       await send(pattern, 'a/1', 'a/2');
       const { mortal, stands, letGo } = await standing('before INSERT INTO effect');
@@ -266,7 +267,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'does all that a key has waited for, though it was more than there is place for, and keeps no other waiting',
-    bug: [['if (lane.missed) owned.cursor = earliest([owned.cursor, lane.missed]);', '']],
+    bug: [['owned.cursor = earliest([owned.cursor, lane.missed.after]);', '']],
     async run(pattern) {
       const numbers = Array.from({ length: 250 }, (_, i) => i + 2);
       const one = await worker(pattern, await start());

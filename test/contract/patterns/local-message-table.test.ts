@@ -6,6 +6,7 @@ import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { serviceOf } from '../../../src/servers/servers.ts';
 import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
 import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { until } from './conditions/support/until.ts';
 import { type Fate, Mortal } from './mortal.ts';
 
 type Pattern = typeof import('../../../src/patterns/local-message-table.ts');
@@ -209,15 +210,18 @@ const cases: readonly Case[] = [
     name: 'goes on by another relay when one dies',
     bug: [
       [
-        "'SELECT pg_try_advisory_lock($1) AS claimed'",
-        "'INSERT INTO outbox_key VALUES (chr(42), $1) ON CONFLICT DO NOTHING RETURNING true AS claimed'",
+        'SELECT pg_try_advisory_xact_lock($2) AS claimed',
+        'INSERT INTO outbox_key VALUES (chr(42), $2) ON CONFLICT DO NOTHING RETURNING true AS claimed',
       ],
     ],
     async run(pattern) {
       const first = await start();
       void begin(pattern, first);
       await send(pattern, 'a');
-      await untilPublished(1);
+      await until(
+        'the mark is committed',
+        async () => (await own.database.query(selectUnsent, [1, []])).rowCount === 0,
+      );
       void begin(pattern, await start(), { look: 100 });
       first.die();
       await send(pattern, 'a');
@@ -227,12 +231,12 @@ const cases: readonly Case[] = [
   },
   {
     name: 'takes the claim from a relay that freezes, which then publishes nothing out of order',
-    bug: [[selectUnsent, markFirst]],
+    bug: [['ORDER BY id LIMIT', 'ORDER BY id DESC LIMIT']],
     run: frozenRelay,
   },
   {
     name: 'does not wait for a frozen relay',
-    bug: [["set_config('idle_session_timeout', $1, false)", "set_config('application_name', $1, false)"]],
+    bug: [["set_config('idle_in_transaction_session_timeout', $1, true)", "set_config('application_name', $1, false)"]],
     run: frozenRelay,
   },
   {
@@ -319,7 +323,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'asks once in each look while nothing happens',
-    bug: [['await bell.rings(look);', 'await bell.rings(look / 10);']],
+    bug: [['await bell.rings(look)', 'await bell.rings(look / 10)']],
     async run(pattern) {
       const process = await start();
       void begin(pattern, process, { look: 200 });
@@ -369,7 +373,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'outlives an error of Redis',
-    bug: [['failed(error);', 'throw error;']],
+    bug: [['report(failed, error);', 'throw error;']],
     async run(pattern) {
       const process = await start();
       let tries = 0;

@@ -292,7 +292,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'tries a poison message five times and parks it; the same key waits, others go on',
-    bug: ['message-inbox', ['parked = t.tries + $5 >= $6', 'parked = t.tries + $5 >= 10']],
+    bug: ['message-inbox', ['>= this.#tries &&', '>= 10 &&']],
     run: poison,
   },
   {
@@ -418,7 +418,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'does not count a try that failed for no fault of the message',
-    bug: ['message-inbox', ['/^(08|40|53|57|E[A-Z])/', '/^never/']],
+    bug: ['message-inbox', ["'40P01'", "'never'"]],
     async run(pattern) {
       await publish('a/1');
       let tries = 0;
@@ -433,7 +433,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'holds nothing against a message whose handler has never begun, since the pool had no session for it',
-    bug: ['message-inbox', ['if (!tried || passing', 'tried ??= { errors: [], ended: false };\n  if (passing']],
+    bug: ['message-inbox', ['if (!tried || ', "tried ??= { errors: [], state: 'threw' };\n  if ("]],
     async run(pattern) {
       const pool = new pg.Pool({ ...servers.postgres.endpoint, max: 1, connectionTimeoutMillis: 1000 });
       const only = await pool.connect();
@@ -443,7 +443,7 @@ const cases: readonly Case[] = [
         const { take } = new pattern.Inbox({ ...own.database, transaction }, effect, { tries: 1 });
         const delivery = { message: { key: 'a', number: 1, payload: '' }, tried: 'here' } as const;
         assert.deepEqual(await take([delivery]), ['failed']);
-        assert.deepEqual(await parked(), []);
+        assert.equal((await own.database.query('SELECT FROM inbox_trouble')).rowCount, 0);
       } finally {
         only.release();
         await pool.end();
@@ -452,7 +452,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'holds nothing against a message whose connection broke under its handler',
-    bug: ['message-inbox', [' || !tried.errors.every(isAnswer)', '']],
+    bug: ['message-inbox', [' || !tried.errors.every(isStatementError)', '']],
     async run(pattern) {
       const pool = new pg.Pool({ ...servers.postgres.endpoint });
       try {

@@ -115,7 +115,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'delivers nothing before the local transaction has committed',
-    bug: [['xadd(this.#half,', 'xadd(this.topic,']],
+    bug: [['xadd(this.#store.half,', 'xadd(this.topic,']],
     async run(pattern) {
       const stopped = stopAt((place) => place === 'before COMMIT');
       const sending = send(pattern, await start(stopped.fate), 'order');
@@ -149,15 +149,17 @@ const cases: readonly Case[] = [
   },
   {
     name: 'asks for what it is not told',
-    bug: [["if (state === 'committed') await this.commit(half);", "if (state === 'committed') return;"]],
+    bug: [
+      ["if (state === 'committed') await this.#decide(store, half, 'commit');", "if (state === 'committed') return;"],
+    ],
     run: everyBoundary,
   },
   {
     name: 'drops what was never begun',
     bug: [
       [
-        "else if (state === 'rolled-back') await this.rollback(half);",
-        "else if (state === 'rolled-back') await this.commit(half);",
+        "else if (state === 'rolled-back') await this.#decide(store, half, 'rollback');",
+        "else if (state === 'rolled-back') await this.#decide(store, half, 'commit');",
       ],
     ],
     run: everyBoundary,
@@ -282,7 +284,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'drops nothing that is unknown after the last check',
-    bug: [["await this.#decide(half, 'park');", "await this.#decide(half, 'rollback');"]],
+    bug: [["await this.#decide(store, half, 'park');", "await this.#decide(store, half, 'rollback');"]],
     async run(pattern) {
       const stopped = stopAt((place) => place === 'before COMMIT');
       const sending = send(pattern, await start(stopped.fate), 'order');
@@ -297,7 +299,7 @@ const cases: readonly Case[] = [
   {
     name: 'takes no answer, and an error, for unknown',
     bug: [
-      ["catch(() => 'unknown' as const);\n    limit", "catch(() => 'rolled-back' as const);\n    limit"],
+      ["orElse('unknown'", "orElse('rolled-back'"],
       ['pause(patience,', 'pause(1e6,'],
     ],
     async run(pattern) {

@@ -1,0 +1,189 @@
+import assert from 'node:assert/strict';
+import { createClient } from 'redis';
+import {
+  type Delivery,
+  type Handle,
+  Inbox,
+  inboxTables,
+  resumeParked,
+} from '../../../../src/patterns/message-inbox.ts';
+import { type ConsumerOptions, StreamConsumer, type Take } from '../../../../src/patterns/stream-consumer.ts';
+import { commitOutcomes } from './support/lost-commit.ts';
+import { apply, MessagingFixture, messageNamed, numbered } from './support/messaging.ts';
+import { thrownValues } from './support/thrown-values.ts';
+import { until } from './support/until.ts';
+
+const defaults = { stream: 'messages', group: 'stock', name: 'A', retry: 5, idle: 600_000 } as const;
+const delivery = (name: string, tried: Delivery['tried']): Delivery[] => [{ message: messageNamed(name), tried }];
+
+describe('inbox and stream consumer under production conditions', () => {
+  const fixture = new MessagingFixture(inboxTables);
+  const publish = (...names: string[]): Promise<void> => fixture.publish('messages', ...names);
+  const troubled = (): Promise<string[]> => fixture.column('SELECT payload FROM inbox_trouble');
+  const parked = (): Promise<string[]> => fixture.column('SELECT payload FROM inbox_trouble WHERE parked');
+  const pending = async (): Promise<unknown> => (await fixture.redis.xpending('messages', 'stock'))[0];
+  const untilAcknowledged = (): Promise<unknown> => until('nothing is pending', async () => (await pending()) === 0);
+
+  function start(take: Take, options: Partial<ConsumerOptions> = {}): () => Promise<void> {
+    const consumer = new StreamConsumer(fixture.openRedis(), take, { ...defaults, ...options });
+    return fixture.start((signal) => consumer.run(signal));
+  }
+
+  for (const outcome of commitOutcomes) {
+    it(`applies a message once when the connection breaks during a COMMIT that ends in ${outcome}`, async () => {
+      const { lost, database } = await fixture.losingCommit('effect');
+      const { take } = new Inbox(database, apply, { tries: 1 });
+      const first = take(delivery('a/1', 'never'));
+      await lost.sever();
+      assert.deepEqual(await first, ['failed']);
+      const retry = take(delivery('a/1', 'perhaps'));
+      await lost.untilBlockedOr(retry);
+      await lost.finish(outcome);
+      assert.deepEqual(await retry, ['done']);
+      assert.deepEqual(await fixture.effects(), ['a/1']);
+      assert.deepEqual(await troubled(), []);
+    });
+  }
+
+  it('does not park a slow message that other consumers keep taking over', async () => {
+    const [entered, release] = [fixture.gate(), fixture.gate()];
+    const handle: Handle = async (session, message) => {
+      entered.resolve();
+      await release.promise;
+      await apply(session, message);
+    };
+    const { take } = new Inbox(fixture.database, handle, { tries: 2 });
+    await publish('a/1');
+    start(take);
+    await entered.promise;
+    for (const name of ['B', 'C']) start(take, { name, idle: 0 });
+    await until(
+      'both have taken it over',
+      async () => (await fixture.column<number>('SELECT tries FROM inbox_trouble'))[0] === 3,
+    );
+    release.resolve();
+    await fixture.untilApplied('a/1');
+    assert.deepEqual(await parked(), []);
+    await publish('a/2');
+    await fixture.untilApplied('a/2');
+    await until('the counted tries are removed', async () => (await troubled()).length === 0);
+    assert.deepEqual(await fixture.effects(), ['a/1', 'a/2']);
+  });
+
+  it('parks a message after any thrown value, except for transient codes', async () => {
+    for (const { name, fail } of thrownValues) {
+      const failed = (error: unknown): never => {
+        throw error;
+      };
+      const { take } = new Inbox(fixture.database, fail, { tries: 2, failed });
+      const transient = /ECONNRESET|40001/.test(name);
+      assert.deepEqual(await take(delivery(`${name}/1`, 'never')), ['failed'], name);
+      assert.deepEqual(await take(delivery(`${name}/1`, 'here')), [transient ? 'failed' : 'done'], name);
+      assert.deepEqual(await resumeParked(fixture.database, name, apply), transient ? [] : [1], name);
+      assert.deepEqual(await fixture.effects(name), transient ? [] : [`${name}/1`]);
+    }
+  });
+
+  const badQueries: Readonly<Record<string, (...args: Parameters<Handle>) => Promise<unknown>>> = {
+    'a statement timeout': (session) => session.query('SET LOCAL statement_timeout = 100; SELECT pg_sleep(60)'),
+    'a missing parameter': (session) => session.query('SELECT $1::int, $2::int', [1]),
+    'a parameter that pg cannot serialize': (session) => session.query('SELECT $1::json', [{ amount: 1n }]),
+    'an error that the handler catches': (session) => session.query('SELECT 1 / 0').catch(() => {}),
+  };
+  for (const [name, query] of Object.entries(badQueries)) {
+    it(`parks a message after ${name}`, async () => {
+      const { take } = new Inbox(fixture.database, async (...args) => void (await query(...args)), { tries: 1 });
+      assert.deepEqual(await take(delivery('a/1', 'never')), ['done']);
+      assert.deepEqual(await parked(), ['a/1']);
+    });
+  }
+
+  for (const cause of ['a transient error', 'a missing message', 'a stuck handler']) {
+    it(`serves other keys while ${cause} blocks a backlog, and applies the backlog afterwards`, async () => {
+      const release = fixture.gate();
+      let blocked = true;
+      const handle: Handle = async (session, message) => {
+        if (blocked && message.key === 'a') {
+          if (cause === 'a transient error') throw Object.assign(new Error('Unavailable.'), { code: 'ECONNREFUSED' });
+          await release.promise;
+        }
+        await apply(session, message);
+      };
+      await publish(...numbered('a', cause === 'a missing message' ? 2 : 1, 35), 'b/1');
+      start(new Inbox(fixture.database, handle).take, { most: 10 });
+      try {
+        await fixture.untilApplied('b/1');
+        assert.deepEqual(await fixture.effects(), ['b/1']);
+      } finally {
+        blocked = false;
+        release.resolve();
+      }
+      if (cause === 'a missing message') await publish('a/1');
+      await untilAcknowledged();
+      assert.deepEqual(await fixture.effects('a'), numbered('a', 1, 35));
+      assert.deepEqual(await troubled(), []);
+    });
+  }
+
+  it('acknowledges other keys, and only those, when `take` throws any value', async () => {
+    await publish(...thrownValues.map(({ name }) => `${name}/1`), 'good/1');
+    const take: Take = (deliveries) => {
+      const bad = thrownValues.find(({ name }) => deliveries.some(({ message }) => message.key === name));
+      return bad ? bad.fail() : Promise.resolve(deliveries.map(() => 'done'));
+    };
+    const errors: unknown[] = [];
+    const consumer = new StreamConsumer(fixture.redis, take, { ...defaults, failed: (error) => errors.push(error) });
+    await consumer.open();
+    assert.equal(await consumer.turn(1), 1);
+    assert.equal(await pending(), thrownValues.length);
+    for (const { name, value } of thrownValues) assert.ok(errors.includes(value), name);
+  });
+
+  it('applies each message once and parks nothing after an abort at any point', async () => {
+    await fixture.abortEverywhere(
+      async (point, database, key) => {
+        await publish(...numbered(key, 1, 2));
+        const { take } = new Inbox(database, apply, { tries: 1 });
+        const consumer = new StreamConsumer(point.client(fixture.redis), take, defaults);
+        await consumer.open();
+        await consumer.turn(0, point.signal);
+      },
+      async (key) => {
+        const consumer = new StreamConsumer(fixture.redis, new Inbox(fixture.database, apply).take, defaults);
+        await consumer.open();
+        await consumer.turn(0);
+        assert.deepEqual(await fixture.effects(key), numbered(key, 1, 2));
+        assert.deepEqual(await troubled(), []);
+        assert.equal(await pending(), 0);
+      },
+    );
+  });
+
+  it('stops during a `take` that never returns, and leaves the message pending', async () => {
+    const entered = fixture.gate();
+    await publish('a/1');
+    const stop = start(() => {
+      entered.resolve();
+      return fixture.gate().promise.then(() => []);
+    });
+    await entered.promise;
+    await stop();
+    assert.equal(await pending(), 1);
+  });
+
+  it('deduplicates, parks and resumes behind PgBouncer', async () => {
+    const database = await fixture.behindPgBouncer(3);
+    const handle: Handle = (session, message) =>
+      message.key === 'bad' ? Promise.reject(null) : apply(session, message);
+    await publish('a/2', 'bad/1', 'a/1', 'a/1', 'bad/2');
+    start(new Inbox(database, handle, { tries: 2 }).take);
+    await fixture.untilApplied('a/2');
+    await untilAcknowledged();
+    assert.deepEqual(await resumeParked(database, 'bad', apply), [1, 2]);
+    assert.deepEqual(await fixture.effects(), ['a/1', 'a/2', 'bad/1', 'bad/2']);
+  });
+
+  it('refuses node-redis', () => {
+    assert.throws(() => new StreamConsumer(createClient() as never, async () => [], defaults), /node-redis/);
+  });
+});

@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { expandHome } from './user-path.ts';
 
 /**
  * The folder of everything that outlives a run and can be made again: prepared data directories, code-server, images.
@@ -8,14 +9,9 @@ import { join, resolve } from 'node:path';
  */
 export function cacheFolder(): string {
   const { DISTRIBUTED_LAB_CACHE, XDG_CACHE_HOME, LOCALAPPDATA } = process.env;
-  if (DISTRIBUTED_LAB_CACHE) return absolute(DISTRIBUTED_LAB_CACHE);
-  if (XDG_CACHE_HOME) return join(absolute(XDG_CACHE_HOME), 'distributed-lab');
+  if (DISTRIBUTED_LAB_CACHE) return resolve(expandHome(DISTRIBUTED_LAB_CACHE));
+  if (XDG_CACHE_HOME) return join(resolve(expandHome(XDG_CACHE_HOME)), 'distributed-lab');
   if (process.platform === 'win32' && LOCALAPPDATA) return join(LOCALAPPDATA, 'distributed-lab');
   if (process.platform === 'darwin') return join(homedir(), 'Library', 'Caches', 'distributed-lab');
   return join(homedir(), '.cache', 'distributed-lab');
-}
-
-/** A quoted value, an env file or a CI configuration passes `~` on unexpanded. */
-function absolute(path: string): string {
-  return resolve(path.replace(/^~(?=$|[/\\])/, () => homedir()));
 }

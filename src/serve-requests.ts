@@ -1,8 +1,11 @@
 /** The child's end of the IPC channel to the extension host. The host's end is src/host/request-process.ts. */
 import * as v from 'valibot';
-import { HumanError, reportOf } from './protocol/errors.ts';
+import { HumanError } from './protocol/errors.ts';
 import { type CancelRequest, cancelRequest, type Response } from './protocol/requests.ts';
 import { text } from './protocol/text.ts';
+import { redactedReport } from './redaction/reports.ts';
+import { processRedactor, registerPasswordsIn } from './redaction/secrets.ts';
+import { explainUnwritable } from './writable-folders.ts';
 
 /** Containers take a few seconds to stop. The next start removes whatever remains after this limit. */
 const cleanupLimitMs = 12_000;
@@ -20,8 +23,10 @@ export type Handlers<Request extends AnyRequest> = {
 };
 
 export function sendToHost<Message extends object = Response>(message: NoInfer<Message>): void {
+  const isDisplayed = 'type' in message && (message.type === 'log' || message.type === 'progress');
+  const sent = isDisplayed ? processRedactor().json(message, ['type', 'level']) : message;
   // The callback receives the error when the host is gone; the 'disconnect' event handles that case.
-  if (process.connected) process.send?.(message, undefined, {}, () => {});
+  if (process.connected) process.send?.(sent, undefined, {}, () => {});
 }
 
 /** Serves requests until the host disconnects or a signal arrives, then cancels them, runs `cleanUp` and exits. */
@@ -35,13 +40,14 @@ export async function serveRequests<Request extends AnyRequest>(
 
   const respond = async (request: AnyRequest): Promise<void> => {
     const { id, method } = request;
+    registerPasswordsIn(request);
     const controller = new AbortController();
     running.set(id, controller);
     try {
       const handle = all[method as keyof typeof all] as (request: AnyRequest, signal: AbortSignal) => unknown;
       sendToHost({ type: 'result', id, result: await handle(request, controller.signal) });
     } catch (error) {
-      sendToHost({ type: 'error', id, error: reportOf(error) });
+      sendToHost({ type: 'error', id, error: redactedReport(explainUnwritable(error)) });
     } finally {
       running.delete(id);
     }

@@ -1,4 +1,6 @@
 /** Size and nesting limits for the files that users supply. `docs/history.md` lists them. */
+
+import { readFileSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { HumanError } from './protocol/errors.ts';
 import { type Text, text } from './protocol/text.ts';
@@ -15,6 +17,9 @@ export const maxBytes = {
   /** A page is decoded into one string, and V8's strings end just below 512 MiB. */
   page: 500 * mebibyte,
 } as const;
+
+/** All events of a history are held in memory. */
+export const maxHistoryLines = 2_000_000;
 
 /** The deepest nesting of arrays and objects. Recursive code handles this depth on Node's default stack. */
 export const maxNesting = 1000;
@@ -52,6 +57,12 @@ export async function readUserFile(file: string, limit: number = maxBytes.text):
   const chunks: Buffer[] = [];
   for await (const chunk of streamUserFile(file, limit)) chunks.push(chunk);
   return Buffer.concat(chunks);
+}
+
+/** Like {@link readUserFile}, for a regular text file. */
+export function readUserFileSync(file: string): Buffer {
+  if (statSync(file).size > maxBytes.text) throw fileTooLarge(file, maxBytes.text);
+  return readFileSync(file);
 }
 
 /**

@@ -5,6 +5,7 @@ import { dirname, join, resolve, sep } from 'node:path';
 import { cacheFolder } from './cache.ts';
 import { HumanError } from './protocol/errors.ts';
 import { type Text, text } from './protocol/text.ts';
+import { expandHome } from './user-path.ts';
 
 export type FolderKind = 'cache' | 'history' | 'temporary';
 
@@ -46,7 +47,7 @@ const busySubfolders = ['run', 'history'];
 export async function unwritableFolders(historyFolder = ''): Promise<HumanError[]> {
   const errors = await Promise.all([
     probeCache(),
-    historyFolder ? probe('history', resolve(historyFolder)) : undefined,
+    historyFolder ? probe('history', resolve(expandHome(historyFolder))) : undefined,
     probe('temporary', tmpdir()),
   ]);
   return errors.filter((error) => error !== undefined);

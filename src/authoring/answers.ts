@@ -2,7 +2,7 @@
  * What learners might hand in, kept in a lab's `answers/right`, `wrong` and `searched`: whole files (`.ts`), or changes of the
  * solution (`.diff`, as `diff -u` writes them).
  */
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import { applyPatch } from 'diff';
 import type { Lab } from '../engine/lab.ts';
@@ -10,6 +10,7 @@ import { labsFolder } from '../paths.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 import { savedText } from '../saved-text.ts';
+import { readUserFileSync } from '../user-files.ts';
 
 export interface Answer {
   /** 'wrong/fixed-value' */
@@ -72,7 +73,7 @@ export async function asFile<T>(lab: Lab, file: string, use: (file: string) => P
 
 const isChange = (file: string): boolean => file.endsWith('.diff');
 const solutionOf = ({ exercise }: Lab): string => resolve(labsFolder, exercise.solution);
-const read = (file: string): string => savedText(readFileSync(file), file).replaceAll('\r\n', '\n');
+const read = (file: string): string => savedText(readUserFileSync(file), file).replaceAll('\r\n', '\n');
 
 function changed(source: string, change: string): string | false {
   try {

@@ -1,6 +1,6 @@
 /** Reads the text of a lab's file: as JSON, against its schema, and then whether what it says fits together. */
 import * as v from 'valibot';
-import { brokenJson, type JsonFlaw, misshapen } from '../history/json-flaw.ts';
+import { type JsonFlaw, misshapen, parseJson } from '../history/json-flaw.ts';
 import { offsetOf } from '../history/json-position.ts';
 import { text } from '../protocol/text.ts';
 import { BrokenLab } from './broken-lab.ts';
@@ -15,9 +15,9 @@ export function parseLab(json: string, file: string): LabFile {
   const refuse = (flaw: JsonFlaw): never => {
     throw new BrokenLab(file, flaw.expected, placeOf(json, flaw.offset));
   };
-  const broken = brokenJson(json, text('the file ends here', '文件到此中断'));
-  if (broken) refuse(broken);
-  const parsed = v.safeParse(labFile, JSON.parse(json));
+  const { value, flaw } = parseJson(json, text('the file ends here', '文件到此中断'));
+  if (flaw) refuse(flaw);
+  const parsed = v.safeParse(labFile, value);
   if (!parsed.success) return refuse(flawOf(json, parsed.issues[0]));
   const wrong = inconsistency(parsed.output);
   if (wrong) refuse({ offset: offsetOf(json, wrong.path), expected: wrong.why });

@@ -1,5 +1,5 @@
 /** Reads a lab of a workspace from its folder: file, guides and clients. */
-import { readFile, realpath, stat } from 'node:fs/promises';
+import { realpath } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
 import { describeLab } from '../engine/catalogue.ts';
 import type { Lab } from '../engine/lab.ts';
@@ -7,6 +7,7 @@ import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 import { savedText } from '../saved-text.ts';
+import { maxBytes, readUserFile } from '../user-files.ts';
 import { BrokenLab } from './broken-lab.ts';
 import { compileLab } from './compile.ts';
 import { parseLab } from './parse.ts';
@@ -14,8 +15,6 @@ import type { LabFile } from './schema.ts';
 
 /** Name of a lab's file in its folder. */
 export const labFileName = 'lab.json';
-/** Largest file that is taken for a lab's, bytes; one of ours would have 5 kB. */
-const largest = 1024 * 1024;
 
 export interface ReadLab {
   readonly lab: Lab;
@@ -26,7 +25,7 @@ export interface ReadLab {
  * Reads a lab; nothing of it is run.
  * @param id the folder's name
  * @param folder absolute
- * @throws HumanError 'broken-lab' (see {@link BrokenLab}); 'bad-guide'
+ * @throws HumanError 'broken-lab' (see {@link BrokenLab}); 'bad-guide', 'file-too-large'
  */
 export async function readLab(id: string, folder: string): Promise<ReadLab> {
   const file = join(folder, labFileName);
@@ -47,8 +46,7 @@ export async function readLab(id: string, folder: string): Promise<ReadLab> {
 
 async function contentOf(file: string): Promise<string> {
   try {
-    if ((await stat(file)).size > largest) throw new BrokenLab(file, text('it is larger than 1 MiB', '超过了 1 MiB'));
-    return savedText(await readFile(file), file);
+    return savedText(await readUserFile(file, maxBytes.lab), file);
   } catch (error) {
     if (error instanceof HumanError) throw error;
     const { code } = error as NodeJS.ErrnoException;

@@ -1,83 +1,110 @@
-/** The settings of a call. */
-import { readFile } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
 import JSON5 from 'json5';
 import { HumanError } from '../protocol/errors.ts';
-import { parseSettings, runtimeChoice, type Settings } from '../protocol/settings.ts';
-import { text } from '../protocol/text.ts';
+import { parseSettings, type Settings } from '../protocol/settings.ts';
+import { type Text, text } from '../protocol/text.ts';
 import { savedText } from '../saved-text.ts';
-import { language, wrongUse } from './usage.ts';
+import { checkNesting, fileTooDeep, maxNesting, readUserFile } from '../user-files.ts';
+import { warn } from './output.ts';
+import { nearest } from './suggest.ts';
 
 type Tree = Record<string, unknown>;
 
 const prefix = 'distributedLab';
 
+/** A backslash, with the rest of its escape sequence if it starts one. */
+const backslashes = /\\(?:u[\da-fA-F]{4}|x[\da-fA-F]{2}|["'\\/bfnrtv\n])?/g;
+const backslashAdvice = text(
+  'In JSON, a backslash starts an escape sequence. Write it as \\\\, or use / in paths.',
+  '在 JSON 中，反斜杠表示转义。请写成 \\\\，路径中也可以改用 /。',
+);
+
 /**
  * Reads them from a file, with `--runtime` over it. The file may be VS Code's own settings.json, with its comments: what is not ours
  * in it is left out, and names with dots are taken apart.
- * @throws HumanError 'no-file', 'not-unicode', 'bad-setting', 'wrong-use'
+ * @throws HumanError 'no-file', 'not-unicode', 'file-too-large', 'file-too-deep', 'bad-setting'
  */
 export async function readSettings(file: string | undefined, runtime: string | undefined): Promise<Settings> {
-  if (runtime !== undefined && !(runtimeChoice.options as readonly string[]).includes(runtime)) {
-    const known = runtimeChoice.options.join(', ');
-    throw wrongUse(
-      text(`There is no runtime '${runtime}' (${known}).`, `没有运行方式 '${runtime}'（可选：${known}）。`),
-    );
-  }
-  const raw = file === undefined ? {} : ownSettings(await readTree(file));
+  const raw = file === undefined ? {} : await readOwnSettings(file);
   const settings = parseSettings({ ...raw, ...(runtime === undefined ? {} : { runtime }) });
-  for (const name of unknownIn(raw, settings)) {
-    const words = text(`There is no setting '${name}': it is left out.`, `没有名为 '${name}' 的设置项，已忽略。`);
-    process.stderr.write(`${words[language]}\n`);
-  }
+  warnAboutUnknown(raw, settings);
   return settings;
 }
 
 /** Ours, nested at the dots: those with the extension's prefix, or all where none has it. */
-export function ownSettings(all: Tree): Tree {
+export function ownSettings(all: Tree, file = 'settings.json'): Tree {
+  const put = (into: Tree, [head = '', ...rest]: string[], value: unknown, depth: number): void => {
+    // Each dot in a name is a level too.
+    if (depth + rest.length > maxNesting) throw fileTooDeep(file);
+    if (head === '__proto__') return;
+    if (rest.length > 0 || isTree(value)) {
+      const below = isTree(into[head]) ? into[head] : {};
+      into[head] = below;
+      if (rest.length > 0) put(below, rest, value, depth + 1);
+      else for (const [name, each] of Object.entries(value as Tree)) put(below, name.split('.'), each, depth + 1);
+    } else into[head] = value;
+  };
   const nested: Tree = {};
-  for (const [name, value] of Object.entries(all)) put(nested, name.split('.'), value);
+  for (const [name, value] of Object.entries(all)) put(nested, name.split('.'), value, 1);
   const own = nested[prefix];
   return isTree(own) ? own : nested;
 }
 
-function put(into: Tree, [head = '', ...rest]: string[], value: unknown): void {
-  if (rest.length > 0 || isTree(value)) {
-    const below = isTree(into[head]) ? into[head] : {};
-    into[head] = below;
-    if (rest.length > 0) put(below, rest, value);
-    else for (const [name, each] of Object.entries(value as Tree)) put(below, name.split('.'), each);
-  } else into[head] = value;
-}
-
-/** Names that the settings, which are complete, do not have. */
-function unknownIn(raw: Tree, settings: object, above = ''): string[] {
-  return Object.entries(raw).flatMap(([name, value]) => {
-    const known = (settings as Tree)[name];
-    if (known === undefined) return [`${above}${name}`];
-    return isTree(value) && isTree(known) ? unknownIn(value, known, `${above}${name}.`) : [];
-  });
+/** @param settings complete, so that any other name is unknown */
+function warnAboutUnknown(raw: Tree, settings: Tree, above = ''): void {
+  for (const [name, value] of Object.entries(raw)) {
+    const known = settings[name];
+    if (isTree(value) && isTree(known)) warnAboutUnknown(value, known, `${above}${name}.`);
+    if (Object.hasOwn(settings, name)) continue;
+    const similar = nearest(name, Object.keys(settings));
+    const hint = similar
+      ? text(` Did you mean '${above}${similar}'?`, `是不是想写 '${above}${similar}'？`)
+      : text('', '');
+    warn(
+      text(
+        `There is no setting '${above}${name}': it is left out.${hint.en}`,
+        `没有名为 '${above}${name}' 的设置项，已忽略。${hint['zh-cn']}`,
+      ),
+    );
+  }
 }
 
 function isTree(value: unknown): value is Tree {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-async function readTree(file: string): Promise<Tree> {
-  const unreadable = (why: string, options?: ErrorOptions): HumanError =>
+async function readOwnSettings(file: string): Promise<Tree> {
+  const unreadable = (why: Text, next?: Text, options?: ErrorOptions): HumanError =>
     new HumanError(
       'no-file',
-      text(`The settings file ${file} cannot be read: ${why}.`, `无法读取设置文件 ${file}：${why}。`),
-      undefined,
+      text(`The settings file ${file} cannot be read: ${why.en}.`, `无法读取设置文件 ${file}：${why['zh-cn']}。`),
+      next,
       options,
     );
+  const parse = (json: string): Tree => {
+    const tree: unknown = JSON5.parse(json);
+    if (isTree(tree)) return ownSettings(tree, file);
+    throw unreadable(text('it is not an object in braces', '内容不是用花括号括起来的对象'));
+  };
+  let advice: Text | undefined;
   try {
-    const tree: unknown = JSON5.parse(savedText(await readFile(file), file));
-    if (isTree(tree)) return tree;
-  } catch (error) {
-    if (error instanceof HumanError) throw error;
-    throw unreadable((error instanceof Error ? error.message : String(error)).replace(/^JSON5: /, ''), {
-      cause: error,
-    });
+    const json = savedText(await readUserFile(file), file);
+    checkNesting(json, file);
+    // JSON5 silently drops a backslash that starts no escape sequence, so "data\history" would name another folder.
+    const literal = json.replace(backslashes, (found) => (found === '\\' ? '\\\\' : found));
+    if (literal === json) return parse(json);
+    const intended = parse(literal);
+    advice = backslashAdvice;
+    const own = parse(json);
+    const name = Object.keys(own).find((key) => !isDeepStrictEqual(own[key], intended[key]));
+    if (name === undefined) return own;
+    throw unreadable(
+      text(`the setting '${name}' contains a single backslash`, `设置项 '${name}' 含有单个反斜杠`),
+      advice,
+    );
+  } catch (cause) {
+    if (cause instanceof HumanError) throw cause;
+    const why = (cause instanceof Error ? cause.message : String(cause)).replace(/^JSON5: /, '');
+    throw unreadable(text(why, why), advice, { cause });
   }
-  throw unreadable('it is not an object in braces');
 }

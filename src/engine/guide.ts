@@ -1,10 +1,9 @@
-/** Reads a lab's guide: the words of the panel and of the page come from one Markdown file a language. */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HumanError } from '../protocol/errors.ts';
 import type { Language } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import { savedText } from '../saved-text.ts';
+import { readUserFile } from '../user-files.ts';
 
 export interface Guide {
   readonly title: string;
@@ -107,10 +106,11 @@ function parseCard(section: string, name: string): Card {
   return { question, answer: firstParagraph(asked.slice(asked.indexOf(question)), name), next };
 }
 
-/** @throws HumanError 'bad-guide', also when there is none; 'not-unicode' */
+/** @throws HumanError 'bad-guide', also when there is none; 'not-unicode', 'file-too-large' */
 export async function readGuide(folder: string, language: Language): Promise<Guide> {
   const file = join(folder, guideFile(language));
-  const markdown = await readFile(file).catch((error: NodeJS.ErrnoException) => {
+  const markdown = await readUserFile(file).catch((error: NodeJS.ErrnoException) => {
+    if (error instanceof HumanError) throw error;
     throw badGuide(`${file} cannot be read (${error.code})`, `无法读取 ${file}（${error.code}）`);
   });
   // A Mac's Option and space give one that does not break, and behind '#' it makes no heading.

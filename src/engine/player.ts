@@ -102,7 +102,7 @@ export class Player {
         phase: services.has(lab.services) ? 'ready' : 'closed',
         results: this.#results(scene.id, client.id, verdict, file),
       });
-      return { verdict, file, output, ...run.ended };
+      return { verdict: writer?.budget.annotate(verdict) ?? verdict, file, output, ...run.ended };
     } finally {
       this.#run = undefined;
       this.#publisher.flush();

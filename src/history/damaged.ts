@@ -24,3 +24,28 @@ export class DamagedHistory extends HumanError {
     this.column = column;
   }
 }
+
+/**
+ * Runs a checker on a history from a file. The format allows any arguments and row values, but each lab expects its own.
+ * @throws HumanError 'damaged-history' if the checker cannot interpret a value
+ */
+export function checkStored<T>(file: string, check: () => T): T {
+  try {
+    return check();
+  } catch (cause) {
+    if (cause instanceof HumanError) throw cause;
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new HumanError(
+      'damaged-history',
+      text(
+        `The history ${file} contains a value that the lab's checker cannot interpret (${reason}).`,
+        `历史文件 ${file} 中有实验的检查程序无法解析的值（${reason}）。`,
+      ),
+      text(
+        'Run the scene again for a new history. If nobody edited the file, please report this.',
+        '请重新运行场景，生成新的历史文件。如果文件未经修改，欢迎反馈这个问题。',
+      ),
+      { cause },
+    );
+  }
+}

@@ -2,6 +2,7 @@
 import type * as v from 'valibot';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
+import { excessNestingAt, nestedTooDeeply } from '../user-files.ts';
 import { faultIn, offsetOf } from './json-position.ts';
 
 export interface JsonFlaw {
@@ -12,14 +13,19 @@ export interface JsonFlaw {
 }
 
 /**
- * Where a text stops being JSON; undefined: it is JSON.
- * @param end what to say of a text that only ends too soon
+ * Parses JSON, or finds where the text stops being JSON or exceeds the nesting limit.
+ * @param end what to say about text that only ends too soon
  */
-export function brokenJson(json: string, end: Text): JsonFlaw | undefined {
-  const offset = faultOf(json);
-  if (offset === undefined) return undefined;
-  const what = offset < json.length ? show(json.slice(offset, offset + 1)) : end;
-  return { offset, expected: text(`this is not JSON: ${what.en}`, `不是合法的 JSON：${what['zh-cn']}`) };
+export function parseJson(json: string, end: Text): { readonly value?: unknown; readonly flaw?: JsonFlaw } {
+  const tooDeep = excessNestingAt(json);
+  if (tooDeep !== undefined) return { flaw: { offset: tooDeep, expected: nestedTooDeeply } };
+  try {
+    return { value: JSON.parse(json) };
+  } catch {
+    const offset = faultIn(json) ?? json.length;
+    const what = offset < json.length ? unexpectedAt(json, offset) : end;
+    return { flaw: { offset, expected: text(`this is not JSON: ${what.en}`, `不是合法的 JSON：${what['zh-cn']}`) } };
+  }
 }
 
 /**
@@ -31,16 +37,17 @@ export function misshapen(json: string, issue: v.BaseIssue<unknown>, whole: Text
   return { offset: offsetOf(json, path), expected: expectedBy(issue, path, whole) };
 }
 
-function faultOf(json: string): number | undefined {
-  try {
-    JSON.parse(json);
-    return undefined;
-  } catch {
-    return faultIn(json) ?? json.length;
+function unexpectedAt(json: string, offset: number): Text {
+  const char = json.charAt(offset);
+  if (/^\/[/*]/.test(json.slice(offset))) return text('comments are not allowed', '不允许使用注释');
+  if (']}'.includes(char) && json.slice(0, offset).trimEnd().endsWith(',')) {
+    return text(`remove the comma before '${char}'`, `请删除 '${char}' 前面的逗号`);
   }
-}
-
-function show(char: string): Text {
+  if (json[offset - 1] === '\\') return text('write a backslash as \\\\', '反斜杠应写成 \\\\');
+  if (char !== ' ' && /[\p{Cc}\p{Cf}\p{Z}]/u.test(char)) {
+    const code = `U+${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
+    return text(`the invisible character ${code} is not allowed here`, `此处不应出现不可见字符 ${code}`);
+  }
   return text(`'${char}' cannot stand here`, `此处不应出现 '${char}'`);
 }
 

@@ -1,9 +1,8 @@
 /** Finds places in JSON text, for error messages: V8 does not always tell where it stopped, and never where a value is. */
 
-export type JsonPath = readonly (string | number)[];
+import { maxNesting } from '../user-files.ts';
 
-/** Deeper than this is not looked at: no event is. */
-const deepest = 100;
+export type JsonPath = readonly (string | number)[];
 
 /** The offset at which `json` stops being JSON: its length where it only ends too soon, undefined where nothing is wrong. */
 export function faultIn(json: string): number | undefined {
@@ -12,30 +11,28 @@ export function faultIn(json: string): number | undefined {
 
 /** The offset of the value at `path`, or of the nearest value around it that is there. */
 export function offsetOf(json: string, path: JsonPath): number {
-  const scan = new Scan(json);
+  const scan = new Scan(json, path);
   scan.run();
-  for (let length = path.length; length > 0; length--) {
-    const offset = scan.places.get(JSON.stringify(path.slice(0, length)));
-    if (offset !== undefined) return offset;
-  }
-  return 0;
+  return scan.nearest;
 }
 
 class Fault extends Error {}
 
 class Scan {
-  /** Where each value begins, by its path; of two with the same key the last, as JSON.parse has it. */
-  readonly places = new Map<string, number>();
+  /** Where the last value on the way to the target begins. As in JSON.parse, the last of two equal keys counts. */
+  nearest = 0;
+  readonly #target: JsonPath;
   readonly #json: string;
   #at = 0;
 
-  constructor(json: string) {
+  constructor(json: string, target: JsonPath = []) {
+    this.#target = target;
     this.#json = json;
   }
 
   run(): number | undefined {
     try {
-      this.#value([]);
+      this.#value(0, true);
       this.#blank();
       return this.#at < this.#json.length ? this.#at : undefined;
     } catch (error) {
@@ -44,13 +41,13 @@ class Scan {
     }
   }
 
-  #value(path: JsonPath): void {
+  #value(depth: number, onPath: boolean): void {
     this.#blank();
-    if (path.length > deepest) throw new Fault();
-    this.places.set(JSON.stringify(path), this.#at);
+    if (depth > maxNesting) throw new Fault();
+    if (onPath && depth > 0) this.nearest = this.#at;
     const first = this.#json[this.#at] ?? '';
-    if (first === '{') this.#object(path);
-    else if (first === '[') this.#array(path);
+    if (first === '{') this.#object(depth, onPath);
+    else if (first === '[') this.#array(depth, onPath);
     else if (first === '"') this.#string();
     else if (first === 't') this.#word('true');
     else if (first === 'f') this.#word('false');
@@ -58,7 +55,7 @@ class Scan {
     else this.#number();
   }
 
-  #object(path: JsonPath): void {
+  #object(depth: number, onPath: boolean): void {
     this.#word('{');
     if (this.#ends('}')) return;
     do {
@@ -68,15 +65,15 @@ class Scan {
       const key: string = JSON.parse(this.#json.slice(begin, this.#at));
       this.#blank();
       this.#word(':');
-      this.#value([...path, key]);
+      this.#value(depth + 1, onPath && this.#target[depth] === key);
     } while (!this.#ends('}', ','));
   }
 
-  #array(path: JsonPath): void {
+  #array(depth: number, onPath: boolean): void {
     this.#word('[');
     if (this.#ends(']')) return;
     let i = 0;
-    do this.#value([...path, i++]);
+    do this.#value(depth + 1, onPath && this.#target[depth] === i++);
     while (!this.#ends(']', ','));
   }
 

@@ -5,23 +5,31 @@ import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import { historyEvent, runHeader } from '../protocol/history.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
+import { maxHistoryLines } from '../user-files.ts';
 import { DamagedHistory } from './damaged.ts';
-import { brokenJson, misshapen } from './json-flaw.ts';
+import { misshapen, parseJson } from './json-flaw.ts';
 import type { JsonPath } from './json-position.ts';
 import { offsetOf } from './json-position.ts';
+
+const reformatted = text(
+  'a history has one JSON object per line, but this is indented JSON or an array',
+  '历史文件应每行一个 JSON 对象，而这是带缩进的 JSON 或数组',
+);
 
 /** Takes the lines of a file one by one and says what is wrong with the first that is. */
 export class HistoryLines {
   readonly events: HistoryEvent[] = [];
   readonly #file: string;
   #header: RunHeader | undefined;
-  #number = 0;
+  #number: number;
   /** Operations that have begun: still without an end, or not. */
   readonly #operations = new Map<number, { process: string; operation: string; open: boolean }>();
   /** The latest time of each process's operations, by whoever dates them, ns. */
   readonly #times = new Map<string, number>();
 
-  constructor(file: string) {
+  /** @param linesBefore the lines of a page that precede its history */
+  constructor(file: string, linesBefore = 0) {
+    this.#number = linesBefore;
     this.#file = file;
   }
 
@@ -38,13 +46,14 @@ export class HistoryLines {
    */
   take(written: string, torn: boolean): boolean {
     this.#number++;
+    if (this.#number > maxHistoryLines) throw tooManyLines(this.#file);
     const line = unquoted(written);
     // An editor may have added it.
     if (line.trim() === '') return true;
-    const broken = brokenJson(line, text('the line ends here', '该行到此中断'));
+    const { value, flaw: broken } = parseJson(line, text('the line ends here', '该行到此中断'));
     if (broken?.offset === line.length && torn) return false;
+    if (this.#header === undefined && /^(?:\{$|\[)/.test(line.trim())) throw this.#damaged(0, reformatted);
     if (broken) throw this.#damaged(broken.offset, broken.expected);
-    const value: unknown = JSON.parse(line);
     if (this.#header === undefined) this.#header = this.#checkHeader(line, value);
     else this.#add(line, this.#checkShape(historyEvent, line, value));
     return true;
@@ -131,4 +140,16 @@ export class HistoryLines {
 function unquoted(line: string): string {
   const [, cell] = /^"(\{"".*)"\s*$/.exec(line) ?? [];
   return cell?.replaceAll('""', '"') ?? line;
+}
+
+function tooManyLines(file: string): HumanError {
+  const limit = maxHistoryLines.toLocaleString('en');
+  return new HumanError(
+    'file-too-large',
+    text(
+      `${file} has more than ${limit} lines, the limit for a history.`,
+      `${file} 超过了历史文件的行数上限（${limit} 行）。`,
+    ),
+    text('Check that this is the right file.', '请确认没有选错文件。'),
+  );
 }

@@ -21,11 +21,35 @@ export function jsonInPage(value: unknown): string {
   );
 }
 
-/** The lines of the history in a page; undefined: it has none. */
-export function historyIn(page: string): string | undefined {
-  const from = page.indexOf(begin);
-  if (from === -1) return undefined;
-  return page.slice(from + begin.length, page.indexOf(end, from));
+export interface DataElement {
+  readonly content: string;
+  /** Where the content begins in the page. */
+  readonly offset: number;
+  /** False if the page ends inside the element, as an interrupted download does. */
+  readonly closed: boolean;
+}
+
+/** Finds a script element by ID. Browsers, formatters and minifiers change the order, quotes and case of attributes. */
+export function dataElement(page: string, id: string): DataElement | undefined {
+  const opening = /<script\b[^<>]{0,1000}>/gi;
+  const closing = /<\/script\b/gi;
+  for (let tag = opening.exec(page); tag; tag = opening.exec(page)) {
+    const offset = opening.lastIndex;
+    closing.lastIndex = offset;
+    const until = closing.exec(page)?.index;
+    if (/\sid\s*=\s*["']?([\w-]+)/i.exec(tag[0])?.[1] === id) {
+      return { content: page.slice(offset, until), offset, closed: until !== undefined };
+    }
+    opening.lastIndex = until ?? page.length;
+  }
+  return undefined;
+}
+
+/** Whether a text looks like a history, or like a page that contains one. */
+export function containsHistory(content: string): boolean {
+  const head = content.slice(0, 4096).trimStart();
+  if (head.startsWith('<')) return dataElement(content, sharedIds.history) !== undefined;
+  return /^"?\{.*"type"+\s*:\s*"+run"/.test(head);
 }
 
 export function inspectionElement(shared: SharedInspection): string {
@@ -33,5 +57,5 @@ export function inspectionElement(shared: SharedInspection): string {
 }
 
 export function isInspectionPage(page: string): boolean {
-  return page.includes(inspectionBegin);
+  return dataElement(page, sharedInspectionId) !== undefined;
 }

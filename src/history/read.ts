@@ -1,13 +1,14 @@
-/** Reads a run's history. `docs/history.md` has the format. */
-import { createReadStream } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { setImmediate } from 'node:timers/promises';
 import { HumanError } from '../protocol/errors.ts';
 import type { History } from '../protocol/history.ts';
+import { sharedIds } from '../protocol/shared-run.ts';
 import { text } from '../protocol/text.ts';
 import { encodingOf } from '../saved-text.ts';
+import { maxBytes, mebibyte } from '../user-files.ts';
 import { DamagedHistory } from './damaged.ts';
 import { HistoryLines } from './lines.ts';
-import { historyIn, isInspectionPage } from './page.ts';
+import { type DataElement, dataElement, isInspectionPage } from './page.ts';
+import { savedContent } from './saved-file.ts';
 
 export interface ReadHistory {
   /** Events sorted by time. */
@@ -17,15 +18,17 @@ export interface ReadHistory {
 }
 
 /**
- * Reads a history file, or the history in the page of a shared run.
- * @throws HumanError 'no-history' when there is no such file, 'damaged-history' (see {@link DamagedHistory}) and
+ * Reads a history file, or the history in the page of a shared run, whatever the file is called.
+ * @throws HumanError 'file-too-large', 'no-history' when there is no such file, 'damaged-history' (see {@link DamagedHistory}) and
  * 'foreign-history' as {@link parseHistory}
  */
 export async function readHistory(path: string): Promise<ReadHistory> {
   const reader = new Reader(path);
   try {
-    if (path.endsWith('.html')) return parseHistory(linesIn(path, await readFile(path, 'utf8')), path);
-    for await (const chunk of createReadStream(path)) reader.push(chunk as Buffer);
+    for await (const content of savedContent(path)) {
+      if (typeof content === 'string') return await readPage(path, content);
+      reader.push(content);
+    }
   } catch (error) {
     if (error instanceof HumanError) throw error;
     const reason = error instanceof Error ? error.message : String(error);
@@ -39,9 +42,23 @@ export async function readHistory(path: string): Promise<ReadHistory> {
   return reader.end();
 }
 
-function linesIn(path: string, page: string): string {
-  const lines = historyIn(page);
-  if (lines !== undefined) return lines;
+async function readPage(path: string, page: string): Promise<ReadHistory> {
+  const { content, offset, closed } = historyIn(path, page);
+  let linesBefore = 0;
+  for (let at = page.indexOf('\n'); at !== -1 && at < offset; at = page.indexOf('\n', at + 1)) linesBefore++;
+  const reader = new Reader(path, linesBefore);
+  const bytes = Buffer.from(closed ? `${content}\n` : content);
+  for (let at = 0; at < bytes.length; at += mebibyte) {
+    reader.push(bytes.subarray(at, at + mebibyte));
+    // The extension host stays responsive while a large page is parsed.
+    await setImmediate();
+  }
+  return reader.end();
+}
+
+function historyIn(path: string, page: string): DataElement {
+  const element = dataElement(page, sharedIds.history);
+  if (element) return element;
   if (isInspectionPage(page)) {
     throw new HumanError(
       'no-history',
@@ -55,7 +72,10 @@ function linesIn(path: string, page: string): string {
   throw new HumanError(
     'no-history',
     text(`There is no run in the page ${path}.`, `网页 ${path} 里没有运行记录。`),
-    text('Choose one that ‘Share This Run…’ has made.', '请选择“分享本次运行…”生成的网页。'),
+    text(
+      'Use the original file from ‘Share This Run…’. Web archives (.mhtml), mail filters and file previews can remove its data.',
+      '请使用“分享本次运行…”生成的原始文件。网页存档（.mhtml）、邮件过滤和文件预览可能会去掉其中的数据。',
+    ),
   );
 }
 
@@ -76,24 +96,41 @@ class Reader {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
   /** The pieces of a line whose end has not come yet. */
   #rest: Buffer[] = [];
+  #restBytes = 0;
+  /** The byte that ends a line; undefined before the first chunk. */
+  #lineEnd: number | undefined;
   /** Of a file in UTF-16, as PowerShell writes; undefined before the first byte. */
   #recode: ((chunk: Buffer) => Buffer) | undefined;
 
-  constructor(file: string) {
+  constructor(file: string, linesBefore = 0) {
     this.#file = file;
-    this.#lines = new HistoryLines(file);
+    this.#lines = new HistoryLines(file, linesBefore);
   }
 
   push(bytes: Buffer): void {
+    if (!this.#recode && isArchive(bytes)) {
+      throw this.#lines.damaged(0, text('this is a compressed file, so extract it first', '这是压缩文件，请先解压'));
+    }
     this.#recode ??= recoderFor(bytes);
     const chunk = this.#recode(bytes);
+    this.#lineEnd ??= chunk.includes('\r{') && !chunk.includes('\n{') ? 0x0d : 0x0a;
     let begin = 0;
-    for (let end = chunk.indexOf(0x0a); end !== -1; end = chunk.indexOf(0x0a, begin)) {
-      this.#lines.take(this.#decode(Buffer.concat([...this.#rest, chunk.subarray(begin, end)]), false), false);
+    for (let end = chunk.indexOf(this.#lineEnd); end !== -1; end = chunk.indexOf(this.#lineEnd, begin)) {
+      this.#hold(chunk.subarray(begin, end));
+      this.#lines.take(this.#decode(Buffer.concat(this.#rest), false), false);
       this.#rest = [];
+      this.#restBytes = 0;
       begin = end + 1;
     }
-    if (begin < chunk.length) this.#rest.push(chunk.subarray(begin));
+    if (begin < chunk.length) this.#hold(chunk.subarray(begin));
+  }
+
+  #hold(piece: Buffer): void {
+    this.#rest.push(piece);
+    this.#restBytes += piece.length;
+    if (this.#restBytes <= maxBytes.historyLine) return;
+    const size = `${maxBytes.historyLine / mebibyte} MiB`;
+    throw this.#lines.damaged(0, text(`the line is longer than the limit of ${size}`, `该行超过了长度上限 ${size}`));
   }
 
   end(): ReadHistory {
@@ -128,4 +165,9 @@ function recoderFor(first: Buffer): (chunk: Buffer) => Buffer {
   if (encoding === 'utf-8') return (chunk) => chunk;
   const decoder = new TextDecoder(encoding);
   return (chunk) => Buffer.from(decoder.decode(chunk, { stream: true }));
+}
+
+/** Recognizes the signatures of gzip and ZIP. CI systems deliver artifacts in these formats. */
+function isArchive(first: Buffer): boolean {
+  return /^(?:1f8b|504b0304)/.test(first.toString('hex', 0, 4));
 }

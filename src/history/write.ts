@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
+import { HistoryBudget } from './budget.ts';
 
 /** So much may wait for the disk, in characters; with more, `append` itself waits for it. */
 const limit = 4_000_000;
@@ -17,6 +18,7 @@ const nothing = Buffer.alloc(0);
  */
 export class HistoryWriter {
   readonly path: string;
+  readonly budget: HistoryBudget = new HistoryBudget();
   readonly #file: FileHandle;
   #waiting: string[] = [];
   #waitingLength = 0;
@@ -39,16 +41,17 @@ export class HistoryWriter {
     try {
       await mkdir(dirname(path), { recursive: true });
       const writer = new HistoryWriter(path, await open(path, 'wx'));
-      writer.#add(header);
+      writer.#add(JSON.stringify(header));
       return writer;
     } catch (error) {
       throw unwritable(path, error);
     }
   }
 
-  /** Appends an event as it is now. Does not throw: what goes wrong is told by `close`. */
+  /** Appends an event as it is now, if the budget allows. Does not throw: what goes wrong is told by `close`. */
   append(event: HistoryEvent): void {
-    this.#add(event);
+    const line = this.budget.lineFor(event);
+    if (line !== undefined) this.#add(line);
   }
 
   /**
@@ -61,9 +64,9 @@ export class HistoryWriter {
     if (this.#failure !== undefined) throw unwritable(this.path, this.#failure);
   }
 
-  #add(line: RunHeader | HistoryEvent): void {
+  #add(line: string): void {
     if (this.#failure !== undefined) return;
-    const json = `${JSON.stringify(line)}\n`;
+    const json = `${line}\n`;
     this.#waiting.push(json);
     this.#waitingLength += json.length;
     if (this.#waitingLength > limit) this.#writeNow();

@@ -1,5 +1,6 @@
 /** A history from a file, shown in the panel as its run was. Apart, because it loads the reader and its schemas. */
 import * as vscode from 'vscode';
+import { containsHistory } from '../history/page.ts';
 import { readHistory } from '../history/read.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import type { RunHeader } from '../protocol/history.ts';
@@ -9,11 +10,16 @@ import { findLab } from './catalogue.ts';
 
 /** The history that the person means, or the page of a shared run: the history in the active editor, else what they choose; nothing when they turn away. */
 export async function chooseHistory(): Promise<string | undefined> {
-  const active = vscode.window.activeTextEditor?.document.uri;
-  if (active?.scheme === 'file' && active.path.endsWith('.jsonl')) return active.fsPath;
+  const active = vscode.window.activeTextEditor?.document;
+  if (active?.uri.scheme === 'file' && (/\.jsonl$/i.test(active.uri.path) || containsHistory(active.getText()))) {
+    return active.uri.fsPath;
+  }
   const chosen = await vscode.window.showOpenDialog({
     title: vscode.l10n.t('Replay a history file'),
-    filters: { [vscode.l10n.t('Histories')]: ['jsonl', 'html'] },
+    filters: {
+      [vscode.l10n.t('Histories')]: ['jsonl', 'ndjson', 'json', 'txt', 'html', 'htm'],
+      [vscode.l10n.t('All files')]: ['*'],
+    },
   });
   return chosen?.[0]?.fsPath;
 }

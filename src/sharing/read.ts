@@ -1,16 +1,23 @@
-/** Reads again what a page has beside its history. */
-import { readFile } from 'node:fs/promises';
+/** Reads the data that a shared page holds besides its history. */
 import * as v from 'valibot';
-import { type SharedRun, sharedRun } from '../protocol/shared-run.ts';
-import { beginOfRun } from './page.ts';
+import { dataElement } from '../history/page.ts';
+import { savedContent } from '../history/saved-file.ts';
+import { type SharedRun, sharedIds, sharedRun } from '../protocol/shared-run.ts';
+import { checkNesting } from '../user-files.ts';
 
-/** The lab and the code that came with a run; undefined: it is no page, or somebody has changed that part of it. */
+/**
+ * Returns the lab and the code that came with a run, or undefined if the file is not a page or that part is damaged.
+ * Never rejects: `readHistory` explains why a file cannot be read.
+ */
 export async function readShared(path: string): Promise<SharedRun | undefined> {
-  if (!path.endsWith('.html')) return undefined;
-  const page = await readFile(path, 'utf8');
-  const from = page.indexOf(beginOfRun) + beginOfRun.length;
   try {
-    return v.parse(sharedRun, JSON.parse(page.slice(from, page.indexOf('</script>', from))));
+    for await (const content of savedContent(path)) {
+      if (typeof content !== 'string') break;
+      const json = dataElement(content, sharedIds.run)?.content ?? '';
+      checkNesting(json, path);
+      return v.parse(sharedRun, JSON.parse(json));
+    }
+    return undefined;
   } catch {
     return undefined;
   }

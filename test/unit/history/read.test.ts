@@ -66,7 +66,7 @@ describe('reading a history', () => {
     ['a word cut short', [header, '{"value":tru▸}', ''], "this is not JSON: '}' cannot stand here"],
     ['a zero too many', [header, '{"type":"log","index":0▸1}', ''], "this is not JSON: '1' cannot stand here"],
     ['a number without digits', [header, '{"index":-▸}', ''], "this is not JSON: '}' cannot stand here"],
-    ['a bad escape', [header, '{"type":"\\▸x"}', ''], "this is not JSON: 'x' cannot stand here"],
+    ['a bad escape', [header, '{"type":"\\▸x"}', ''], 'this is not JSON: write a backslash as \\\\'],
     ['something after the object', [header, `${log}▸,`, ''], "this is not JSON: ',' cannot stand here"],
     ['a missing field', [header, '▸{"type":"log","index":0,"time":1,"of":"A"}', ''], '"text" is missing'],
     ['a field of the wrong type', [header, log.replace('15', '▸"15"'), ''], '"time" must be a number, but is "15"'],
@@ -143,7 +143,12 @@ describe('reading a history', () => {
 
   it('does not choke on deep nesting', () => {
     const deep = `${'['.repeat(50_000)}${']'.repeat(50_000)}`;
-    assert.equal(damage(header, log.replace('"锁"', `▸${deep}`), ''), '"text" must be a string, but is Array');
+    assert.equal(
+      damage(header, log.replace('"锁"', `${deep.slice(0, 999)}▸${deep.slice(999)}`), ''),
+      'arrays and objects are nested more than 1000 levels deep',
+    );
+    const allowed = `▸${'['.repeat(999)}${']'.repeat(999)}`;
+    assert.equal(damage(header, log.replace('"锁"', allowed), ''), '"text" must be a string, but is Array');
     assert.throws(() => parseHistory(`${header}\n${log.replace('"锁"', deep.slice(1))}\n`), {
       code: 'damaged-history',
     });

@@ -1,0 +1,34 @@
+/** Opens a history or a shared page. The content decides which it is, because people rename files. */
+import { stat } from 'node:fs/promises';
+import { encodingOf, sourceText } from '../saved-text.ts';
+import { fileTooLarge, maxBytes, streamUserFile } from '../user-files.ts';
+
+/** Enough for the comments and headers that browsers and mail programs put before a page. */
+const headBytes = 4096;
+
+/**
+ * Yields a history as chunks of bytes, or a page as a single string with '\n' line ends.
+ * @throws HumanError 'file-too-large'; file system errors are passed on unchanged
+ */
+export async function* savedContent(path: string): AsyncGenerator<Buffer | string> {
+  const held: Buffer[] = [];
+  let size = 0;
+  let page: boolean | undefined;
+  for await (const chunk of streamUserFile(path, maxBytes.history)) {
+    held.push(chunk);
+    size += chunk.length;
+    if (page === undefined && size >= headBytes) {
+      page = isPage(Buffer.concat(held));
+      if (page && (await stat(path)).size > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
+    }
+    if (page === false) yield Buffer.concat(held.splice(0));
+    else if (size > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
+  }
+  const rest = Buffer.concat(held.splice(0));
+  yield (page ?? isPage(rest)) ? sourceText(rest) : rest;
+}
+
+function isPage(bytes: Buffer): boolean {
+  const head = new TextDecoder(encodingOf(bytes)).decode(bytes.subarray(0, headBytes)).trimStart();
+  return !/^"?\{/.test(head) && /^<|<(?:!doctype )?html\b/i.test(head);
+}

@@ -1,0 +1,28 @@
+import { mkdir, mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+export interface ScratchFolder {
+  path(name: string): string;
+  /** Writes a file and returns its path. `size` extends it with zeros, which take no disk space. */
+  write(name: string, content: string | Buffer, size?: number): Promise<string>;
+}
+
+/** Gives each test of the enclosing `describe` an empty folder. */
+export function scratchFolder(): ScratchFolder {
+  let folder = '';
+  beforeEach(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'dlab-scratch-'));
+  });
+  afterEach(() => rm(folder, { recursive: true, force: true }));
+  return {
+    path: (name) => join(folder, name),
+    async write(name, content, size) {
+      const file = join(folder, name);
+      await mkdir(dirname(file), { recursive: true });
+      await writeFile(file, content);
+      if (size !== undefined) await truncate(file, size);
+      return file;
+    },
+  };
+}

@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { newHistoryFile } from '../../../src/engine/history-folder.ts';
+import { maxRunBytes } from '../../../src/history/budget.ts';
+import { readHistory } from '../../../src/history/read.ts';
+import { HistoryWriter } from '../../../src/history/write.ts';
+import type { History, Unrecorded } from '../../../src/protocol/history.ts';
+import { mebibyte } from '../../../src/user-files.ts';
+import { recorded, recordedNames } from '../../support/recorded.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+const cli = join(import.meta.dirname, '../../../src/cli/main.ts');
+
+describe('stored histories', function () {
+  this.timeout(120_000);
+  const { write, path } = scratchFolder();
+  const run = recorded('redis-lock/naive/wrong-release');
+
+  async function storeAfter(first: readonly Unrecorded[], { header, events }: History = run): Promise<string> {
+    const writer = await HistoryWriter.create(path('run.jsonl'), header);
+    for (const [index, event] of [...first, ...events].entries()) writer.append({ ...event, index });
+    await writer.close();
+    return writer.path;
+  }
+
+  it('are capped in bytes, and dlab check still reports a violation in the omitted part', async () => {
+    const file = await storeAfter(new Array(12).fill({ type: 'log', time: 0, of: 'A', text: '锁'.repeat(1e6) }));
+    assert.ok((await stat(file)).size < maxRunBytes);
+    const { status, stdout } = spawnSync(process.execPath, [cli, 'check', file, '--locale', 'en'], {
+      encoding: 'utf8',
+    });
+    assert.match(stdout, /^✗ .*both held/s);
+    assert.ok(stdout.includes(`omits the last ${run.events.length} events, because the run exceeded 32 MiB`), stdout);
+    assert.equal(status, 0);
+  });
+
+  it('never contain a value that the reader would refuse', async () => {
+    const value: unknown = JSON.parse(`${'['.repeat(1000)}${']'.repeat(1000)}`);
+    const file = await storeAfter([{ type: 'invoke', time: 0, process: 'A', operation: 'work', op: 99, value }]);
+    const { events } = (await readHistory(file)).history;
+    assert.equal(events.find((event) => event.type === 'verdict')?.omittedEvents, run.events.length);
+  });
+
+  it('are reported as damaged if a checker cannot interpret a row', async () => {
+    const saga = recorded(recordedNames().find((name) => name.startsWith('saga/reference/')) ?? '');
+    const row = { service: 'accounts', key: 'account/ann', value: '{', owner: null, left: null, cause: 'seen' };
+    const file = await storeAfter([{ type: 'state', time: 0, ...row }], saga);
+    const { status, stderr } = spawnSync(process.execPath, [cli, 'check', file, '--locale', 'en'], {
+      encoding: 'utf8',
+    });
+    assert.match(stderr, /cannot interpret/);
+    assert.equal(status, 2);
+  });
+
+  describe('in the cache', () => {
+    const { DISTRIBUTED_LAB_CACHE: original } = process.env;
+    const nameOf = (i: number): string =>
+      `2026-01-01T00-00-00-${String(i).padStart(3, '0')}Z-saga-crash-naive-0a1b2c.jsonl`;
+    const remaining = async (folder = ''): Promise<string[]> => {
+      await newHistoryFile(folder, 'next');
+      return (await readdir(folder || path('history'))).sort();
+    };
+    beforeEach(() => {
+      process.env.DISTRIBUTED_LAB_CACHE = path('');
+    });
+    afterEach(() => {
+      if (original === undefined) delete process.env.DISTRIBUTED_LAB_CACHE;
+      else process.env.DISTRIBUTED_LAB_CACHE = original;
+    });
+
+    it('are removed, oldest first, to stay within 512 MiB', async () => {
+      for (const i of [0, 1, 2, 3]) await write(`history/${nameOf(i)}`, '', 173e6);
+      assert.deepEqual(await remaining(), [2, 3].map(nameOf));
+    });
+
+    it('are limited to 100, without touching anything that users put there', async () => {
+      const own = Array.from({ length: 105 }, (_, i) => nameOf(i + 1));
+      const foreign = ['1-keep.jsonl', nameOf(1).replace('.jsonl', ' copy.jsonl')];
+      for (const name of [...own, ...foreign, `${nameOf(0)}/notes`]) await write(`history/${name}`, '');
+      assert.deepEqual(await remaining(), [...foreign, nameOf(0), ...own.slice(-99)].sort());
+    });
+
+    it("are never removed from the user's own history folder", async () => {
+      await write(`mine/${nameOf(0)}`, '', 600 * mebibyte);
+      assert.deepEqual(await remaining(path('mine')), [nameOf(0)]);
+    });
+  });
+});

@@ -22,7 +22,7 @@ import { root } from './setup/places.ts';
 /** A busy machine can spoil a run: so often it is played before the code is said to be at fault. */
 const tries = 5;
 /** Why a run may not be judged that says nothing of the code. */
-const spoilt = ['service-down', 'cancelled', 'timeout', 'starved'];
+const spoilt = ['service-down', 'cancelled', 'timeout', 'starved', 'observer-disconnected'];
 
 const named = process.argv.slice(2);
 const labs = all.filter(({ id }) => named.length === 0 || named.includes(id));

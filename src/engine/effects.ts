@@ -13,6 +13,10 @@ export interface Targets {
   readonly promotions: ReadonlyMap<string, Effect>;
   /** Starts a client again that was killed; of those with whom that makes sense. */
   readonly revivals: ReadonlyMap<string, () => Promise<void>>;
+  /** Called before a server is killed or restarted. */
+  stopping(service: string): void;
+  /** Resolves when the server's observer is connected and up to date. */
+  catchUp(service: string): Promise<void>;
   /** Called when a server runs again after it was ended. */
   restarted(service: string): Promise<void>;
 }
@@ -49,8 +53,16 @@ const onClient: Effects<'client', ClientProcess> = {
 
 const onServer: Effects<'server', ServerNode> = {
   freeze: (node) => ({ strike: () => node.pause(), heal: () => node.resume() }),
-  kill: (node, name, all) => ({ strike: () => node.kill(), heal: () => restart(node, name, all), ends: ['freeze'] }),
-  cut: ({ peers }) => peers && { strike: () => peers.cut(), heal: () => peers.heal() },
+  kill: (node, name, all) => ({
+    strike: () => kill(node, name, all),
+    heal: () => restart(node, name, all),
+    ends: ['freeze'],
+  }),
+  cut: ({ peers }, name, all) =>
+    peers && {
+      strike: () => changeNetwork(() => peers.cut(), name, all),
+      heal: () => changeNetwork(() => peers.heal(), name, all),
+    },
   restart: (node, name, all) => ({ strike: () => restart(node, name, all), ends: ['kill', 'freeze'] }),
   'restart-empty': (node, name, all) => ({ strike: () => restart(node, name, all, true), ends: ['kill', 'freeze'] }),
   promote: (_node, name, { promotions }) => promotions.get(name),
@@ -75,7 +87,20 @@ function wrongClock(client: ClientProcess, minutes: number): Effect {
   return { strike: () => client.setClock(minutes * 60_000), heal: () => client.setClock(0), outlasts: true };
 }
 
+/** Rootless Podman closes all connections to a container when its networks change, including the observer's. */
+async function changeNetwork(change: () => Promise<void>, name: string, targets: Targets): Promise<void> {
+  // The change starts at once, so that a cut and its heal reach the runtime in order.
+  await Promise.all([targets.catchUp(name), change()]);
+  await targets.catchUp(name);
+}
+
+async function kill(node: ServerNode, name: string, targets: Targets): Promise<void> {
+  targets.stopping(name);
+  await node.kill();
+}
+
 async function restart(node: ServerNode, name: string, targets: Targets, empty = false): Promise<void> {
+  targets.stopping(name);
   await node.restart({ empty });
   await targets.restarted(name);
 }

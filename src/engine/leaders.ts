@@ -1,7 +1,7 @@
 /** Of each group in which servers follow one: who leads at present. Clients are led there, as by an address that moves. */
 import type { Link } from '../network/link.ts';
 import type { Endpoint } from '../servers/service.ts';
-import type { Effect } from './effects.ts';
+import type { Effect, Targets } from './effects.ts';
 import type { LabService } from './lab.ts';
 import type { RunningService } from './run-options.ts';
 
@@ -27,9 +27,14 @@ export class Leaders {
     return this.#firsts.has(id);
   }
 
+  /** The server that currently serves the clients of a service. */
+  leaderOf(id: string): string {
+    return this.#promoted.get(id) ?? id;
+  }
+
   /** Where the links to a service lead at present. */
   endpoint(id: string): Endpoint {
-    const running = this.#services.get(this.#promoted.get(id) ?? id);
+    const running = this.#services.get(this.leaderOf(id));
     if (!running) throw new Error(`There is no service ${id}.`);
     return running.node.endpoint;
   }
@@ -37,9 +42,11 @@ export class Leaders {
   /**
    * The promotion of each follower: it leads, and connections to the one before it break. It is undone by a new start,
    * from which it follows again, without what it had.
-   * @param restarted called when it runs again
    */
-  promotions(links: ReadonlyMap<string, Link>, restarted: (id: string) => Promise<void>): Map<string, Effect> {
+  promotions(
+    links: ReadonlyMap<string, Link>,
+    { stopping, restarted }: Pick<Targets, 'stopping' | 'restarted'>,
+  ): Map<string, Effect> {
     const effects = [...this.#firsts].map(([id, first]): [string, Effect] => {
       const strike = async (): Promise<void> => {
         const running = this.#services.get(id);
@@ -49,6 +56,7 @@ export class Leaders {
       };
       const heal = async (): Promise<void> => {
         this.#promoted.delete(first);
+        stopping(id);
         await this.#services.get(id)?.node.restart({ empty: true });
         await restarted(id);
       };

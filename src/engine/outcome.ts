@@ -1,6 +1,6 @@
 /** What is said of a run: its scene's judgement, or why there is none. */
 import type { Judgement } from '../checkers/judgement.ts';
-import { reportOf } from '../protocol/errors.ts';
+import { type HumanError, reportOf } from '../protocol/errors.ts';
 import type { HistoryEvent, Verdict } from '../protocol/history.ts';
 import { type Text, text } from '../protocol/text.ts';
 import type { Scene } from './lab.ts';
@@ -15,12 +15,26 @@ const consequences = ['scene-stuck', 'operation-failed', 'hung', 'threw'];
 /** What may come of it that somebody got his turn too late. */
 const disturbances = ['scene-stuck', 'operation-failed', 'threw'];
 
+/** Failures that a scene can run into while it waits for events that an observer has missed. */
+const afterMissedEvents = [...consequences, 'timeout'];
+
 /**
  * @param failure what ended it before its time
  * @param late the latest turn in it came so much too late, ms
+ * @param missedEvents why the history is incomplete; no checker reads such a history
  */
-export function outcomeOf(scene: Scene, events: readonly HistoryEvent[], failure: unknown, late: number): Outcome {
-  if (failure instanceof Error && failure.name === 'TimeoutError') return starved(slowServer);
+export function outcomeOf(
+  scene: Scene,
+  events: readonly HistoryEvent[],
+  failure: unknown,
+  late: number,
+  missedEvents?: HumanError,
+): Outcome {
+  const timedOut = failure instanceof Error && failure.name === 'TimeoutError';
+  if (missedEvents && (failure === undefined || timedOut || afterMissedEvents.includes(reportOf(failure).code))) {
+    return unjudged(missedEvents, scene, events);
+  }
+  if (timedOut) return starved(slowServer);
   const isDisturbed = failure === undefined || disturbances.includes(reportOf(failure).code);
   if (isDisturbed && late > tolerable) return starved(waited(late));
   return failure === undefined ? scene.judge(events) : unjudged(failure, scene, events);

@@ -8,7 +8,7 @@ import type { FaultKind } from '../protocol/faults.ts';
 import type { Verdict } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { ExternalNode } from '../runtimes/external.ts';
-import type { ClaimedRun, Endpoint, Observation, Seen } from '../servers/service.ts';
+import type { ClaimedRun, Endpoint } from '../servers/service.ts';
 import { Turns } from '../turns.ts';
 import { Cast } from './cast.ts';
 import { emptied } from './emptied.ts';
@@ -16,13 +16,13 @@ import { Faults } from './faults.ts';
 import { isExpected } from './lab.ts';
 import { Leaders } from './leaders.ts';
 import { Logins } from './logins.ts';
+import { Observers } from './observers.ts';
 import { outcomeOf } from './outcome.ts';
 import { connectionsOf, namesOf, partsOf } from './participants.ts';
 import { Recorder } from './recorder.ts';
 import type { RunningService, RunOptions } from './run-options.ts';
 import type { Ended } from './side-by-side.ts';
 import { Stage } from './stage.ts';
-import { stateOf } from './state.ts';
 
 /** Longest that a scene may take, ms; no scene of ours takes 10 s. */
 const limit = 60_000;
@@ -35,9 +35,7 @@ export class Run {
   readonly #links = new Map<string, Link>();
   /** By service, for external servers only. */
   readonly #claimed = new Map<string, ClaimedRun>();
-  readonly #observations = new Map<string, Observation>();
-  /** Keys that a service has, by its latest word. */
-  readonly #held = new Map<string, Set<string>>();
+  #observers: Observers | undefined;
   readonly #leaders: Leaders;
   readonly #logins: Logins;
   #over = false;
@@ -99,20 +97,25 @@ export class Run {
       const recorder = await this.#begin(cast);
       cast.begin(recorder);
       if (!patient) this.#turns = new Turns(late);
+      const observers = new Observers(this.#options, recorder, cast.owners);
+      this.#observers = observers;
       for (const [id, { node }] of services) {
         node.onDown((reason) => this.#down(id, reason));
-        await this.#observe(id, cast);
+        await observers.start(id);
       }
       const nodes = new Map([...services].map(([id, { node }]) => [id, node]));
-      const restarted = (id: string): Promise<void> => this.#observe(id, cast);
+      const restarted = (id: string): Promise<void> => observers.start(id);
+      const stopping = (id: string): void => observers.expectStop(id);
       this.#faults = new Faults(
         {
           clients: cast.clients,
           nodes,
           links,
-          promotions: this.#leaders.promotions(links, restarted),
+          promotions: this.#leaders.promotions(links, { stopping, restarted }),
           revivals: new Map(Object.keys(partsOf(scene.processes)).map((name) => [name, () => cast.restart(name)])),
+          stopping,
           restarted,
+          catchUp: async (id) => (this.#faults?.isActive('freeze', id) ? undefined : observers.catchUp(id)),
         },
         recorder,
       );
@@ -122,12 +125,13 @@ export class Run {
       failure = (await this.#serviceGone()) ?? error;
     } finally {
       this.#over = true;
+      this.#observers?.endScene();
       this.#turns?.end();
       clearTimeout(overdue);
       await this.#faults?.endAll().catch((error) => log(`a fault could not be undone: ${error}`));
       // In one turn: a client that is kept closes its sessions, and no server is to hear of that.
       await Promise.all([cast.dismiss(), ...[...links.values()].map((link) => link.close())]);
-      for (const observation of this.#observations.values()) await observation.close().catch(() => {});
+      await this.#observers?.close();
       failure = (await this.#endClaimedRuns()) ?? failure;
     }
     return this.#judge(failure);
@@ -160,15 +164,7 @@ export class Run {
 
   /** Has every service say what it holds, but those that a fault keeps from speaking. */
   async #look(): Promise<void> {
-    const isSilent = (id: string): boolean => this.#faults?.silence(id) ?? false;
-    const looks = [...this.#observations].map(async ([id, observation]) => {
-      if (isSilent(id)) return;
-      await observation.look().catch((error) => {
-        // It may have been struck just now.
-        if (!isSilent(id)) throw error;
-      });
-    });
-    await Promise.all(looks);
+    await this.#observers?.look((id) => this.#faults?.silence(id) ?? false);
   }
 
   async #open(cast: Cast): Promise<void> {
@@ -177,7 +173,9 @@ export class Run {
     for (const { name, to, kind } of connectionsOf(this.#options.scene.processes, served)) {
       const target =
         kind === 'process' ? () => cast.addressOf(to) : () => this.#claimed.get(to)?.address ?? leaders.endpoint(to);
-      this.#links.set(name, await Link.open(name, target));
+      const admits = (): boolean =>
+        kind === 'process' || (this.#observers?.admitsClients(leaders.leaderOf(to)) ?? true);
+      this.#links.set(name, await Link.open(name, target, admits));
     }
     const prepared = [...this.#options.services].map(([id, running]) => this.#prepare(id, running));
     // If one server refuses, the others must finish before the run is cleaned up.
@@ -194,33 +192,6 @@ export class Run {
     await emptied(running, this.#options.log);
     for (const login of this.#logins.of(id)) await running.service.admit?.(running.node.endpoint, login);
     if (content !== undefined) await running.service.fill?.(running.node.endpoint, content);
-  }
-
-  /**
-   * Has a service say what it holds, from now on. An observation ends with its connection: a restarted server is asked anew,
-   * and what it had before and does not speak of any more is gone.
-   */
-  async #observe(id: string, cast: Cast): Promise<void> {
-    const recorder = this.#recorder;
-    const running = this.#options.services.get(id);
-    if (!recorder || !running) return;
-    await this.#observations
-      .get(id)
-      ?.close()
-      .catch(() => {});
-    const before = this.#held.get(id) ?? [];
-    const held = new Set<string>();
-    this.#held.set(id, held);
-    const saw = (seen: Seen): void => {
-      if (seen.value === null) held.delete(seen.key);
-      else held.add(seen.key);
-      recorder.record(stateOf(id, seen, recorder.now(), cast.owners));
-    };
-    const observation = await running.service.observe(running.node.endpoint, this.#options.scene.watch, saw);
-    for (const key of before) if (!held.has(key)) saw({ key, value: null, left: null, cause: 'seen' });
-    this.#observations.set(id, observation);
-    // A fault of the learner may be healed just when the run ends.
-    if (this.#over) await observation.close();
   }
 
   async #begin(cast: Cast | undefined): Promise<Recorder> {
@@ -292,7 +263,7 @@ export class Run {
     // A run that failed before it began has a history too: one that says why.
     const recorder = this.#recorder ?? (await this.#begin(undefined));
     const events = recorder.sorted();
-    const judgement = outcomeOf(scene, events, failure, this.#late);
+    const judgement = outcomeOf(scene, events, failure, this.#late, this.#observers?.missedEvents(events));
     const expected = isExpected(scene, { client: client.id, faultless }, judgement.outcome);
     const places = placesOf(events, judgement.operations);
     recorder.record({ type: 'verdict', time: recorder.now(), expected, ...judgement, places });

@@ -31,18 +31,22 @@ export class Link {
   };
 
   /** A link without a port of its own, for use with {@link carry}. */
-  constructor(name: string, target: () => Address) {
+  constructor(name: string, target: () => Address, admits: () => boolean = () => true) {
     this.name = name;
     this.#target = target;
-    this.#listener = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => this.accept(socket));
+    this.#listener = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
+      if (admits()) this.accept(socket);
+      else reset(socket.on('error', () => {}));
+    });
   }
 
   /**
    * Opens a link on a random port of 127.0.0.1.
    * @param target asked at each new connection, so a service may come back at another port
+   * @param admits asked at each new connection; false resets it, as if the service were down
    */
-  static async open(name: string, target: () => Address): Promise<Link> {
-    const link = new Link(name, target);
+  static async open(name: string, target: () => Address, admits?: () => boolean): Promise<Link> {
+    const link = new Link(name, target, admits);
     await new Promise<void>((resolve, reject) => {
       link.#listener.once('error', reject).listen(0, '127.0.0.1', resolve);
     });

@@ -1,28 +1,42 @@
-/** An observation that outlives its connection: a server that steps down, or loses sight of the others, hangs up on everybody. */
+/** Reconnects an observation after an election, a change to a container's network, or any other loss of its connection. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { NoAnswer, within } from './limit.ts';
-import type { Observation, Seen } from './service.ts';
+import type { ConnectionListener, Observation, Seen } from './service.ts';
 
-/** Begins an observation and, if it was begun, calls `onBroken` once when its connection breaks, also by its being closed. */
+/** Starts an observation on a new connection and reports the current state. Calls `onBroken` when the connection ends. */
 export type Begin = (saw: (seen: Seen) => void, onBroken: () => void) => Promise<Observation>;
 
-/** Between two tries to begin again, ms. */
-const pause = 50;
-/** A look does not wait for longer until it is begun again, ms. */
-const patience = 4000;
+export interface ReconnectOptions {
+  readonly onConnection?: ConnectionListener | undefined;
+  /** The event for a key that disappeared while the observer was disconnected. By default its cause is 'seen'. */
+  readonly removalOf?: (last: Seen) => Seen;
+}
+
+export const reconnectPauseMs = 50;
+/** How long a `look` waits for a new connection. */
+export const reconnectTimeoutMs = 4000;
+/** A driver can reject a query shortly before it reports that the connection has closed. */
+const closeReportMs = 250;
+
+interface Connection {
+  readonly observation: Observation;
+  readonly broken: AbortSignal;
+}
 
 class LastingObservation implements Observation {
-  readonly #beginOnce: Begin;
+  readonly #begin: Begin;
   readonly #saw: (seen: Seen) => void;
-  /** What is there, as it was told last. */
-  #known: ReadonlyMap<string, Seen> = new Map();
-  #current: Promise<Observation>;
+  readonly #options: ReconnectOptions;
+  /** The last report of each key that exists. */
+  readonly #known = new Map<string, Seen>();
+  #current: Promise<Connection>;
   #closed = false;
 
-  constructor(begin: Begin, saw: (seen: Seen) => void) {
-    this.#beginOnce = begin;
+  constructor(begin: Begin, saw: (seen: Seen) => void, options: ReconnectOptions) {
+    this.#begin = begin;
     this.#saw = saw;
-    this.#current = this.#begin();
+    this.#options = options;
+    this.#current = this.#connect().then((connection) => this.#monitor(connection));
   }
 
   async begun(): Promise<this> {
@@ -31,59 +45,81 @@ class LastingObservation implements Observation {
   }
 
   async look(): Promise<void> {
-    await (await within(patience, this.#current, () => new NoAnswer())).look();
+    let deadline: number | undefined;
+    do {
+      const { observation, broken } = await within(reconnectTimeoutMs, this.#current, () => new NoAnswer());
+      await observation.look().catch(async (error: unknown) => {
+        await delay(closeReportMs, undefined, { signal: broken }).catch(() => {});
+        if (!broken.aborted || this.#closed) throw error;
+      });
+      if (!broken.aborted || this.#closed) return;
+      deadline ??= performance.now() + reconnectTimeoutMs;
+    } while (performance.now() < deadline);
+    throw new NoAnswer();
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    await (await this.#current.catch(() => undefined))?.close();
+    const closing = this.#current.then(({ observation }) => observation.close());
+    // A frozen server can hold up a connection attempt. That connection is closed once it is established.
+    await within(reconnectTimeoutMs, closing, () => new NoAnswer()).catch(() => {});
   }
 
-  /** Begins, and tells what has gone since the last time; what is there is told by the observation itself. */
-  async #begin(): Promise<Observation> {
-    const before = this.#known;
-    const now = new Map<string, Seen>();
-    const observation = await this.#beginOnce(
+  async #connect(): Promise<Connection> {
+    const missing = new Map(this.#known);
+    const broken = new AbortController();
+    const observation = await this.#begin(
       (seen) => {
-        if (seen.value === null) now.delete(seen.key);
-        else now.set(seen.key, seen);
-        this.#saw(seen);
+        missing.delete(seen.key);
+        this.#report(seen);
       },
-      () => this.#broken(),
+      () => broken.abort(),
     );
-    this.#known = now;
-    for (const [key, seen] of before)
-      if (!now.has(key)) this.#saw({ ...seen, value: null, left: null, cause: 'delete' });
-    return observation;
+    const { removalOf = ({ key }) => ({ key, value: null, left: null, cause: 'seen' }) } = this.#options;
+    if (!broken.signal.aborted) for (const seen of missing.values()) this.#report(removalOf(seen));
+    return { observation, broken: broken.signal };
   }
 
-  #broken(): void {
+  #report(seen: Seen): void {
     if (this.#closed) return;
-    const ended = this.#current;
-    this.#current = this.#beginAgain(ended);
-    this.#current.catch(() => {});
+    if (seen.value === null) this.#known.delete(seen.key);
+    else this.#known.set(seen.key, seen);
+    this.#saw(seen);
   }
 
-  async #beginAgain(ended: Promise<Observation>): Promise<Observation> {
-    await (await ended.catch(() => undefined))?.close();
-    for (;;) {
-      if (this.#closed) throw new Error('the observation is closed');
-      try {
-        const observation = await this.#begin();
-        if (this.#closed) await observation.close();
-        return observation;
-      } catch {
-        await delay(pause);
-      }
+  #monitor(connection: Connection): Connection {
+    const lost = (): void => {
+      if (this.#closed) return;
+      this.#current = this.#reconnect(connection.observation);
+      this.#current.catch(() => {});
+      this.#options.onConnection?.('lost');
+    };
+    if (connection.broken.aborted) lost();
+    else connection.broken.addEventListener('abort', lost);
+    return connection;
+  }
+
+  async #reconnect(previous: Observation): Promise<Connection> {
+    await previous.close().catch(() => {});
+    while (!this.#closed) {
+      const connection = await this.#connect().catch(() => delay(reconnectPauseMs));
+      if (!connection) continue;
+      if (!this.#closed) this.#options.onConnection?.('restored');
+      return this.#monitor(connection);
     }
+    throw new Error('The observation is closed.');
   }
 }
 
 /**
- * Begins an observation, and begins it again whenever its connection breaks, until it is closed. What has changed meanwhile
- * is told as it is found then: with the cause 'seen', or 'delete' for what is gone.
+ * Starts an observation and reconnects it until it is closed. After reconnecting it reports the current state, including
+ * keys that have disappeared. Intermediate changes are lost.
  * @throws what `begin` throws the first time
  */
-export function observeLastingly(begin: Begin, saw: (seen: Seen) => void): Promise<Observation> {
-  return new LastingObservation(begin, saw).begun();
+export function observeLastingly(
+  begin: Begin,
+  saw: (seen: Seen) => void,
+  options: ReconnectOptions = {},
+): Promise<Observation> {
+  return new LastingObservation(begin, saw, options).begun();
 }

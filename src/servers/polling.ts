@@ -1,18 +1,50 @@
 /** Observing a server that tells of no change by itself. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Observation } from './service.ts';
+import { reconnectPauseMs, reconnectTimeoutMs } from './lasting-observation.ts';
+import { NoAnswer } from './limit.ts';
+import type { ConnectionListener, Observation } from './service.ts';
 
 /** Between two readings, ms. */
 const pause = 100;
+/** A single failure only delays a reading: the next one uses a new connection. */
+const failuresUntilLost = 2;
+
+/**
+ * Retries a read that opens a new connection when the previous one has broken.
+ * @throws NoAnswer if the server stays unreachable; the read's own error once the signal has aborted
+ */
+export async function readWithRetries(read: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
+  for (const deadline = performance.now() + reconnectTimeoutMs; ; await delay(reconnectPauseMs)) {
+    try {
+      await read();
+      return;
+    } catch (error) {
+      if (signal.aborted) throw error;
+      if (performance.now() > deadline) throw new NoAnswer(String(error));
+    }
+  }
+}
 
 /** Reads now and then again and again, one reading after the other. @throws what the first one throws */
-export async function poll(read: (signal: AbortSignal) => Promise<void>): Promise<Observation> {
+export async function poll(
+  read: (signal: AbortSignal) => Promise<void>,
+  onConnection?: ConnectionListener,
+): Promise<Observation> {
   const closing = new AbortController();
   const { signal } = closing;
   let last: Promise<unknown> = Promise.resolve();
+  let failures = 0;
   const look = (): Promise<void> => {
     const reading = last.then(() => read(signal));
-    last = reading.catch(() => {});
+    last = reading.then(
+      () => {
+        if (failures >= failuresUntilLost && !signal.aborted) onConnection?.('restored');
+        failures = 0;
+      },
+      () => {
+        if (++failures === failuresUntilLost && !signal.aborted) onConnection?.('lost');
+      },
+    );
     return reading;
   };
   await look();
@@ -24,7 +56,7 @@ export async function poll(read: (signal: AbortSignal) => Promise<void>): Promis
         .catch(() => {});
   })();
   return {
-    look,
+    look: () => readWithRetries(look, signal),
     async close() {
       closing.abort();
       await following;

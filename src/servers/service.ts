@@ -28,6 +28,9 @@ export interface Observation {
   close(): Promise<void>;
 }
 
+/** 'restored' follows 'lost' once the observer has reconnected and reported the current state. */
+export type ConnectionListener = (state: 'lost' | 'restored') => void;
+
 /** One run on an external server. */
 export interface ClaimedRun {
   /** The lab's clients connect here. Only data written through this address belongs to the lab. */
@@ -83,8 +86,14 @@ export interface Service {
   /**
    * Reports what the server itself says of keys with one of these prefixes: at once, at each change (pushed by the server,
    * not polled, where the server can), until closed. Over its own connection, not through the lab's proxies.
+   * Reconnects when that connection is lost; changes in between may go unreported.
    */
-  observe(endpoint: Endpoint, prefixes: readonly string[], saw: (seen: Seen) => void): Promise<Observation>;
+  observe(
+    endpoint: Endpoint,
+    prefixes: readonly string[],
+    saw: (seen: Seen) => void,
+    onConnection?: ConnectionListener,
+  ): Promise<Observation>;
   /**
    * What a server says of its place in its group, which others may know to be over. Absent: this kind has no groups.
    * @param limit ms

@@ -1,5 +1,6 @@
 /** A server's place in its group, told as it changes. No server tells of elections, so each is asked again and again. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { readWithRetries } from './polling.ts';
 import type { Observation, Seen, Standing } from './service.ts';
 
 /** Who asks a server about keys with this prefix, which none can have, is told of its standing, under this key. */
@@ -16,25 +17,24 @@ export async function observeStanding(
   saw: (seen: Seen) => void,
 ): Promise<Observation> {
   let last = '';
-  let closed = false;
+  const closing = new AbortController();
+  const { signal } = closing;
   const look = async (): Promise<void> => {
     const { role } = await ask();
-    if (closed || role === last) return;
+    if (signal.aborted || role === last) return;
     last = role;
     saw({ key: standingKey, value: role, left: null, cause: 'seen' });
   };
   await look();
   void (async () => {
-    while (!closed) {
+    while (!signal.aborted) {
       await delay(every);
       await look().catch(() => {});
     }
   })();
   return {
-    look,
-    close: async () => {
-      closed = true;
-    },
+    look: () => readWithRetries(look, signal),
+    close: async () => closing.abort(),
   };
 }
 

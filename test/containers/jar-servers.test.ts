@@ -13,6 +13,7 @@ import { servers, serviceOf } from '../../src/servers/servers.ts';
 import type { Endpoint } from '../../src/servers/service.ts';
 import { isLoopback, pidListeningOn, socketsListenedOnBy } from '../contract/support/machine.ts';
 import { containersPlace, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
+import { assertObserverReconnects } from '../contract/support/reconnects.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import { proving } from '../support/proving.ts';
 
@@ -46,7 +47,7 @@ for (const [kind, put, key, value] of [
           const sockets = socketsListenedOnBy(pidListeningOn(node.endpoint.port) ?? 0);
           assert.ok(sockets.length > 0 && sockets.every(isLoopback), JSON.stringify(sockets));
           const empty = await service.fingerprint(node.endpoint);
-          await put(node.endpoint);
+          await assertObserverReconnects(node, key, value, () => put(node.endpoint));
           const seen: unknown[] = [];
           await (await service.observe(node.endpoint, [key], (one) => seen.push([one.key, one.value]))).close();
           assert.deepEqual(seen, [[key, value]]);

@@ -120,7 +120,13 @@ const ownDoing: ReadonlySet<string> = new Set<TroubleKind>([
   'out-of-memory',
 ]);
 /** A run that did not come to its end, which says nothing of the code. */
-const inconclusive: ReadonlySet<string> = new Set(['scene-stuck', 'operation-failed', 'timeout', 'starved']);
+const inconclusive: ReadonlySet<string> = new Set([
+  'scene-stuck',
+  'operation-failed',
+  'timeout',
+  'starved',
+  'observer-disconnected',
+]);
 
 /** Whether a run has broken the code: a check failed, or it ended its own process. */
 export function isBroken({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 'reason'>): boolean {

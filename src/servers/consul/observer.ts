@@ -1,6 +1,7 @@
 /** What a Consul says of the services that are registered, by blocking queries to that very server. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Endpoint, Observation, Seen } from '../service.ts';
+import { readWithRetries } from '../polling.ts';
+import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
 import { observeStanding, standingKey, together } from '../standing.ts';
 import { askConsul, type Reply } from './http.ts';
 import { standingOf } from './standing.ts';
@@ -33,13 +34,13 @@ class CatalogObserver implements Observation {
     this.#saw = saw;
   }
 
-  async start(): Promise<this> {
-    void this.#follow(await this.#read('seen'));
+  async start(onConnection: ConnectionListener | undefined): Promise<this> {
+    void this.#follow(await this.#read('seen'), onConnection);
     return this;
   }
 
   async look(): Promise<void> {
-    await this.#read('seen');
+    await readWithRetries(() => this.#read('seen'), this.#closing.signal);
   }
 
   async close(): Promise<void> {
@@ -48,12 +49,17 @@ class CatalogObserver implements Observation {
   }
 
   /** @param index of what was read last */
-  async #follow(index: string): Promise<void> {
+  async #follow(index: string, onConnection: ConnectionListener | undefined): Promise<void> {
+    let connected = true;
     while (!this.#closing.signal.aborted) {
       try {
         await this.#ask(`catalog/services?stale&index=${index}&wait=${wait}s`, 2 * wait * 1000);
         index = await this.#read('register');
+        if (!connected) onConnection?.('restored');
+        connected = true;
       } catch {
+        if (connected && !this.#closing.signal.aborted) onConnection?.('lost');
+        connected = false;
         // It was started anew, perhaps, and counts from the beginning.
         index = '0';
         await delay(pause);
@@ -114,8 +120,9 @@ export async function observeConsul(
   endpoint: Endpoint,
   prefixes: readonly string[],
   saw: (seen: Seen) => void,
+  onConnection?: ConnectionListener,
 ): Promise<Observation> {
-  const catalog = await new CatalogObserver(endpoint, prefixes, saw).start();
+  const catalog = await new CatalogObserver(endpoint, prefixes, saw).start(onConnection);
   if (!prefixes.includes(standingKey)) return catalog;
   return together(
     catalog,

@@ -53,7 +53,7 @@ export const eurekaService: Service = {
     return createHash('sha256').update(JSON.stringify(all)).digest('hex');
   },
 
-  observe(endpoint, prefixes, saw) {
+  observe(endpoint, prefixes, saw, onConnection) {
     let before = new Map<string, string>();
     return poll(async () => {
       const now = await contentOf(at(endpoint));
@@ -62,6 +62,6 @@ export const eurekaService: Service = {
         saw({ key, value: now.get(key) ?? null, left: null, cause: now.has(key) ? 'listed' : 'unlisted' });
       }
       before = now;
-    });
+    }, onConnection);
   },
 };

@@ -73,5 +73,9 @@ export async function withMariaDb<T>(endpoint: Endpoint, use: (client: Connectio
 export async function disconnect(client: Connection): Promise<void> {
   await within(500, client.end(), () => new NoAnswer()).catch(() => client.destroy());
   // mysql2 only half-closes the socket, which stays open for as long as a frozen server does not close its side.
-  (client as unknown as { connection: { stream: Socket } }).connection.stream.destroySoon();
+  socketOf(client).destroySoon();
+}
+
+export function socketOf(client: Connection): Socket {
+  return (client as unknown as { connection: { stream: Socket } }).connection.stream;
 }

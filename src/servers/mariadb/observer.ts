@@ -1,9 +1,10 @@
 /** What a MariaDB says of the rows of its tables, of the branches that are prepared, and of who waits for whom. It pushes nothing. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
-import type { Endpoint, Observation, Seen } from '../service.ts';
+import { observeLastingly } from '../lasting-observation.ts';
+import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
 import { preparedBranches } from './branches.ts';
-import { connectMariaDb, disconnect, rowsOf } from './connection.ts';
+import { connectMariaDb, disconnect, rowsOf, socketOf } from './connection.ts';
 import { Journal } from './journal.ts';
 import { readRows } from './rows.ts';
 import { Waits } from './waits.ts';
@@ -59,7 +60,7 @@ class MariaDbObserver implements Observation {
     const { signal } = this.#closed;
     while (!signal.aborted) {
       await delay(askEvery, undefined, { signal }).catch(() => {});
-      // A frozen server answers later; one whose connection is gone has ended the observation.
+      // A frozen server answers later; a lost connection closes this observer.
       if (!signal.aborted) await this.#serially(() => this.#ask(false)).catch(() => {});
     }
   }
@@ -106,12 +107,25 @@ function without(now: ReadonlyMap<string, Seen>, before: ReadonlyMap<string, See
  * written by triggers) each change of them is told as well, with who made it. Prepared branches are told under 'prepared/<id>',
  * sessions that wait for a row under 'waiting/<client>'. It is asked every 25 ms.
  */
-export async function observeMariaDb(
+export function observeMariaDb(
   endpoint: Endpoint,
   prefixes: readonly string[],
   saw: (seen: Seen) => void,
+  onConnection?: ConnectionListener,
+): Promise<Observation> {
+  return observeLastingly((report, onBroken) => observeConnection(endpoint, prefixes, report, onBroken), saw, {
+    onConnection,
+  });
+}
+
+async function observeConnection(
+  endpoint: Endpoint,
+  prefixes: readonly string[],
+  saw: (seen: Seen) => void,
+  onBroken: () => void,
 ): Promise<Observation> {
   const client = await connectMariaDb(endpoint);
+  socketOf(client).once('close', onBroken);
   const observer = new MariaDbObserver(client, prefixes, saw);
   try {
     await rowsOf(client, `SELECT GET_LOCK(${observerLock('CONNECTION_ID()')}, 0)`);

@@ -1,7 +1,8 @@
 /** What a Postgres says of the rows of its tables, of its prepared transactions, and of who waits for whom. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Notification, PoolClient } from 'pg';
-import type { Endpoint, Observation, Seen } from '../service.ts';
+import { observeLastingly } from '../lasting-observation.ts';
+import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
 import { KeptConnections } from './connection.ts';
 import { Journal } from './journal.ts';
 import { ownerPrefix, readOwners } from './owners.ts';
@@ -28,9 +29,10 @@ class PostgresObserver implements Observation {
   readonly #closed = new AbortController();
   #closing: Promise<void> | undefined;
   readonly #notified = ({ payload }: Notification): void => this.#tell(toldBy(payload));
-  readonly #ended = (): void => this.#closed.abort();
+  readonly #ended: () => void;
 
-  constructor(client: PoolClient, prefixes: readonly string[], saw: (seen: Seen) => void) {
+  constructor(client: PoolClient, prefixes: readonly string[], saw: (seen: Seen) => void, onBroken: () => void) {
+    this.#ended = onBroken;
     this.#client = client;
     this.#prefixes = prefixes;
     this.#saw = saw;
@@ -85,7 +87,7 @@ class PostgresObserver implements Observation {
     const { signal } = this.#closed;
     while (!signal.aborted) {
       await delay(askEvery, undefined, { signal }).catch(() => {});
-      // A frozen server answers later; one whose connection is gone has ended the observation, as documented.
+      // A frozen server answers later; a lost connection closes this observer.
       if (!signal.aborted) await this.#serially(() => this.#ask()).catch(() => {});
     }
   }
@@ -128,13 +130,25 @@ class PostgresObserver implements Observation {
  * With the prefix 'prepared/' or 'waiting/' it tells of transactions, asked for as often: {@link Transactions}.
  * Source: https://www.postgresql.org/docs/current/sql-notify.html
  */
-export async function observePostgres(
+export function observePostgres(
   endpoint: Endpoint,
   prefixes: readonly string[],
   saw: (seen: Seen) => void,
+  onConnection?: ConnectionListener,
+): Promise<Observation> {
+  return observeLastingly((report, onBroken) => observeConnection(endpoint, prefixes, report, onBroken), saw, {
+    onConnection,
+  });
+}
+
+async function observeConnection(
+  endpoint: Endpoint,
+  prefixes: readonly string[],
+  saw: (seen: Seen) => void,
+  onBroken: () => void,
 ): Promise<Observation> {
   const client = await connections.take(endpoint);
-  const observer = new PostgresObserver(client, prefixes, saw);
+  const observer = new PostgresObserver(client, prefixes, saw, onBroken);
   try {
     await observer.begin();
     return observer;

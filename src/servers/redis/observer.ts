@@ -4,7 +4,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
-import type { Endpoint, Observation, Seen } from '../service.ts';
+import { observeLastingly } from '../lasting-observation.ts';
+import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
 import { connectRedis, literally, scanKeys } from './connection.ts';
 import { isChange, type Known, readKeys, sinceRead, type Truth } from './read.ts';
 import { observeReplication, replicationKey } from './replication.ts';
@@ -28,9 +29,13 @@ async function turnOnNotifications(redis: Redis): Promise<boolean> {
       await redis.config('SET', 'notify-keyspace-events', `${flags}KA`);
     return true;
   } catch (error) {
-    if (error instanceof Error && /^(ERR|NOPERM)/.test(error.message)) return false;
-    throw error;
+    ignoreRefusal(error);
+    return false;
   }
+}
+
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof Error && /^(ERR|NOPERM)/.test(error.message))) throw error;
 }
 
 /** Of a value that was written and gone before it could be read. */
@@ -218,20 +223,39 @@ function causeOf(events: readonly string[]): string {
  * A string's value is reported as it is, a hash as JSON, a stream as JSON that tells its length, last id and groups; each
  * of its entries is a key of its own, 'messages/1690-0'. What its consumers have taken and acknowledged is asked for every
  * 100 ms while there is a stream (cause 'pending'), since Redis notifies of none of it. A value that was written and gone before it could be read is
- * reported as an empty one, and nobody's; of several writes between two looks only the last is told, removals always. Pushed observation ends with its connection; `look` then rejects.
+ * reported as an empty one, and nobody's; of several writes between two looks only the last is told, removals always.
  */
-export async function observeRedis(
+export function observeRedis(
   endpoint: Endpoint,
   prefixes: readonly string[],
   saw: (seen: Seen) => void,
+  onConnection?: ConnectionListener,
+): Promise<Observation> {
+  return observeLastingly((report, onBroken) => observeConnection(endpoint, prefixes, report, onBroken), saw, {
+    onConnection,
+  });
+}
+
+async function observeConnection(
+  endpoint: Endpoint,
+  prefixes: readonly string[],
+  saw: (seen: Seen) => void,
+  onBroken: () => void,
 ): Promise<Observation> {
   const redis = await connectRedis(endpoint, true);
   const observer = new RedisObserver(redis, prefixes, saw);
   const replication = prefixes.includes(replicationKey) ? observeReplication(redis, saw) : undefined;
+  let subscriber: Redis | undefined;
+  const close = async (): Promise<void> => {
+    subscriber?.disconnect();
+    await replication?.close();
+    await observer.close();
+  };
+  redis.once('close', onBroken);
   try {
     if (await turnOnNotifications(redis)) {
-      const subscriber = await subscribe(endpoint, prefixes, observer);
-      redis.once('close', () => subscriber.disconnect());
+      subscriber = await subscribe(endpoint, prefixes, observer);
+      subscriber.once('close', onBroken);
       await observer.look();
       void again(observer, readStreamsEvery, () => observer.readStreams());
     } else {
@@ -240,29 +264,24 @@ export async function observeRedis(
     }
     return {
       look: async () => {
+        // The reply follows all earlier notifications and proves that the subscription is alive.
+        await subscriber?.ping().catch(ignoreRefusal);
         await observer.look();
         await replication?.look();
       },
-      close: async () => {
-        await replication?.close();
-        await observer.close();
-      },
+      close,
     };
   } catch (error) {
-    await replication?.close();
-    await observer.close();
+    await close();
     throw error;
   }
 }
 
 async function again(observer: RedisObserver, pause: number, ask: () => Promise<void>): Promise<void> {
-  try {
-    while (!observer.closed) {
-      await delay(pause);
-      await ask();
-    }
-  } catch {
-    // The connection is gone: the observation has ended, as documented.
+  while (!observer.closed) {
+    await delay(pause);
+    // A busy server can refuse a read. A lost connection closes this observer.
+    await ask().catch(() => {});
   }
 }
 

@@ -62,11 +62,12 @@ export const rocketMqService: Service = {
       .digest('hex');
   },
 
-  async observe(endpoint, prefixes, saw) {
+  async observe(endpoint, prefixes, saw, onConnection) {
     const told = new Map<string, Entry>();
     const read = reader();
     let broker = new Remoting(endpoint);
-    const polling = poll(async () => {
+    const polling = poll(async (signal) => {
+      signal.throwIfAborted();
       if (!broker.isOpen) broker = new Remoting(endpoint);
       for (const entry of await contentOf(broker, read)) {
         const { key, value, cause, gone } = entry;
@@ -75,7 +76,7 @@ export const rocketMqService: Service = {
         if (gone && !told.get(key)?.gone) saw({ key, value: null, left: null, cause: gone });
         told.set(key, entry);
       }
-    });
+    }, onConnection);
     const { look, close } = await polling.catch((error: unknown) => {
       broker.close();
       throw error;

@@ -1,7 +1,7 @@
 /** What a ZooKeeper says of its nodes, by watches. Source: ZooKeeper Programmer's Guide, "ZooKeeper Watches". */
 
 import { observeLastingly } from '../lasting-observation.ts';
-import type { Endpoint, Observation, Seen } from '../service.ts';
+import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
 import { observeStanding, standingKey, together } from '../standing.ts';
 import type { Watcher } from './client.ts';
 import { errorName, ZooKeeperSession } from './client.ts';
@@ -251,8 +251,12 @@ export async function observeZooKeeper(
   endpoint: Endpoint,
   prefixes: readonly string[],
   saw: (seen: Seen) => void,
+  onConnection?: ConnectionListener,
 ): Promise<Observation> {
-  const nodes = await observeLastingly((told, onBroken) => observeSession(endpoint, prefixes, told, onBroken), saw);
+  const nodes = await observeLastingly((told, onBroken) => observeSession(endpoint, prefixes, told, onBroken), saw, {
+    onConnection,
+    removalOf: (last) => ({ ...last, value: null, left: null, cause: 'delete' }),
+  });
   if (!prefixes.includes(standingKey)) return nodes;
   return together(
     nodes,

@@ -12,6 +12,7 @@ import { hands } from './hands.ts';
 import { connectionsBetween, foldersOf, isLoopback, pidListeningOn, socketsListenedOnBy } from './machine.ts';
 import type { Place } from './places.ts';
 import { containersPlace, processesPlace, startOptions, uniqueId } from './places.ts';
+import { assertObserverReconnects } from './reconnects.ts';
 import { Sightings } from './seen.ts';
 import { each } from './side-by-side.ts';
 
@@ -119,6 +120,11 @@ export function proveEnsemble(kind: EnsembleKind): void {
       for (const node of nodes) assert.equal(await get(node.endpoint), 'A');
       await Promise.all(nodes.map((node) => service.reset(node.endpoint)));
       assert.equal(await agreed(nodes), empty);
+    });
+
+    promises('has observers that reconnect after losing their connection', async ({ nodes, first }) => {
+      await agreed(nodes);
+      await assertObserverReconnects(first, prefix, 'packed', () => put(first.endpoint, 'packed'));
     });
 
     promises('tells its observers the same, through whichever server', async ({ nodes, first }) => {

@@ -26,6 +26,8 @@ function faultsOn(nodes: readonly ServerNode[]): { faults: Faults; recorder: Rec
     links: new Map(),
     promotions: new Map(),
     revivals: new Map(),
+    stopping: () => {},
+    catchUp: async () => {},
     restarted: nothing,
   };
   return {

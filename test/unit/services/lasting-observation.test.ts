@@ -53,7 +53,7 @@ describe('a lasting observation', () => {
     await once(tried, 'try');
     there = { b: '2' };
     await observation.look();
-    assert.deepEqual(told, ['b=2 seen', 'a=null delete', 'b=2 seen']);
+    assert.deepEqual(told, ['b=2 seen', 'a=null seen', 'b=2 seen']);
     assert.equal(open.length, 1);
     told = [];
     hangUp();

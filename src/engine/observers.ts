@@ -1,0 +1,151 @@
+/** The observers of one run: one for each server. Tracks the periods in which an observer was disconnected. */
+import type { HumanError } from '../protocol/errors.ts';
+import type { HistoryEvent } from '../protocol/history.ts';
+import { NoAnswer, within } from '../servers/limit.ts';
+import type { ConnectionListener, Observation, Seen } from '../servers/service.ts';
+import { disconnectionError, type Gap, mayHaveMissedEvents } from './observer-gaps.ts';
+import type { Owners } from './owners.ts';
+import type { Recorder } from './recorder.ts';
+import type { RunOptions } from './run-options.ts';
+import { stateOf } from './state.ts';
+
+/** A change made shortly before a disconnection may still have been in transit, or waiting for the next poll. */
+const deliveryNs = 250e6;
+const catchUpTimeoutMs = 5000;
+
+type ObserverOptions = Pick<RunOptions, 'lab' | 'scene' | 'services' | 'log'>;
+
+export class Observers {
+  readonly #options: ObserverOptions;
+  readonly #recorder: Recorder;
+  readonly #owners: Owners;
+  readonly #observations = new Map<string, Observation>();
+  /** By server, the keys that existed when last reported. */
+  readonly #keys = new Map<string, Set<string>>();
+  /** By server, the time up to which every change is known to be recorded. */
+  readonly #caughtUp = new Map<string, number>();
+  /** Servers that a fault has stopped and that have no new observer yet. */
+  readonly #stopped = new Set<string>();
+  readonly #gaps: Gap[] = [];
+  #sceneEnded = false;
+
+  constructor(options: ObserverOptions, recorder: Recorder, owners: Owners) {
+    this.#options = options;
+    this.#recorder = recorder;
+    this.#owners = owners;
+  }
+
+  /** Starts observing a server. After a restart, keys that the server no longer has are recorded as removed. */
+  async start(id: string): Promise<void> {
+    const running = this.#options.services.get(id);
+    if (!running) return;
+    await this.#close(id);
+    const before = this.#keys.get(id) ?? [];
+    const keys = new Set<string>();
+    this.#keys.set(id, keys);
+    const saw = (seen: Seen): void => {
+      if (seen.value === null) keys.delete(seen.key);
+      else keys.add(seen.key);
+      this.#recorder.record(stateOf(id, seen, this.#recorder.now(), this.#owners));
+    };
+    const onConnection: ConnectionListener = (state) => (state === 'lost' ? this.#lost(id) : this.#endGap(id));
+    const { service, node } = running;
+    const observation = await service
+      .observe(node.endpoint, this.#options.scene.watch, saw, onConnection)
+      .catch((error: unknown) => {
+        // A restart that the user requested does not end the run when it fails.
+        if (this.#stopped.delete(id)) this.#lost(id);
+        throw error;
+      });
+    for (const key of before) if (!keys.has(key)) saw({ key, value: null, left: null, cause: 'seen' });
+    // Two overlapping restarts must not leave an observer behind that reconnects forever.
+    void this.#close(id);
+    this.#observations.set(id, observation);
+    this.#stopped.delete(id);
+    // The user may heal a fault just as the run ends.
+    if (this.#sceneEnded) await this.#close(id);
+  }
+
+  /** Announces that a fault is about to stop a server. Its observer is not reconnected until {@link start}. */
+  expectStop(id: string): void {
+    this.#stopped.add(id);
+    this.#endGap(id);
+  }
+
+  /**
+   * A restarted server accepts clients only after its new observer has started, so that no write goes unrecorded.
+   * ZooKeeper is exempt: the delay could expire its sessions, and the lock checker allows for znodes that were never seen.
+   */
+  admitsClients(id: string): boolean {
+    return (
+      !this.#stopped.has(id) || this.#isEnsembleMember(id) || this.#options.services.get(id)?.node.kind === 'zookeeper'
+    );
+  }
+
+  /** Records the current state of every server that no fault keeps from responding. */
+  async look(isSilent: (id: string) => boolean): Promise<void> {
+    const looks = [...this.#observations].map(async ([id, observation]) => {
+      if (isSilent(id)) return;
+      await this.#look(id).catch((error) => {
+        // A fault may have been injected in the meantime.
+        if (!isSilent(id) && this.#observations.get(id) === observation) throw error;
+      });
+    });
+    await Promise.all(looks);
+  }
+
+  /** Waits until a server's observer is connected and up to date. Never rejects: a lasting disconnection is recorded as a gap. */
+  async catchUp(id: string): Promise<void> {
+    if (this.#sceneEnded || this.#stopped.has(id) || this.#isEnsembleMember(id)) return;
+    await within(catchUpTimeoutMs, this.#look(id), () => new NoAnswer()).catch(() => {});
+  }
+
+  /** Later disconnections no longer affect the verdict. */
+  endScene(): void {
+    this.#sceneEnded = true;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#observations.keys()].map((id) => this.#close(id)));
+  }
+
+  /** Explains why the history cannot be checked, if an observer may have missed events. */
+  missedEvents(events: readonly HistoryEvent[]): HumanError | undefined {
+    const gap = this.#gaps.find((each) => mayHaveMissedEvents(each, this.#options.lab.services, events));
+    return gap && disconnectionError(gap);
+  }
+
+  async #look(id: string): Promise<void> {
+    const began = this.#recorder.now();
+    await this.#observations.get(id)?.look();
+    this.#caughtUp.set(id, began);
+  }
+
+  #lost(service: string): void {
+    if (this.#sceneEnded || this.#isEnsembleMember(service)) return;
+    if (this.#stopped.has(service)) {
+      void this.#close(service);
+      return;
+    }
+    this.#options.log(`${service}: the observer lost its connection and is reconnecting.`);
+    const lostAt = this.#recorder.now();
+    this.#gaps.push({ service, lostAt, from: Math.max(lostAt - deliveryNs, this.#caughtUp.get(service) ?? 0) });
+  }
+
+  #endGap(id: string): void {
+    if (this.#sceneEnded) return;
+    for (const gap of this.#gaps) if (gap.service === id) gap.to ??= this.#recorder.now();
+  }
+
+  /** Members drop their connections at every election. The other members' observers report the same replicated data. */
+  #isEnsembleMember(id: string): boolean {
+    const running = this.#options.services.get(id);
+    return running?.service.standing !== undefined && running.node.peers !== undefined;
+  }
+
+  async #close(id: string): Promise<void> {
+    const observation = this.#observations.get(id);
+    this.#observations.delete(id);
+    await observation?.close().catch(() => {});
+  }
+}

@@ -1,0 +1,43 @@
+/** The contract that every kind of observer keeps when it loses its connection. */
+import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
+import { Link } from '../../../src/network/link.ts';
+import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import { serviceOf } from '../../../src/servers/servers.ts';
+import { Sightings } from './seen.ts';
+
+/** Checks that an observer reports an outage, reconnects by itself, and finds the value that `write` stored meanwhile. */
+export async function assertObserverReconnects(
+  { kind, endpoint }: ServerNode,
+  prefix: string,
+  expected: string,
+  write: () => Promise<void>,
+): Promise<void> {
+  let reachable = true;
+  const link = await Link.open(
+    kind,
+    () => endpoint,
+    () => reachable,
+  );
+  const seen = new Sightings();
+  const states = new EventEmitter();
+  const next = (state: string): Promise<unknown> => once(states, state, { signal: AbortSignal.timeout(30_000) });
+  const observation = await serviceOf(kind).observe({ ...endpoint, port: link.port }, [prefix], seen.saw, (state) =>
+    states.emit(state),
+  );
+  try {
+    reachable = false;
+    link.sever();
+    await next('lost');
+    await write();
+    assert.equal(seen.all.length, 0);
+    reachable = true;
+    await next('restored');
+    await seen.next(({ value }) => value?.includes(expected) ?? false);
+    link.sever();
+    await assert.doesNotReject(observation.look(), 'a read on a broken connection is repeated on a new one');
+  } finally {
+    await observation.close();
+    await link.close();
+  }
+}

@@ -1,0 +1,158 @@
+/** Verdicts of runs in which an observer loses its connection. The observers connect through links that the tests reset. */
+import assert from 'node:assert/strict';
+import { catalogueOf } from '../../src/engine/catalogue.ts';
+import type { Lab, Scene } from '../../src/engine/lab.ts';
+import { Laboratory } from '../../src/engine/laboratory.ts';
+import type { Stage } from '../../src/engine/stage.ts';
+import { order } from '../../src/labs/order-store.ts';
+import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
+import { Link } from '../../src/network/link.ts';
+import type { Verdict } from '../../src/protocol/history.ts';
+import type { ServiceKind } from '../../src/protocol/servers.ts';
+import { forgetProcess, recordProcess } from '../../src/runtimes/leftovers.ts';
+import { ProcessRuntime } from '../../src/runtimes/processes.ts';
+import type { Runtime, ServerNode } from '../../src/runtimes/runtime.ts';
+import { serviceOf } from '../../src/servers/servers.ts';
+import type { Service } from '../../src/servers/service.ts';
+import { itInProof } from '../support/proving.ts';
+
+const never = new AbortController().signal;
+const observed = new Map<string, { readonly node: ServerNode; readonly link: Link }>();
+let lastLook: Promise<unknown> = Promise.resolve();
+const linkOf = (id: string): Link => observed.get(id)?.link ?? assert.fail(id);
+
+/** Like rootless Podman, this runtime closes the observer's connections whenever a server's networks change. */
+function disconnectingRuntime(): Runtime {
+  const runtime = new ProcessRuntime();
+  return {
+    kind: runtime.kind,
+    close: () => runtime.close(),
+    async start(id, kind, options) {
+      const node = await runtime.start(id, kind, options);
+      const link = await Link.open(id, () => node.endpoint);
+      observed.set(id, { node, link });
+      const { peers } = node;
+      // A container engine needs longer for the change than the observer needs for a read.
+      const sever = async (): Promise<void> => {
+        await lastLook;
+        link.sever();
+      };
+      const value = peers && { cut: () => peers.cut().then(sever), heal: () => peers.heal().then(sever) };
+      return Object.defineProperty(node, 'peers', { value });
+    },
+  };
+}
+
+function observedThroughLink(kind: ServiceKind): Service {
+  const service = serviceOf(kind);
+  return {
+    ...service,
+    async observe(endpoint, ...rest) {
+      const { link } = [...observed.values()].find(({ node }) => node.endpoint.port === endpoint.port) ?? assert.fail();
+      const observation = await service.observe({ ...endpoint, port: link.port }, ...rest);
+      const look = (): Promise<void> => {
+        const looking = observation.look();
+        lastLook = looking.catch(() => {});
+        return looking;
+      };
+      return { look, close: () => observation.close() };
+    },
+  };
+}
+
+async function takeTurn(stage: Stage): Promise<void> {
+  const client = stage.client('A');
+  await client.invoke('acquire', order, 30_000).ok();
+  await client.invoke('write', order, 'packed by A').ok();
+  await client.invoke('release', order).ok();
+}
+
+/** The client is ready to take its turn long before the observer of the restarted server has subscribed. */
+const slowObserver: Scene = {
+  ...(redisFailover.scenes[0] as Scene),
+  id: 'slow-observer',
+  async play(stage) {
+    linkOf('primary').delay(100);
+    const turn = stage
+      .client('A')
+      .connects('primary')
+      .then(() => takeTurn(stage));
+    await Promise.all([stage.fault('restart', 'primary'), turn]).finally(() => linkOf('primary').delay(0));
+  },
+};
+
+/** A scene in which correct code takes its turn while the server's observer is disconnected. */
+function unobservedTurn(id: string, server: string, reconnects: boolean): Scene {
+  const play = async (stage: Stage): Promise<void> => {
+    linkOf(server).sever();
+    linkOf(server).cut();
+    await takeTurn(stage);
+    if (reconnects) linkOf(server).flow();
+  };
+  return { ...(redisFailover.scenes[0] as Scene), id, play };
+}
+
+const lab: Lab = {
+  ...redisFailover,
+  scenes: [
+    ...redisFailover.scenes,
+    slowObserver,
+    unobservedTurn('missed-lock', 'primary', true),
+    unobservedTurn('missed-write', 'postgres', true),
+    unobservedTurn('never-reconnects', 'primary', false),
+  ],
+};
+
+describe('a run whose observer loses its connection', function () {
+  this.timeout(180_000);
+  let laboratory: Laboratory;
+  const play = async (scene: string, client: string): Promise<Verdict> =>
+    (await laboratory.runAside({ scene, client }, never)).verdict;
+
+  before(async () => {
+    laboratory = new Laboratory({
+      labs: [lab],
+      catalogue: await catalogueOf([redisFailover]),
+      chooseRuntime: async () => disconnectingRuntime(),
+      serviceOf: observedThroughLink,
+      processes: { begun: recordProcess, ended: forgetProcess },
+      onView: () => {},
+      log: () => {},
+    });
+    laboratory.configure({ runtime: 'processes' });
+    await laboratory.open(lab.id, never, () => {});
+  });
+
+  after(async () => {
+    await laboratory.close();
+    for (const { link } of observed.values()) await link.close();
+  });
+
+  it('passes correct code when a partition closes the connection', async () => {
+    const { outcome, sentence } = await play('lost-lock', 'reference');
+    assert.equal(outcome, 'holds', sentence.en);
+  });
+
+  it('still finds the violation in wrong code', async () => {
+    const { outcome, name, sentence } = await play('acknowledged', 'naive');
+    assert.equal(outcome, 'violated', sentence.en);
+    assert.notEqual(name, 'never-granted');
+  });
+
+  it('passes correct code that reconnects to a restarted server faster than the observer', async () => {
+    const { outcome, sentence } = await play('slow-observer', 'reference');
+    assert.equal(outcome, 'holds', sentence.en);
+  });
+
+  for (const [test, scene, server] of [
+    [it, 'missed-lock', 'primary'],
+    [it, 'missed-write', 'postgres'],
+    [itInProof, 'never-reconnects', 'primary'],
+  ] as const) {
+    test(`is inconclusive and names the server: ${scene}`, async () => {
+      const { outcome, reason, sentence, line } = await play(scene, 'reference');
+      assert.deepEqual([outcome, reason, line], ['aborted', 'observer-disconnected', undefined], sentence.en);
+      for (const message of Object.values(sentence)) assert.ok(message.includes(server), message);
+    });
+  }
+});

@@ -2,6 +2,8 @@
 import { HumanError } from '../protocol/errors.ts';
 import type { CommonKind } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
+import { redactUrl } from '../redaction/credentials.ts';
+import { registerPasswordsIn } from '../redaction/secrets.ts';
 import type { Endpoint } from '../servers/service.ts';
 
 const forms: Record<CommonKind, string> = {
@@ -22,25 +24,24 @@ const schemes: Record<CommonKind, readonly string[]> = {
  * @throws HumanError 'bad-address'
  */
 export function parseAddresses(kind: CommonKind, setting: string): readonly Endpoint[] {
-  return setting
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '')
-    .map((part) => parseAddress(kind, part));
+  registerPasswordsIn(setting);
+  const parts = setting.split(',').map((part) => part.trim());
+  try {
+    return parts.filter((part) => part !== '').map((part) => parseAddress(kind, part));
+  } catch {
+    // A comma in a password splits it, so only the whole setting can be redacted.
+    throw badAddress(kind, setting);
+  }
 }
 
+/** @throws if the address is malformed or unsupported */
 function parseAddress(kind: CommonKind, address: string): Endpoint {
-  let url: URL;
-  try {
-    url = new URL(address.includes('://') ? address : `${schemes[kind][0]}//${address}`);
-  } catch {
-    throw badAddress(kind, address);
-  }
+  const url = new URL(address.includes('://') ? address : `${schemes[kind][0]}//${address}`);
   const path = decodeURIComponent(url.pathname.slice(1));
   // Labs use database 0 of Redis and the root of ZooKeeper; neither TLS nor another database goes through their links.
   const wrongPath = kind === 'postgres' ? path === '' : path !== '' && !(kind === 'redis' && path === '0');
   if (!schemes[kind].includes(url.protocol) || url.hostname === '' || wrongPath || url.search !== '') {
-    throw badAddress(kind, address);
+    throw new Error('Unsupported address');
   }
   return {
     host: url.hostname.replace(/^\[|\]$/g, ''),
@@ -52,7 +53,7 @@ function parseAddress(kind: CommonKind, address: string): Endpoint {
 }
 
 function badAddress(kind: CommonKind, address: string): HumanError {
-  const shown = address.replace(/:[^:@/]*@/, ':***@');
+  const shown = redactUrl(address);
   const setting = `distributedLab.external.${kind}`;
   return new HumanError(
     'bad-address',

@@ -5,6 +5,7 @@ import type { Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
 import { engine as engineOrigin, installHint } from '../servers/install.ts';
 import { servers } from '../servers/servers.ts';
+import { requireWritableFolders } from '../writable-folders.ts';
 import { ContainerRuntime } from './containers.ts';
 import type { Engine } from './engine.ts';
 import { findEngine } from './engine.ts';
@@ -85,13 +86,14 @@ function outOfReach(images: readonly string[]): HumanError {
 /**
  * The runtime that the settings ask for. For 'auto' it takes up to a few seconds when an engine is silent.
  * @param kinds the servers that 'auto' must be able to run
- * @throws HumanError 'no-runtime' when 'auto' finds neither an engine nor the servers
+ * @throws HumanError 'no-runtime' when 'auto' finds neither an engine nor the servers; the errors of `requireWritableFolders`
  */
 export async function chooseRuntime(
   settings: Settings,
   owner: Owner,
   kinds: readonly ServiceKind[] = commonKinds,
 ): Promise<Runtime> {
+  await requireWritableFolders(settings.historyFolder);
   switch (settings.runtime) {
     case 'containers':
       return new ContainerRuntime(settings, owner);

@@ -164,11 +164,8 @@ export class ContainerBody implements Body {
 
   async kill(): Promise<void> {
     const id = this.#id;
-    if (!id) return;
-    // 409: it has ended already.
-    const { status, body } = await this.#engine.request(`/containers/${id}/kill?signal=KILL`, { method: 'POST' });
-    if (status >= 400 && status !== 409) throw new Error(`Container ${id}: ${JSON.stringify(body)}`);
-    if (status < 400) await within(15_000, this.#ended, () => new Error(`Container ${id} does not end`));
+    if (!id || !(await killContainer(this.#engine, id))) return;
+    await within(15_000, this.#ended, () => new Error(`Container ${id} does not end`));
   }
 
   /** A new container is made by the next `boot`. */
@@ -202,6 +199,15 @@ export class ContainerBody implements Body {
   lastWords(): Promise<string> {
     return this.#log.lastLines(AbortSignal.timeout(1000));
   }
+}
+
+/** Sends SIGKILL. @returns false if the container had already exited */
+export async function killContainer(engine: Engine, id: string): Promise<boolean> {
+  // For a container that has already exited, Docker returns 409 and Podman 4 returns 500.
+  const { status, body } = await engine.request(`/containers/${id}/kill?signal=KILL`, { method: 'POST' });
+  const hasExited = status === 409 || messageOf(body).includes('can only kill running containers');
+  if (status >= 400 && !hasExited) throw new Error(`Container ${id}: ${JSON.stringify(body)}`);
+  return !hasExited;
 }
 
 function notStarted(image: string, message: string): HumanError {

@@ -60,7 +60,7 @@ export class ContainerNetwork {
     await this.#change('connect', { Container: container, EndpointConfig });
   }
 
-  /** Takes a container off it, running or not; connections stay and nothing passes. */
+  /** Takes a container off it, running or not; nothing passes. Rootless Podman also closes connections to its published ports. */
   async disconnect(container: string): Promise<void> {
     await this.#change('disconnect', { Container: container, Force: true });
   }

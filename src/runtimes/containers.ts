@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { ServiceKind } from '../protocol/servers.ts';
 import type { Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
+import { registerPassword } from '../redaction/secrets.ts';
 import { servers, serviceOf } from '../servers/servers.ts';
 import { ContainerBody } from './container-body.ts';
 import { sweepContainers, windowLabels } from './container-labels.ts';
@@ -46,6 +47,7 @@ export class ContainerRuntime implements Runtime {
       const { group, log, purpose, password = randomBytes(18).toString('base64url') } = options;
       const membership = group && { id, network: await this.#networkOf(engine, group) };
       const peers = membership && { id, addresses: membership.network.addresses, secret: membership.network.secret };
+      for (const secret of [password, peers?.secret]) registerPassword(secret);
       const settings = this.#settings;
       const told = servers[kind].container(password, peers, purpose);
       const spec = { image: settings.images[kind], ...told };

@@ -10,10 +10,11 @@ import { engine as engineOrigin, installCommand, startCommand } from '../servers
 import { within } from '../servers/limit.ts';
 import { servers } from '../servers/servers.ts';
 import { isOlder } from '../servers/versions.ts';
+import { unwritableFolders } from '../writable-folders.ts';
 import { addonPackage, addonVersion } from '../zookeeper-addon.ts';
 import { chooseAutomatically } from './choose.ts';
 import type { Engine } from './engine.ts';
-import { findEngine } from './engine.ts';
+import { engineName, findEngine } from './engine.ts';
 import { hasImage } from './image.ts';
 import { leftovers } from './leftovers.ts';
 
@@ -22,12 +23,12 @@ const examinationLimit = 20_000;
 /**
  * Examines this machine; takes up to 8 s when something is silent. Never throws: what fails is a finding.
  * @param labs those that are to run here, for what the installed servers are too old for
- * Findings have the ids 'node', 'engine', 'image', those of the kinds of servers, 'zookeeper-client', 'chosen', 'leftovers'.
+ * Findings have the ids 'node', 'engine', 'image', those of the kinds of servers, 'zookeeper-client', 'chosen', 'folder', 'leftovers'.
  */
 export async function diagnose(settings: Settings, labs: readonly LabInfo[] = []): Promise<Finding[]> {
   const examinations: [id: string, examine: () => Promise<Finding[]>][] = [
     // Whether one can start comes first; all else is what would add to it.
-    ['chosen', async () => [await chosen(settings)]],
+    ['chosen', () => readiness(settings)],
     ['node', () => Promise.resolve([node()])],
     ['engine', () => engineAndImages(settings)],
     ...allKinds.map((kind): [string, () => Promise<Finding[]>] => [kind, async () => [await server(kind, labs)]]),
@@ -71,11 +72,7 @@ async function engineAndImages(settings: Settings): Promise<Finding[]> {
     const mend = error.code === 'no-engine' ? (startCommand() ?? installCommand(engineOrigin)) : error.next?.en;
     return [{ id: 'engine', status, text: error.text, ...(mend && { mend }) }];
   }
-  const { Version = '?', Platform } = (await engine.demand('/version')) as {
-    Version?: string;
-    Platform?: { Name?: string };
-  };
-  const name = `${Platform?.Name || 'Docker'} ${Version}`;
+  const name = await engineName(engine);
   return [
     {
       id: 'engine',
@@ -186,6 +183,23 @@ const reasons: Record<'containers' | 'processes' | 'none', Text> = {
     '实验无法运行：既没有容器引擎，也没有装齐服务器。',
   ),
 };
+
+/** Whether labs can start, followed by each unwritable folder that prevents it. */
+async function readiness(settings: Settings): Promise<Finding[]> {
+  const errors = await unwritableFolders(settings.historyFolder);
+  if (errors.length === 0) return [await chosen(settings)];
+  const summary = text('Labs cannot run: a required folder is not writable.', '实验无法运行：所需的文件夹不可写。');
+  return [
+    { id: 'chosen', status: 'broken', text: summary },
+    ...errors.map(
+      ({ text: cause, next }): Finding => ({
+        id: 'folder',
+        status: 'broken',
+        text: next ? text(`${cause.en} ${next.en}`, `${cause['zh-cn']}${next['zh-cn']}`) : cause,
+      }),
+    ),
+  ];
+}
 
 async function chosen(settings: Settings): Promise<Finding> {
   if (settings.runtime !== 'auto') {

@@ -116,6 +116,22 @@ export function messageOf(body: unknown): string {
   return (typeof message === 'string' ? message : JSON.stringify(message)).trim();
 }
 
+/** The product and its version, such as 'Podman 4.3.1'. */
+export async function engineName(engine: Engine): Promise<string> {
+  const {
+    Version = '?',
+    Platform,
+    Components = [],
+  } = (await engine.demand('/version')) as {
+    Version?: string;
+    Components?: { Name?: string }[];
+    Platform?: { Name?: string };
+  };
+  // Podman reports the operating system as its platform.
+  const isPodman = Components.some(({ Name }) => Name?.startsWith('Podman'));
+  return `${isPodman ? 'Podman' : Platform?.Name || 'Docker'} ${Version}`;
+}
+
 /** The first engine that answers within `limit` ms each. @throws HumanError, that of the most telling address */
 export async function findEngine(limit = 2000): Promise<Engine> {
   let failure: HumanError | undefined;

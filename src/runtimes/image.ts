@@ -29,11 +29,21 @@ export async function hasImage(engine: Engine, image: string, signal?: AbortSign
 export async function canPull(engine: Engine, image: string, limit: number, signal?: AbortSignal): Promise<boolean> {
   try {
     const { status } = await engine.request(`/distribution/${encodeURI(image)}/json`, { limit, signal });
-    return status === 200;
+    if (status !== 404) return status === 200;
+    // Podman lacks that endpoint, but its own API can inspect a remote manifest. Docker returns 404 for this path.
+    const path = `/v4.0.0/libpod/manifests/${encodeURI(withRegistry(image))}/json`;
+    const manifest = await engine.request(path, { limit, signal });
+    // This error means that Podman downloaded the manifest of an image built for one platform.
+    return manifest.status === 200 || /single images as manifest lists/i.test(messageOf(manifest.body));
   } catch {
     signal?.throwIfAborted();
     return false;
   }
+}
+
+/** Podman's Docker-compatible API pulls short names from Docker Hub, but its own API needs the registry's name. */
+function withRegistry(image: string): string {
+  return /^(localhost|[^/]*[.:][^/]*)\//.test(image) ? image : `docker.io/${image}`;
 }
 
 /** A line of the engine's report. */

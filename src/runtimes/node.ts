@@ -2,6 +2,7 @@
 import { HumanError } from '../protocol/errors.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
+import { registerPassword } from '../redaction/secrets.ts';
 import { within } from '../servers/limit.ts';
 import type { Endpoint, Service } from '../servers/service.ts';
 import type { PeerNetwork, ServerNode, StartOptions } from './runtime.ts';
@@ -153,6 +154,7 @@ export class ManagedNode implements ServerNode {
 
   async #launchOnce(signal: AbortSignal): Promise<void> {
     const running = await this.#body.boot(signal);
+    registerPassword(this.#body.endpoint.password);
     const over = new AbortController();
     running.ended.then((reason) => over.abort(new EndedEarly(`it ended: ${reason}`)));
     const attempt = AbortSignal.any([signal, over.signal]);

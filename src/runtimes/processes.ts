@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { HumanError } from '../protocol/errors.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
+import { registerPassword } from '../redaction/secrets.ts';
 import type { Program, Purpose } from '../servers/program.ts';
 import { servers, serviceOf } from '../servers/servers.ts';
 import type { Endpoint } from '../servers/service.ts';
@@ -59,6 +60,7 @@ class ProcessBody implements Body {
     this.#folder ??= await temporaryFolder(this.#id);
     const port = await this.#choosePort();
     const peers = this.#group?.peersOf(this.#id);
+    for (const secret of [this.#secret, peers?.secret]) registerPassword(secret);
     const launch = await this.#program.prepare(this.#folder, port, this.#secret, signal, peers, this.#purpose);
     signal.throwIfAborted();
     if (this.#removed) throw new Error(`${this.#id} is stopped`);

@@ -52,6 +52,7 @@ export class ServerProcess {
     const detached = process.platform !== 'win32';
     const child = spawn(command, [...args], {
       cwd,
+      env: { ...process.env, ...launch.environment },
       detached,
       windowsHide: true,
       stdio: ['ignore', 'pipe', 'pipe'],

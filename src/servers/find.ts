@@ -43,11 +43,22 @@ export async function expand(pattern: string): Promise<string[]> {
 
 /** Where the command would be in each folder of the PATH. */
 export function onPath(command: string): string[] {
-  const name = process.platform === 'win32' ? `${command}.exe` : command;
+  const name = process.platform === 'win32' && !command.endsWith('.sh') ? `${command}.exe` : command;
   return (process.env.PATH ?? '')
     .split(delimiter)
     .filter((folder) => folder !== '')
     .map((folder) => join(folder, name));
+}
+
+/** The path under each Homebrew prefix. An editor opened from the Dock may not have Homebrew on its PATH. */
+export function inHomebrew(path: string): string[] {
+  const prefixes = [process.env.HOMEBREW_PREFIX, '/opt/homebrew', '/usr/local', '/home/linuxbrew/.linuxbrew'];
+  return [...new Set(prefixes)].flatMap((prefix) => (prefix ? `${prefix}/${path}` : []));
+}
+
+/** The path under the Windows Program Files folder, which is not always on drive C. */
+export function inProgramFiles(path: string): string {
+  return `${process.env.ProgramFiles || 'C:/Program Files'}/${path}`;
 }
 
 /** What a command prints, within `timeout` ms; '' when it fails. */

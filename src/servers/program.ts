@@ -24,6 +24,8 @@ export interface Installation {
 export interface Launch {
   readonly command: string;
   readonly args: readonly string[];
+  /** Overrides inherited environment variables. */
+  readonly environment?: Readonly<Record<string, string>>;
   readonly account?: Account | undefined;
   /** Killed, it leaves shared memory that has to be released. */
   readonly leavesSharedMemory?: true;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cacheFolder } from '../../cache.ts';
-import { firstExecutable, notInstalled, onPath, outputOf } from '../find.ts';
+import { firstExecutable, inHomebrew, notInstalled, onPath, outputOf } from '../find.ts';
 import type { Origin } from '../install.ts';
 import type { Program } from '../program.ts';
 import { addressHeader } from './standing.ts';
@@ -64,8 +64,7 @@ async function executable(): Promise<string> {
     ...onPath('consul'),
     // Few distributions have a package of it; the project's own scripts put it there.
     join(cacheFolder(), 'consul', 'consul'),
-    '/opt/homebrew/bin/consul',
-    '/usr/local/bin/consul',
+    ...inHomebrew('bin/consul'),
   ]);
   if (!found) throw notInstalled('Consul', origin);
   return found;

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { chown, rename, stat, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { accountFor } from '../account.ts';
 import { firstExecutable, notInstalled, onPath, outputOf } from '../find.ts';
@@ -9,6 +9,7 @@ import type { Origin } from '../install.ts';
 import { unlessAborted } from '../limit.ts';
 import { copyTree, notPrepared, prepared } from '../prepared.ts';
 import type { Account, Program, Purpose } from '../program.ts';
+import { installArguments, platformArguments, usualPaths } from './installation.ts';
 
 const run = promisify(execFile);
 
@@ -44,9 +45,7 @@ const origin: Origin = {
 
 /** The server, with the program that makes its data directory; packages put the two into different folders. */
 async function programs(): Promise<{ readonly server: string; readonly install: string }> {
-  const folders = ['/usr/sbin', '/usr/libexec', '/usr/bin', '/usr/local/bin', '/opt/homebrew/bin'];
-  const find = (name: string): Promise<string | undefined> =>
-    firstExecutable([...onPath(name), ...folders.map((folder) => join(folder, name))]);
+  const find = (name: string): Promise<string | undefined> => firstExecutable([...onPath(name), ...usualPaths(name)]);
   const [server, install] = await Promise.all([find('mariadbd'), find('mariadb-install-db')]);
   if (!server || !install) throw notInstalled('MariaDB', origin);
   return { server, install };
@@ -67,15 +66,9 @@ async function preparedData(server: string, install: string, account: Account | 
       return join(folder, 'data');
     },
     async make(folder) {
-      // Users are made when it starts, so that none of these is ever let in.
-      const args = ['--no-defaults', '--auth-root-authentication-method=normal', '--skip-test-db'];
-      args.push(
-        '--innodb-log-file-size=16M',
-        `--datadir=${join(folder, 'data')}`,
-        `--basedir=${dirname(dirname(install))}`,
-      );
+      const args = await installArguments(install, join(folder, 'data'));
       try {
-        await run(install, args, { ...account, cwd: folder, timeout: 60_000 });
+        await run(install, args, { ...account, cwd: folder, timeout: 60_000, windowsHide: true });
       } catch (error) {
         throw notPrepared('install-db-failed', 'MariaDB', `${install} ${args.join(' ')}`, error);
       }
@@ -127,8 +120,7 @@ export const mariaDbProgram: Program = {
       `--datadir=${data}`,
       '--bind-address=127.0.0.1',
       `--port=${port}`,
-      // In the data directory: the path of a socket must be short, and those of temporary folders are not.
-      '--socket=socket',
+      ...platformArguments(),
       `--tmpdir=${data}`,
       `--init-file=${file}`,
     ];

@@ -9,6 +9,12 @@ import type { Account } from '../program.ts';
 
 const run = promisify(execFile);
 
+/**
+ * Without a valid locale, Postgres on macOS exits with "postmaster became multithreaded during startup" (bug 18783).
+ * The database encoding is UTF-8 regardless of this variable.
+ */
+export const postgresEnvironment: Readonly<Record<string, string>> = { LC_ALL: 'C' };
+
 export interface PreparedData {
   /** What belongs to it is kept here. */
   readonly folder: string;
@@ -44,8 +50,9 @@ async function initdb(postgres: string, data: string, secretFile: string, accoun
   const command = join(dirname(postgres), process.platform === 'win32' ? 'initdb.exe' : 'initdb');
   const args = ['-D', data, '-U', 'lab', '--auth=scram-sha-256', `--pwfile=${secretFile}`];
   args.push('--encoding=UTF8', '--no-locale', '--wal-segsize=1');
+  const env = { ...process.env, ...postgresEnvironment };
   try {
-    await run(command, args, { ...account, cwd: dirname(data), timeout: 60_000, windowsHide: true });
+    await run(command, args, { ...account, env, cwd: dirname(data), timeout: 60_000, windowsHide: true });
   } catch (error) {
     throw notPrepared('initdb-failed', 'Postgres', `${command} ${args.join(' ')}`, error);
   }

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { chown, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { accountFor } from '../account.ts';
-import { expand, firstExecutable, notInstalled, onPath, outputOf } from '../find.ts';
+import { expand, firstExecutable, inHomebrew, inProgramFiles, notInstalled, onPath, outputOf } from '../find.ts';
 import type { Origin } from '../install.ts';
 import { unlessAborted } from '../limit.ts';
 import type { Program, Purpose } from '../program.ts';
-import { preparedData } from './data.ts';
+import { postgresEnvironment, preparedData } from './data.ts';
 import { giveBack, takeData } from './spares.ts';
 
 /**
@@ -54,10 +54,9 @@ async function executable(): Promise<string> {
   const folders = [
     '/usr/lib/postgresql/*/bin',
     '/usr/pgsql-*/bin',
-    '/opt/homebrew/opt/postgresql@*/bin',
-    '/usr/local/opt/postgresql@*/bin',
+    ...inHomebrew('opt/postgresql@*/bin'),
     '/Applications/Postgres.app/Contents/Versions/*/bin',
-    'C:/Program Files/PostgreSQL/*/bin',
+    inProgramFiles('PostgreSQL/*/bin'),
   ];
   const candidates = [
     ...onPath('postgres'),
@@ -113,7 +112,7 @@ export const postgresProgram: Program = {
     if (!existsSync(data)) await takeData(prepared, data, signal);
     const endpoint = { host: '127.0.0.1', port, user: 'lab', password: prepared.secret, database: 'postgres' };
     const args = ['-D', data, ...postgresArguments({ ...processSettings(port), ...settingsByPurpose[purpose] })];
-    return { command, args, account, leavesSharedMemory: true, endpoint };
+    return { command, args, environment: postgresEnvironment, account, leavesSharedMemory: true, endpoint };
   },
 
   async salvage(folder) {

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Address } from '../../network/link.ts';
-import { firstExecutable, notInstalled, onPath, outputOf } from '../find.ts';
+import { firstExecutable, inHomebrew, notInstalled, onPath, outputOf } from '../find.ts';
 import type { Origin } from '../install.ts';
 import type { Peers, Program } from '../program.ts';
 
@@ -37,7 +37,7 @@ const origin: Origin = {
 };
 
 /** Where packages put it when that is not on the PATH. */
-const usualFolders = ['/usr/bin', '/usr/local/bin', '/opt/homebrew/bin', '/opt/homebrew/opt/redis/bin'];
+const usualFolders = ['/usr/bin', ...['bin', 'opt/redis/bin', 'opt/redis@*/bin', 'opt/valkey/bin'].flatMap(inHomebrew)];
 
 /** `redis-server`, or `valkey-server` where that has taken its place, from the PATH or else one of these folders. */
 export function redisProgramIn(folders: readonly string[]): Program {

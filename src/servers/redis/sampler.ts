@@ -14,6 +14,7 @@ import { aclCommand, ReadCommands } from './sampler-commands.ts';
 import { readEntry } from './sampler-entry.ts';
 import { ServerLoad } from './sampler-load.ts';
 import { KeyScan, unthrottledKeys } from './sampler-scan.ts';
+import { serverVersion } from './version.ts';
 
 /** In an attached database up to this size, the second scan also examines strings. */
 const smallDatabaseKeys = 500;
@@ -63,7 +64,7 @@ class RedisSampler implements Sampler {
     await this.#load.endPause(commands);
     if (!this.version) {
       const server = String((await commands.attempt('info', 'server')) ?? '');
-      this.version = /^redis_version:(\S+)/m.exec(server)?.[1] ?? '';
+      this.version = serverVersion(server);
       this.#isCluster = /^(redis|server)_mode:cluster/m.test(server);
     }
     const keyspace = await commands.attempt<Buffer>('info', 'keyspace');

@@ -6,13 +6,14 @@ import { claimKey, claimLeaseMs, claimRedis, ledgerKey } from './claim.ts';
 import { scanKeys, withRedis } from './connection.ts';
 import { observeRedis } from './observer.ts';
 import { emptiedWithItsPrimary, promoteRedis, replicationOf } from './replication.ts';
+import { serverVersion } from './version.ts';
 
 async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
   return untilAnswered(signal, 10, async () => {
     try {
       return await withRedis(endpoint, async (redis) => {
         const info = await redis.info('server');
-        return { version: /^redis_version:(\S+)/m.exec(info)?.[1] ?? '' };
+        return { version: serverVersion(info) };
       });
     } catch (error) {
       // 'ERR AUTH <password> called without any password configured' is a server that is not ours to begin with.

@@ -1,7 +1,7 @@
 import { access, mkdir, realpath, writeFile } from 'node:fs/promises';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { freePort } from '../../runtimes/ports.ts';
-import { expand, firstExecutable, notInstalled, onPath, outputOf } from '../find.ts';
+import { expand, firstExecutable, inHomebrew, notInstalled, onPath, outputOf } from '../find.ts';
 import type { Origin } from '../install.ts';
 import { java, quickStart } from '../java.ts';
 import type { Peers, Program } from '../program.ts';
@@ -70,8 +70,7 @@ async function jars(): Promise<string[]> {
   const homes = [
     process.env.ZOOKEEPER_HOME,
     scripts && dirname(dirname(await realpath(scripts))),
-    '/opt/homebrew/opt/zookeeper/libexec',
-    '/usr/local/opt/zookeeper/libexec',
+    ...inHomebrew('opt/zookeeper/libexec'),
     '/opt/zookeeper',
     '/usr/share/zookeeper',
     '/usr/lib/zookeeper',

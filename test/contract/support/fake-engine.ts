@@ -19,13 +19,18 @@ async function socketPath(): Promise<{ folder: string; path: string }> {
   return { folder, path: join(folder, 'engine.sock') };
 }
 
-/** Answers as an engine without images does; a pull is answered by `pull`. */
-export async function fakeEngine(pull: Pull): Promise<FakeEngine> {
+/** Answers as an engine without images does; a pull is answered by `pull`, and the paths in `routes` with their JSON. */
+export async function fakeEngine(
+  pull: Pull,
+  routes: Readonly<Record<string, readonly [status: number, body: object]>> = {},
+): Promise<FakeEngine> {
   const asked: string[] = [];
   const server = createServer((request: IncomingMessage, response: ServerResponse) => {
     const url = request.url ?? '';
     asked.push(url);
     if (url.startsWith('/images/create')) return pull(response);
+    const route = routes[url];
+    if (route) return void response.writeHead(route[0]).end(JSON.stringify(route[1]));
     const list = /^\/(containers\/json|networks)/.test(url) ? '[]' : undefined;
     const found = url === '/_ping' ? 'OK' : url === '/info' ? '{}' : list;
     response.statusCode = found === undefined ? 404 : 200;

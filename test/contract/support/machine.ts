@@ -116,8 +116,18 @@ export async function networksOf(window: string): Promise<string[]> {
 
 /** Kills that container of a window that publishes this port. */
 export async function endContainer(window: string, port: number): Promise<void> {
-  const filter = ['--filter', `label=distributed-lab.window=${window}`, '--filter', `publish=${port}`];
-  const id = await docker('ps', '-q', ...filter);
-  if (id === '') throw new Error(`no container publishes ${port}`);
+  // Podman has no `publish` filter.
+  const listing = await docker(
+    'ps',
+    '--filter',
+    `label=distributed-lab.window=${window}`,
+    '--format',
+    '{{.ID}} {{.Ports}}',
+  );
+  const id = listing
+    .split('\n')
+    .find((line) => line.includes(`:${port}->`))
+    ?.split(' ')[0];
+  if (!id) throw new Error(`no container publishes ${port}`);
   await docker('kill', id);
 }

@@ -16,18 +16,7 @@ import { accessHint } from '../../../src/servers/install.ts';
 import { processSettings } from '../../../src/servers/postgres/program.ts';
 import { isOlder } from '../../../src/servers/versions.ts';
 import { propertiesOf } from '../../../src/servers/zookeeper/program.ts';
-
-/** Runs something with variables of the environment, and puts them back. */
-async function withEnvironment<T>(variables: Readonly<Record<string, string>>, work: () => T): Promise<Awaited<T>> {
-  const before = { ...process.env };
-  Object.assign(process.env, variables);
-  try {
-    return await work();
-  } finally {
-    for (const name of Object.keys(variables)) delete process.env[name];
-    Object.assign(process.env, before);
-  }
-}
+import { withEnvironment } from '../../support/with-environment.ts';
 
 /** An engine that tells of itself. */
 class Described extends Engine {

@@ -1,0 +1,41 @@
+/** Where each platform installs MariaDB, and the options that differ between platforms. */
+import { realpath } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { inHomebrew, inProgramFiles } from '../find.ts';
+
+/** Paths to try for a program that is not on the PATH. Neither the MSI installer nor a versioned formula adds it there. */
+export function usualPaths(program: string, platform: NodeJS.Platform = process.platform): string[] {
+  if (platform === 'win32') return [inProgramFiles(`MariaDB*/bin/${program}.exe`)];
+  const folders = ['/usr/sbin', '/usr/libexec', '/usr/bin', ...inHomebrew('bin'), ...inHomebrew('opt/mariadb*/bin')];
+  return folders.map((folder) => `${folder}/${program}`);
+}
+
+/**
+ * Arguments of `mariadb-install-db`. On Windows it is a different program, which rejects the shell script's other options.
+ * Source: https://mariadb.com/kb/en/mysql_install_dbexe, and sql/mysql_install_db.cc in MariaDB/server
+ */
+export async function installArguments(
+  installer: string,
+  data: string,
+  platform: NodeJS.Platform = process.platform,
+): Promise<string[]> {
+  if (platform === 'win32') return [`--datadir=${data}`];
+  return [
+    '--no-defaults',
+    // The server replaces the initial accounts at startup, before it accepts connections.
+    '--auth-root-authentication-method=normal',
+    '--skip-test-db',
+    '--innodb-log-file-size=16M',
+    `--datadir=${data}`,
+    // Homebrew's bin folder has only a link to the script.
+    `--basedir=${dirname(dirname(await realpath(installer)))}`,
+  ];
+}
+
+/** Arguments of `mariadbd`. */
+export function platformArguments(platform: NodeJS.Platform = process.platform): string[] {
+  // Without this option, startup errors go to a file instead of standard error.
+  if (platform === 'win32') return ['--console'];
+  // Relative to the data directory, because a temporary folder's path can be too long for a socket.
+  return ['--socket=socket'];
+}

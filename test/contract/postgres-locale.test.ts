@@ -1,0 +1,45 @@
+/** Postgres on macOS exits without a valid locale. Wrapper scripts give the real programs the same requirement. */
+import assert from 'node:assert/strict';
+import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { releaseAll } from '../../src/runtimes/leftovers.ts';
+import { postgresProgram } from '../../src/servers/postgres/program.ts';
+import { withEnvironment } from '../support/with-environment.ts';
+import { postgres } from './support/hands.ts';
+import { processesPlace, startOptions, uniqueId } from './support/places.ts';
+
+describe('Postgres without a valid locale in the environment', () => {
+  let folder: string;
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'dlab-locale-'));
+    await chmod(folder, 0o755);
+    const installed = dirname((await postgresProgram.find()).path);
+    for (const name of ['postgres', 'initdb']) {
+      const script = `#!/bin/sh\n[ "$1" = --version ] || [ "$LC_ALL" = C ] || exit 1\nexec "${join(installed, name)}" "$@"\n`;
+      await writeFile(join(folder, name), script, { mode: 0o755 });
+    }
+  });
+  after(() => rm(folder, { recursive: true, force: true }));
+
+  it('initializes its data directory, starts, and stores UTF-8 text', () => {
+    const PATH = `${folder}:${process.env.PATH}`;
+    return withEnvironment(
+      { PATH, LANG: '', LC_ALL: 'zz_ZZ', DISTRIBUTED_LAB_CACHE: join(folder, 'cache') },
+      async () => {
+        const place = processesPlace();
+        try {
+          const { endpoint } = await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
+          const { rows } = await postgres(endpoint, async (client) => {
+            await client.query('CREATE TABLE 订单 (状态 varchar(4))');
+            return client.query('INSERT INTO 订单 VALUES ($1) RETURNING 状态, length(状态)', ['已发货📦']);
+          });
+          assert.deepEqual(rows, [{ 状态: '已发货📦', length: 4 }]);
+        } finally {
+          await place.close();
+          await releaseAll();
+        }
+      },
+    );
+  }).timeout(120_000);
+});

@@ -73,7 +73,7 @@ function databaseOn<Client>(pool: Pool<Client>, driver: Driver<Client>, tracer: 
       session(async (one) => {
         await one.query('BEGIN', [], line);
         try {
-          const result = await work(one);
+          const result = await withinTransaction(one, work);
           const { command } = await one.query('COMMIT', [], line);
           // So Postgres answers where a statement has failed and the error was not passed on.
           if (command === 'ROLLBACK')
@@ -85,6 +85,27 @@ function databaseOn<Client>(pool: Pool<Client>, driver: Driver<Client>, tracer: 
         }
       }),
   };
+}
+
+const sessionOver = 'This session is over: its function has returned.';
+
+/** Runs `work` so that none of its statements can follow COMMIT or ROLLBACK, where it would commit on its own. */
+async function withinTransaction<T>(session: Session, work: (session: Session) => Promise<T>): Promise<T> {
+  const pending = new Set<Promise<unknown>>();
+  let over = false;
+  const query = async <Row>(statement: string, values?: readonly unknown[]): Promise<PostgresResult<Row>> => {
+    if (over) throw new Error(sessionOver);
+    const reply = session.query<Row>(statement, values);
+    pending.add(reply);
+    return reply.finally(() => pending.delete(reply));
+  };
+  try {
+    return await work({ query });
+  } finally {
+    over = true;
+    // A statement that is paused at a crash point has not been sent yet.
+    await Promise.allSettled(pending);
+  }
 }
 
 /** A session in somebody's hands; over when they are done with it. */
@@ -106,7 +127,7 @@ class OneSession<Client> implements Session {
     values?: readonly unknown[],
     line?: SourceLine,
   ): Promise<Statement<Row>> => {
-    if (this.#over) throw new Error('This session is over: its function has returned.');
+    if (this.#over) throw new Error(sessionOver);
     this.#underWay += 1;
     try {
       return await this.#driver.run<Row>({ ...this.#to, line }, statement, values);

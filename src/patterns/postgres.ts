@@ -1,17 +1,20 @@
 /**
- * Postgres as the other patterns want it, by the client `pg` as people have it: a `pg.Pool`, or one `pg.Client`.
+ * Adapts a `pg.Pool` or a single `pg.Client` to the `Database` interface that the other patterns use.
  *
  * Sources: transactions, https://node-postgres.com/features/transactions; a pool's clients and their errors,
  * https://node-postgres.com/apis/pool
  *
- * What it promises: `transaction` resolves only when Postgres has committed, also where it answers COMMIT with ROLLBACK, as it
- * does when `work` has caught an error of it. A session that has broken, or whose answer nobody waits for any more, is not used
- * again, and ends neither the process nor anybody else's transaction. Every wait ends with the signal.
+ * Guarantees: `transaction` resolves only if Postgres committed. A session refuses queries once its callback has settled or
+ * the signal has fired, so no statement runs outside its transaction. An unfinished transaction is rolled back before its
+ * connection is reused. Every wait ends with the signal. Works behind PgBouncer in transaction mode.
  *
- * Under which conditions: the pool has as many clients as are needed at once; one client does everything in turn.
+ * Requirements: a callback queries only through the session it receives; using the database itself would wait for a second
+ * connection. A `transaction` callback does not send COMMIT or ROLLBACK. While a session is using a single client, no other
+ * code queries that client directly.
  *
- * Where it is not enough: after an error of a COMMIT whose connection broke, and after the signal, nobody knows whether it was
- * committed. And a client that has broken does not come back: whoever has only that needs another.
+ * Limits: a COMMIT or a single statement that was already sent may still commit after a connection error or an abort. A
+ * single client does not reconnect, and keeps its session settings and advisory locks after an abort. If `pg` is too old to
+ * have `getTransactionStatus`, a `session` callback that returns without ending its transaction is not detected.
  */
 
 /** One session at a Postgres: one query at a time. */
@@ -32,6 +35,8 @@ export interface Database extends Session {
 /** What is needed of a `pg.Client`. */
 export interface PgClient {
   query(statement: string, values?: unknown[]): Promise<PgResult>;
+  /** 'I' when idle, 'T' in a transaction, 'E' in a failed transaction. */
+  getTransactionStatus?(): string | null;
   on(event: 'error', listener: (error: Error) => void): unknown;
   listenerCount(event: 'error'): number;
 }
@@ -50,68 +55,29 @@ export interface PgPool {
   listenerCount(event: 'error'): number;
 }
 
-/** A client for as long as somebody has it; `broken` says whether it can be used after that. */
-type Lend = <T>(use: (client: PgClient, broke: () => void) => Promise<T>) => Promise<T>;
-
-/** @param signal ends every wait, and with it the sessions that are in use */
+/** @param signal ends every wait, and closes the connections that are in use */
 export function databaseOfPool(pool: PgPool, signal?: AbortSignal): Database {
-  outlive(pool);
-  return databaseOf(signal, async (use) => {
+  handleErrors(pool);
+  const session: Database['session'] = async (use) => {
+    signal?.throwIfAborted();
     const connecting = pool.connect();
     const client = await unlessAborted(signal, connecting).catch((error) => {
-      // One that comes when nobody waits for it any more goes back.
+      // Release a connection that arrives after the abort.
       connecting.then(
         (late) => late.release(),
         () => {},
       );
       throw error;
     });
-    outlive(client);
-    let broken = false;
+    handleErrors(client);
+    let destroy = false;
     try {
-      return await use(client, () => {
-        broken = true;
+      return await runSession(client, signal, use, () => {
+        destroy = true;
       });
     } finally {
-      client.release(broken);
+      client.release(destroy);
     }
-  });
-}
-
-/**
- * One session after the other, in the order in which they are asked for.
- * @param client connected
- * @param signal ends every wait; the client may still be at work then
- */
-export function databaseOfClient(client: PgClient, signal?: AbortSignal): Database {
-  outlive(client);
-  let last: Promise<unknown> = Promise.resolve();
-  return databaseOf(signal, (use) => {
-    const turn = last.then(() => use(client, () => {}));
-    last = turn.catch(() => {});
-    return unlessAborted(signal, turn);
-  });
-}
-
-function databaseOf(signal: AbortSignal | undefined, lend: Lend): Database {
-  const session = async <T>(use: (session: Session) => Promise<T>): Promise<T> => {
-    signal?.throwIfAborted();
-    return lend((client, broke) => {
-      /** `pg` is to be asked for one thing at a time, and a wait may be over before its answer. */
-      let last: Promise<unknown> = Promise.resolve();
-      const query = async <Row>(statement: string, values: readonly unknown[] = []): Promise<Result<Row>> => {
-        const asked = last.then(() => client.query(statement, [...values]));
-        last = asked.catch(() => {});
-        try {
-          const { command, rows, rowCount } = await unlessAborted(signal, asked);
-          return { command, rows, rowCount: rowCount ?? 0 };
-        } catch (error) {
-          if (!isAnswer(error)) broke();
-          throw error;
-        }
-      };
-      return use({ query });
-    });
   };
   return {
     session,
@@ -120,24 +86,131 @@ function databaseOf(signal: AbortSignal | undefined, lend: Lend): Database {
   };
 }
 
+/** Each client's last queued task and last cleanup. Databases that wrap the same client share them. */
+const queues = new WeakMap<PgClient, { task: Promise<unknown>; rollback: Promise<unknown> }>();
+
+/**
+ * Runs sessions one at a time, in the order in which they are requested.
+ * @param client a connected client
+ * @param signal ends every wait; a statement that was already sent keeps running
+ */
+export function databaseOfClient(client: PgClient, signal?: AbortSignal): Database {
+  handleErrors(client);
+  const queue = queues.get(client) ?? { task: Promise.resolve(), rollback: Promise.resolve() };
+  queues.set(client, queue);
+  const rollBack = (): Promise<unknown> => {
+    queue.rollback = send(client, 'ROLLBACK');
+    queue.rollback.catch(() => {});
+    return queue.rollback;
+  };
+  const enqueue = <T>(task: () => Promise<T>): Promise<T> => {
+    const result = queue.task.then(async () => {
+      // Until a ROLLBACK succeeds, a write could join the abandoned transaction and be lost with it.
+      await queue.rollback.catch(rollBack);
+      signal?.throwIfAborted();
+      return task();
+    });
+    queue.task = result.catch(() => {});
+    return unlessAborted(signal, result);
+  };
+  const session: Database['session'] = (use) => enqueue(() => runSession(client, signal, use, rollBack));
+  return {
+    session,
+    query: (statement, values) => enqueue(() => send(client, statement, values)),
+    transaction: (work) => session((one) => transact(one, work)),
+  };
+}
+
+/** @param abandon called, before the caller sees the outcome, if the connection may be busy or in a transaction */
+async function runSession<T>(
+  client: PgClient,
+  signal: AbortSignal | undefined,
+  use: (session: Session) => Promise<T>,
+  abandon: () => void,
+): Promise<T> {
+  signal?.throwIfAborted();
+  let broken = false;
+  /** Statements are sent one at a time. Resolves with whether the latest one succeeded. */
+  let last = Promise.resolve(true);
+  const query = <Row>(statement: string, values?: readonly unknown[]): Promise<Result<Row>> => {
+    const reply = last.then(() => {
+      signal?.throwIfAborted();
+      return send<Row>(client, statement, values);
+    });
+    last = reply.then(
+      () => true,
+      (error) => {
+        broken ||= !isAnswer(error);
+        return false;
+      },
+    );
+    return unlessAborted(signal, reply);
+  };
+  const rollBack = async (): Promise<void> => {
+    await last;
+    if (broken || client.getTransactionStatus?.() === 'I') return;
+    await query('ROLLBACK').catch(() => {
+      broken = true;
+    });
+  };
+  const run = async (): Promise<T> => {
+    try {
+      const result = await withScope({ query }, use);
+      if (!(await last)) await rollBack();
+      else if (client.getTransactionStatus?.() === 'T') {
+        throw new Error(
+          'The session left a transaction open, so it was rolled back. Use transaction(), or send COMMIT.',
+        );
+      }
+      return result;
+    } catch (error) {
+      await rollBack();
+      throw error;
+    }
+  };
+  signal?.addEventListener('abort', abandon);
+  try {
+    return await unlessAborted(signal, run());
+  } finally {
+    signal?.removeEventListener('abort', abandon);
+    if (broken && !signal?.aborted) abandon();
+  }
+}
+
+/** Lends a session until `use` settles. After one branch of a `Promise.all` has thrown, the others are still running. */
+async function withScope<T>(session: Session, use: (session: Session) => Promise<T>): Promise<T> {
+  let over = false;
+  const query: Session['query'] = (statement, values) =>
+    over
+      ? Promise.reject(new Error('This session is over. Await every query before its callback returns or throws.'))
+      : session.query(statement, values);
+  try {
+    return await use({ query });
+  } finally {
+    over = true;
+  }
+}
+
+/** {@link runSession} rolls back when this throws. */
+async function transact<T>(session: Session, work: (session: Session) => Promise<T>): Promise<T> {
+  await session.query('BEGIN');
+  const result = await withScope(session, work);
+  const { command } = (await session.query('COMMIT')) as Result<never>;
+  if (command !== 'COMMIT') throw new Error('The transaction was rolled back: one of its statements had failed.');
+  return result;
+}
+
 interface Result<Row> {
   readonly command: string;
   readonly rows: Row[];
   readonly rowCount: number;
 }
 
-async function transact<T>(session: Session, work: (session: Session) => Promise<T>): Promise<T> {
-  await session.query('BEGIN');
-  let made: T;
-  try {
-    made = await work(session);
-  } catch (error) {
-    await session.query('ROLLBACK').catch(() => {});
-    throw error;
-  }
-  const { command } = (await session.query('COMMIT')) as Result<never>;
-  if (command !== 'COMMIT') throw new Error('The transaction was rolled back: one of its statements had failed.');
-  return made;
+async function send<Row>(client: PgClient, statement: string, values: readonly unknown[] = []): Promise<Result<Row>> {
+  const { command, rows, rowCount } = await client.query(statement, [...values]).catch((error) => {
+    throw /not queryable/.test(error?.message) ? (firstErrors.get(client) ?? error) : error;
+  });
+  return { command, rows, rowCount: rowCount ?? 0 };
 }
 
 /** Whether it is Postgres that says no, and goes on: by a SQLSTATE that does not end the session. */
@@ -146,9 +219,13 @@ function isAnswer(error: unknown): boolean {
   return typeof code === 'string' && /^(?!08|57P|E[A-Z])[0-9A-Z]{5}$/.test(code);
 }
 
-/** An 'error' that nobody listens for ends the process; whoever asks hears of it by his own question. */
-function outlive(emitter: Pick<PgPool, 'on' | 'listenerCount'>): void {
-  if (emitter.listenerCount('error') === 0) emitter.on('error', () => {});
+/** Why a connection ended, such as a server timeout. Afterwards, `pg` only reports that the client is "not queryable". */
+const firstErrors = new WeakMap<object, Error>();
+
+/** An 'error' event without a listener would end the process. */
+function handleErrors(emitter: Pick<PgPool, 'on' | 'listenerCount'>): void {
+  if (emitter.listenerCount('error') > 0) return;
+  emitter.on('error', (error) => firstErrors.set(emitter, firstErrors.get(emitter) ?? error));
 }
 
 /** Resolves as `work` does, unless the signal comes before that. @throws its reason */

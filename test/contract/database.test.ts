@@ -124,6 +124,17 @@ describe('a service’s database', function () {
     assert.deepEqual(told().at(-1), ['ROLLBACK', 'ok']);
   });
 
+  it('refuses a branch of Promise.all that continues after another has thrown', async () => {
+    let branch: Promise<unknown> = Promise.resolve();
+    const transaction = database.transaction((session) => {
+      branch = take(30)(session).then(() => take(5)(session));
+      return Promise.all([branch, Promise.reject(new Error('declined'))]);
+    });
+    await assert.rejects(transaction, /declined/);
+    await assert.rejects(branch, /is over/);
+    assert.equal(await balance(), 100);
+  });
+
   it('does not say that it has committed what the server has rolled back', async () => {
     const swallowing = database.transaction(async (session) => {
       await take(30)(session);

@@ -3,14 +3,14 @@
  * others once for all that it needs to know, and puts the answers together in memory.
  * Source: Chris Richardson, Microservices Patterns (2018), chapter 7; https://microservices.io/patterns/data/api-composition.html
  *
- * What it promises: an answer within the time limit, whoever is silent. An owner that cannot be asked is no reason to answer
- * nothing: the rows come without what it knows. 'It says that there is none' and 'it has said nothing' are two things, and are
- * kept apart.
+ * Guarantees: a result within the time limit, even if an owner does not respond. A failed request leaves out only its own
+ * data. "Not found" is kept distinct from "no response".
  *
- * Under which conditions: each owner can be asked for many ids at once, and what is asked for fits into memory.
+ * Requirements: each owner accepts many IDs in one request, and the responses fit in memory. IDs are matched as text,
+ * because drivers often return a bigint as a string.
  *
- * Where it is not enough: the answers are of different moments. Who needs all of one moment needs one owner, or a copy that is
- * kept up to date by messages (CQRS).
+ * Limits: a request that times out is not cancelled. The responses reflect different moments; a consistent snapshot needs a
+ * single owner, or a copy that messages keep up to date (CQRS).
  */
 
 export type Id = number | string;
@@ -39,28 +39,34 @@ export interface Answers<Answer> {
 }
 
 /**
- * Asks an owner for several things at once, each of them once. Never rejects: what went wrong is in the answers.
+ * Asks an owner for several things at once, each of them once. Failed requests are reported in the result.
  * @param ids may have some several times; of none, nobody is asked
  * @param ask sends one request; the owner answers in any order, and leaves out what it does not know
+ * @throws RangeError when `most` is less than 1
  */
 export async function lookUp<Answer extends Identified>(
   ids: readonly Id[],
   ask: (ids: readonly Id[]) => Promise<readonly Answer[]>,
   { limit, most = Number.POSITIVE_INFINITY }: LookUpOptions,
 ): Promise<Answers<Answer>> {
-  const found = new Map<Id, Answer>();
-  const silent = new Set<Id>();
+  if (!(most >= 1)) throw new RangeError(`The batch size 'most' must be at least 1, but is ${most}.`);
+  const found = new Map<string, Answer>();
+  const silent = new Set<string>();
   const failures: unknown[] = [];
   const requests = parted([...new Set(ids)], most).map(async (some) => {
     try {
-      for (const answer of await within(limit, ask(some))) found.set(answer.id, answer);
+      const answers = await within(limit, ask(some));
+      if (!Array.isArray(answers) || answers.some((answer) => answer?.id === undefined)) {
+        throw new TypeError('The response must be an array of objects with an id.');
+      }
+      for (const answer of answers) found.set(String(answer.id), answer);
     } catch (error) {
       failures.push(error);
-      for (const id of some) silent.add(id);
+      for (const id of some) silent.add(String(id));
     }
   });
   await Promise.all(requests);
-  return { tell: (id, told) => (silent.has(id) ? null : told(found.get(id))), failures };
+  return { tell: (id, told) => (silent.has(String(id)) ? null : told(found.get(String(id)))), failures };
 }
 
 function parted(ids: readonly Id[], most: number): Id[][] {
@@ -71,7 +77,10 @@ function parted(ids: readonly Id[], most: number): Id[][] {
 
 /** @throws Error when it takes longer, ms; what comes later is not waited for */
 async function within<T>(limit: number, work: Promise<T>): Promise<T> {
-  const { promise: late, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => reject(new Error(`No answer within ${limit} ms.`)), limit);
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const late = new Promise<never>((_, reject) => {
+    // Node treats a longer delay, including Infinity, as 1 ms.
+    timer = setTimeout(() => reject(new Error(`No answer within ${limit} ms.`)), Math.min(limit, 2 ** 31 - 1));
+  });
   return Promise.race([work, late]).finally(() => clearTimeout(timer));
 }

@@ -4,14 +4,14 @@
  * Source: Martin Kleppmann, "How to do distributed locking",
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
  *
- * What it promises: once a holder has written, nobody who had the lock before can write any more, however long he was
- * asleep and wherever his write was held up; comparing and writing are one statement.
+ * Guarantees: once a holder has written, no earlier holder can write, however long it was paused or its write was delayed.
+ * The comparison and the write are one statement. Works behind PgBouncer in transaction mode.
  *
- * Under which conditions: everybody who writes the row shows a token, and tokens grow from holder to holder, as those of
- * `redis-fenced-lock.ts`, `store-issued-fence.ts` and `zookeeper-lock.ts` do.
+ * Requirements: every writer passes a token, and tokens increase from holder to holder, as in `redis-fenced-lock.ts`,
+ * `store-issued-fence.ts` and `zookeeper-lock.ts`.
  *
- * Where it is not enough: until the new holder has written, the store does not know of it and still takes what an earlier one
- * sends. A holder that reads before it writes has to show its token when it reads, too.
+ * Limits: until the new holder has written, the store still accepts an earlier holder's writes. A holder that reads before
+ * it writes must also record its token when it reads. Writes with the same token are not ordered.
  */
 
 /** The one method of a connection to Postgres that is needed; a `pg.Pool` and a `pg.Client` have it. */
@@ -22,7 +22,7 @@ export interface Sql {
 /**
  * Gives the order `id` a new status, unless somebody with a higher token has written it before.
  * @param fence the token that came with the lock
- * @returns false when the store refused it: the lock has been another's since
+ * @returns false when a later holder has written the order, or the order does not exist
  * @throws the connection's error; whether it was written is then unknown, and it may be sent again
  */
 export async function writeFenced(sql: Sql, id: string, status: string, fence: number | bigint): Promise<boolean> {

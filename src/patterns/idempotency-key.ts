@@ -8,15 +8,16 @@
  * APIs with idempotency", https://stripe.com/blog/idempotency; who inserts a key that another has inserted and not committed
  * waits for that one, https://www.postgresql.org/docs/current/transaction-iso.html#XACT-READ-COMMITTED
  *
- * What it promises: one effect a key, however often, at whichever instances and at whatever times the request comes. An
- * instance that dies before its COMMIT has done nothing, and the next one does it. One that stands still with a key keeps it
- * for the length of a lease: then Postgres ends its session, so that it cannot commit what it wakes up to.
+ * Guarantees: each key takes effect once, however often, whenever and at whichever instances the request arrives. An
+ * instance that dies before COMMIT has changed nothing. If an instance sends no statement for `lease` ms, Postgres ends its
+ * session: its request fails and a retry can proceed. Works behind PgBouncer in transaction mode.
  *
- * Under which conditions: the key is not forgotten yet; and it is told who asks (`account`), or nobody can guess another's key:
- * whoever comes with a key and the same request gets its answer.
+ * Requirements: the key has not been forgotten. Keys are scoped by `account` or cannot be guessed, because the same key and
+ * request return the stored response. Pass `account` on every call that shares a table, or on none: it is part of the
+ * stored key, so a request first sent without it is not recognized with it.
  *
- * Where it is not enough: it does not reach beyond its own database. A mail or a card network needs an outbox
- * (`local-message-table.ts`), or a key of its own there.
+ * Limits: only changes in this database are covered. An email or a card payment needs an outbox (`local-message-table.ts`),
+ * or an idempotency key at the other system.
  */
 import { createHash } from 'node:crypto';
 
@@ -121,7 +122,7 @@ export class IdempotencyKeys<Request> {
       });
     } catch (error) {
       // A wait of the effect's is its own business.
-      if (!claimed && (error as { code?: unknown }).code === lockNotAvailable) return inProgress();
+      if (!claimed && (error as { code?: unknown } | null)?.code === lockNotAvailable) return inProgress();
       throw error;
     }
   }
@@ -199,6 +200,8 @@ function again(first: Answered | undefined, fingerprint: string): Answer | undef
 /** undefined: it is no key. */
 function nameOf(key: string | undefined, account: string | undefined): string | undefined {
   if (typeof key !== 'string' || key === '' || key.length > longest) return undefined;
+  // Postgres cannot store a NUL byte in text. With an account, JSON escapes it.
+  if (account === undefined && key.includes('\0')) return undefined;
   // The two are told apart whatever stands in them.
   return account === undefined ? key : JSON.stringify([account, key]);
 }

@@ -7,14 +7,14 @@
  * Richardson, "Microservices Patterns", chapter 4, after Lars Frank and Torben Zahle, "Semantic ACID properties in
  * multidatabases" (1998).
  *
- * What it promises: a step has one outcome, however often it is asked for, by whom, and in whatever order with its
- * compensation; each takes effect once at the most.
+ * Guarantees: a step has one outcome, however often it is requested and in whatever order with its compensation. Each takes
+ * effect at most once. Works behind PgBouncer in transaction mode.
  *
- * Under which conditions: transactions are READ COMMITTED, as they are by default, and the rows of `saga_step` stay for as long
- * as anybody may ask.
+ * Requirements: transactions are READ COMMITTED, the default. The rows of `saga_step` are kept as long as a request can
+ * arrive.
  *
- * Where it is not enough: it does not see to it that a change is undone well. A compensation takes back what its step did to
- * the row as it is by then ('add 30 again'); one that puts an old value back would undo what others have done since.
+ * Limits: the compensation itself must be correct. It should reverse the change on the current row ('add 30'); restoring an
+ * old value would undo other transactions' changes.
  */
 
 /** One session at a Postgres. */
@@ -114,9 +114,10 @@ export async function runStatement(
     );
     return rowCount === 1 ? { state: 'done' } : await refuse(database, id, refusal);
   } catch (error) {
-    // A row that is there already undoes the whole statement. But the key may be one of the caller's own.
-    const isDuplicate = (error as { readonly code?: unknown }).code === '23505';
-    const [outcome] = isDuplicate ? await outcomes(database, id) : [];
+    // A duplicate fails on the step's row, or earlier on data that the first run changed: with a data exception (class 22),
+    // a constraint (23) or a trigger (P0). Only the stored outcome distinguishes that from a first run that failed.
+    const mayBeDuplicate = /^(22|23|P0)/.test(String((error as { readonly code?: unknown } | null)?.code));
+    const [outcome] = mayBeDuplicate ? await outcomes(database, id) : [];
     if (!outcome) throw error;
     return outcome;
   }
@@ -146,7 +147,8 @@ export function compensateStep(
 async function enter(session: Session, { saga, step }: StepId, state: string, reason?: string): Promise<boolean> {
   const { rowCount } = await session.query(
     'INSERT INTO saga_step (saga, step, state, reason) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING',
-    [saga, step, state, reason ?? null],
+    // Postgres cannot store a NUL byte in text.
+    [saga, step, state, reason?.replaceAll('\0', '\ufffd') ?? null],
   );
   return rowCount === 1;
 }

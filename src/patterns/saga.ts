@@ -7,19 +7,19 @@
  * compensation of what never ran, and steps that come after it, DTM's "sub-transaction barrier",
  * https://github.com/dtm-labs/dtm
  *
- * How little has to be logged: that the saga began, before its first step, and that it turned back. How far it came is
- * not: every step has one outcome for good, which its service remembers, so whoever resumes asks again from the first step
- * and is told what has been. The end is noted without waiting for the disk; if it is lost, the saga is asked to its end
- * once more, and changes nothing.
+ * The log records that a saga began and that it started compensating, but not each step. Services remember their outcomes, so
+ * a resumed saga repeats its requests from the first step. Once the pivot is done, its service prevents compensation; a saga
+ * without a declared pivot logs that point itself.
  *
- * What it promises: whatever dies and whenever, all steps are done, or all that were done are compensated; two
- * orchestrators at one saga do no harm.
+ * Guarantees: after any crash, either all steps are done or all completed steps are compensated. Two orchestrators can
+ * safely work on one saga. Works behind PgBouncer in transaction mode.
  *
- * Under which conditions: each service remembers the outcome of its steps (`saga-step.ts`), each call ends by itself, and
- * somebody resumes what was left and sees to what is parked.
+ * Requirements: each service remembers its outcomes (`saga-step.ts`), and every call has a timeout. Some process resumes
+ * abandoned sagas, and an operator handles parked ones. One pass over the steps takes less than 64 leases; otherwise
+ * orchestrators can keep taking the saga from each other.
  *
- * Where it is not enough: there is no isolation. Others see each part before the whole is decided; `lockFor` in `saga-step.ts`
- * is a countermeasure, not a cure.
+ * Limits: there is no isolation. Other transactions see each step before the saga is decided; `lockFor` in `saga-step.ts`
+ * only mitigates that.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 
@@ -45,6 +45,8 @@ export interface SagaStep {
   readonly service: string;
   readonly operation: string;
   readonly compensation?: string;
+  /** Declares the last step with a compensation to be the pivot, which saves a durable log write. It must never be undone. */
+  readonly pivot?: boolean;
 }
 
 /** How a step stands at its service, as both the step and its compensation answer; none of them changes by itself. */
@@ -56,7 +58,10 @@ export type StepOutcome =
 export interface Orchestrator {
   readonly log: Log;
   readonly call: Call;
-  /** For how long others leave a saga to the one that drives it, ms; renewed before each new try (default: 10,000). */
+  /**
+   * How long other orchestrators leave a saga alone, ms (default: 10,000). It is renewed for each retry. From the second takeover
+   * on, it doubles each time, up to 64 times its length, so that a slow saga can finish.
+   */
   readonly lease?: number;
   /** How often a step is asked that can still be given up (default: 4). */
   readonly tries?: number;
@@ -102,8 +107,16 @@ interface Claimed {
   readonly request: Json;
   readonly epoch: number;
   readonly state: 'running' | 'compensating';
+  /** While compensating, the first step to undo. While running, -1 once no step may be undone any more. */
   readonly undo_from: number | null;
 }
+
+/** SQL for the multiple of the lease that an epoch gets: 1, 1, 2, 4, and so on up to 64. */
+function leaseFactor(epoch: string): string {
+  return `2 ^ least(greatest(${epoch} - 2, 0), 6)`;
+}
+
+const renewal = `claimed_until = now() + ($3 * ${leaseFactor('epoch')} + $4) * interval '1 ms'`;
 
 /** Another orchestrator has claimed the saga since. */
 class TakenOver extends Error {}
@@ -146,7 +159,7 @@ export async function resumeSagas(orchestrator: Orchestrator): Promise<string[]>
   const resumed: string[] = [];
   for (;;) {
     const { rows } = await by.log.query<Claimed>(
-      `UPDATE saga SET epoch = epoch + 1, claimed_until = now() + $1 * interval '1 ms'
+      `UPDATE saga SET epoch = epoch + 1, claimed_until = now() + $1 * ${leaseFactor('epoch + 1')} * interval '1 ms'
        WHERE id = (SELECT id FROM saga WHERE state IN ('running', 'compensating') AND parked IS NULL AND claimed_until <= now()
                    ORDER BY claimed_until LIMIT 1 FOR UPDATE SKIP LOCKED)
        RETURNING id, steps, request, epoch, state, undo_from`,
@@ -195,7 +208,8 @@ export async function unparkSaga(log: Log, id: string): Promise<boolean> {
 
 async function drive(by: Driver, saga: Claimed): Promise<SagaState> {
   try {
-    const undoFrom = saga.state === 'compensating' ? saga.undo_from : await forward(by, saga, 0);
+    const first = saga.undo_from === null ? 0 : lastCompensable(saga) + 1;
+    const undoFrom = saga.state === 'compensating' ? saga.undo_from : await forward(by, saga, first);
     if (undoFrom === null) return await end(by, saga, 'done');
     const pivot = await backward(by, saga, undoFrom);
     if (pivot === null) return await end(by, saga, 'compensated');
@@ -210,9 +224,11 @@ async function drive(by: Driver, saga: Claimed): Promise<SagaState> {
 
 /** Runs all steps from `first` on. @returns the step from which to compensate, as the log has it; null when all are done */
 async function forward(by: Driver, saga: Claimed, first: number): Promise<number | null> {
-  const last = saga.steps.findLastIndex(({ compensation }) => compensation);
+  const last = lastCompensable(saga);
   for (const [i, { service, operation, compensation }] of saga.steps.entries()) {
     if (i < first) continue;
+    // Otherwise a successor that cannot reach an earlier service would compensate a saga whose irreversible steps have run.
+    if (!compensation && isReversible(saga.steps[i - 1])) await note(by, saga, 'undo_from = -1');
     const outcome = await ask(by, saga, i, operation, compensation ? by.tries : by.parkAfter);
     if (outcome.state === 'done') continue;
     const reason = `${service} ${operation}: ${outcome.state === 'compensated' ? 'it was compensated' : outcome.reason}`;
@@ -232,11 +248,19 @@ async function backward(by: Driver, saga: Claimed, undoFrom: number): Promise<nu
     const outcome = await ask(by, saga, i, compensation, by.parkAfter);
     if (outcome.state === 'unknown') throw new Stuck(`${service} ${compensation}: ${outcome.reason}`);
     if (outcome.state !== 'done') continue;
-    if (i < undoFrom) throw new Stuck(`${service} ${compensation}: it did not undo its step`);
+    if (i < lastCompensable(saga)) throw new Stuck(`${service} ${compensation}: it did not undo its step`);
     await note(by, saga, `state = 'running', undo_from = NULL, reason = NULL`);
     return i;
   }
   return null;
+}
+
+function lastCompensable({ steps }: Claimed): number {
+  return steps.findLastIndex(({ compensation }) => compensation);
+}
+
+function isReversible(step: SagaStep | undefined): boolean {
+  return Boolean(step?.compensation && !step.pivot);
 }
 
 /** Asks until there is an outcome. An error is none: the step may be done, or may be done later. */
@@ -252,12 +276,13 @@ async function ask(
     try {
       return outcomeIn(await by.call(service, operation, { saga: id, step, request }));
     } catch (error) {
-      if (failures >= tries)
-        return { state: 'unknown', reason: error instanceof Error ? error.message : String(error) };
+      if (failures >= tries) return { state: 'unknown', reason: describe(error) };
     }
     const longest = Math.min(by.backoff * 2 ** (failures - 1), by.longestPause);
-    await pause(longest * (0.5 + Math.random() / 2));
-    await note(by, { id, epoch }, `claimed_until = now() + $3 * interval '1 ms'`, by.lease);
+    const delay = longest * (0.5 + Math.random() / 2);
+    // The renewal covers the pause too, which can be longer than the lease.
+    await note(by, { id, epoch }, renewal, by.lease, delay);
+    await pause(delay);
   }
 }
 
@@ -277,15 +302,18 @@ async function note(
   const { rowCount } = await log.query(`UPDATE saga SET ${change} WHERE id = $1 AND epoch = $2`, [
     id,
     epoch,
-    ...values,
+    // Postgres cannot store a NUL byte in text.
+    ...values.map((value) => (typeof value === 'string' ? value.replaceAll('\0', '\ufffd') : value)),
   ]);
   if (rowCount === 0) throw new TakenOver();
 }
 
-/** Notes the end: the one commit that nothing depends on, so nobody waits for the disk. */
-async function end(by: Driver, { id, epoch }: Claimed, state: 'done' | 'compensated'): Promise<SagaState> {
+/** Records the end. It waits for the disk only if a saga that is resumed after losing this write could end differently. */
+async function end(by: Driver, { id, epoch, steps }: Claimed, state: 'done' | 'compensated'): Promise<SagaState> {
+  const mustBeDurable = state === 'done' && isReversible(steps.at(-1));
+  const skipFlush = mustBeDurable ? '' : " AND set_config('synchronous_commit', 'off', true) = 'off'";
   const { rows } = await by.log.query<SagaState>(
-    `UPDATE saga SET state = $3 WHERE id = $1 AND epoch = $2 AND set_config('synchronous_commit', 'off', true) = 'off'
+    `UPDATE saga SET state = $3 WHERE id = $1 AND epoch = $2${skipFlush}
      RETURNING state, reason, parked`,
     [id, epoch, state],
   );
@@ -299,4 +327,13 @@ async function stateOf(log: Log, id: string): Promise<SagaState> {
 
 function unlessTakenOver(error: unknown): void {
   if (!(error instanceof TakenOver)) throw error;
+}
+
+/** Text for any thrown value. `String` throws for some, such as an object without a prototype. */
+function describe(error: unknown): string {
+  try {
+    return String(error instanceof Error ? error.message : error);
+  } catch {
+    return 'an error that cannot be converted to text';
+  }
 }

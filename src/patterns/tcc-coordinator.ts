@@ -7,14 +7,15 @@
  * services say what is open with them, as Postgres does of what is prepared, and so cancelling is presumed, as aborting is in
  * `two-phase-commit.ts`. What the services promise is in `tcc-participant.ts`.
  *
- * What it promises: all branches are confirmed, or all are cancelled, through the death of the coordinator and of services
- * at any moment, once a recovery has run; and nobody waits meanwhile, though others do without what is reserved.
+ * Guarantees: once a recovery has run, all branches are confirmed or all are cancelled, whenever the coordinator or a
+ * service crashes. No transaction waits in the meantime, although reserved resources are unavailable. Works behind
+ * PgBouncer in transaction mode.
  *
- * Under which conditions: the log keeps what it commits, the services keep to `tcc-participant.ts`, each call ends by itself,
- * and recoveries are run.
+ * Requirements: the log is durable, the services behave like `tcc-participant.ts`, and every call has a timeout. Recovery
+ * runs periodically, with an `olderThan` above the duration of a normal transaction; it cancels slower ones.
  *
- * Where it is not enough: there is no isolation. Between the first confirmation and the last one, others see that some have
- * taken place and some have not, though nothing that will be taken back.
+ * Limits: there is no isolation. Between the first and the last confirmation, other transactions see only some of the
+ * changes, but none that will be undone.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -191,7 +192,7 @@ export class TccCoordinator {
       const { state, reason } = (await this.#call(service, 'try', { branch, request })) as Reply;
       return state === 'tried' ? undefined : `${service}: ${reason ?? state}`;
     } catch (error) {
-      return `${service}: ${String(error)}`;
+      return `${service}: ${describe(error)}`;
     }
   }
 
@@ -254,4 +255,13 @@ function transactionOf(branch: string): string {
 /** Begins with the time, for that keeps what is written at one time together in indexes; nothing else depends on it. */
 function uniqueName(): string {
   return `${Date.now().toString(16)}-${randomBytes(8).toString('hex')}`;
+}
+
+/** Text for any thrown value. `String` throws for some, such as an object without a prototype. */
+function describe(error: unknown): string {
+  try {
+    return String(error);
+  } catch {
+    return 'an error that cannot be converted to text';
+  }
 }

@@ -7,18 +7,16 @@
  * that are confirmed or cancelled; Seata's fence against repeated, empty and hanging operations,
  * https://seata.apache.org/blog/seata-tcc-fence.
  *
- * What it promises: whatever comes, and however often, a branch is tried at most once and ends once, in one way. A cancel
- * that comes before its try changes nothing and leaves a tombstone, and the try that comes later is refused: nobody would
- * ever end what it reserved.
+ * Guarantees: a branch is reserved at most once and ends once, in one way, whatever messages arrive. A cancel that arrives
+ * before its try leaves a tombstone, so the late try is refused. Works behind PgBouncer in transaction mode.
  *
- * Under which conditions: transactions are READ COMMITTED, as they are by default, and the rows of the fence stay for as long
- * as a message can be on its way.
+ * Requirements: transactions are READ COMMITTED, the default. The fence's rows are kept as long as a message can arrive.
  *
- * Where it is not enough: it does not see to it that a branch ends. That is its coordinator's business, `tcc-coordinator.ts`;
- * until then others do without what is reserved, but they need not wait for it, as they would for a lock.
+ * Limits: ending a branch is the coordinator's job (`tcc-coordinator.ts`). Until then the reserved resources are
+ * unavailable, but no transaction waits for them as it would for a lock.
  *
- * A confirm does not wait for the disk. Should the server lose its last half second, it loses the mark in the fence and the
- * change together: the branch is open again, the decision is in the coordinator's log, and the next recovery confirms it.
+ * A confirm does not wait for the disk. If a server crash loses it, the branch is open again, and the next recovery
+ * confirms it from the coordinator's log.
  */
 
 export interface Session {
@@ -98,7 +96,7 @@ export class TccParticipant<Request> {
       // Beside another operation on the same branch this waits until that one is committed or rolled back.
       const { rowCount } = await session.query(
         `INSERT INTO tcc_fence (branch, state, request) VALUES ($1, 'tried', $2) ON CONFLICT (branch) DO NOTHING`,
-        [branch, JSON.stringify(request)],
+        [branch, JSON.stringify(request ?? null)],
       );
       if (rowCount === 0) return stateOf(session, branch);
       await this.#resource.reserve?.(session, request);
@@ -127,7 +125,7 @@ export class TccParticipant<Request> {
       const { rows } = await session.query<{ request: Request }>(confirmTried, [branch]);
       const [tried] = rows;
       if (!tried) return stateOf(session, branch);
-      await confirm(session, tried.request);
+      await confirm.call(this.#resource, session, tried.request);
       return { state: 'confirmed' };
     });
   }
@@ -160,12 +158,16 @@ export class TccParticipant<Request> {
   async open({ coordinator, olderThan }: { readonly coordinator: string; readonly olderThan: number }): Promise<{
     readonly branches: readonly string[];
   }> {
-    const { rows } = await this.#database.query<{ branch: string }>(
-      `SELECT branch FROM tcc_fence
-       WHERE state = 'tried' AND changed <= clock_timestamp() - $2 * interval '1 ms' AND starts_with(branch, $1)`,
+    // The coordinator may delete the decision for a branch that is not listed, so its confirmation must be on disk first.
+    // Locking any row writes to the WAL, which makes this statement's commit flush all earlier commits.
+    const { rows } = await this.#database.query<{ branches: string[] }>(
+      `SELECT ARRAY(
+         SELECT branch FROM tcc_fence
+         WHERE state = 'tried' AND changed <= clock_timestamp() - $2 * interval '1 ms' AND starts_with(branch, $1)
+       ) AS branches, (SELECT true FROM tcc_fence WHERE state = 'confirmed' LIMIT 1 FOR KEY SHARE) AS flushed`,
       [`${coordinator}:`, olderThan],
     );
-    return { branches: rows.map(({ branch }) => branch) };
+    return { branches: rows.flatMap(({ branches }) => branches) };
   }
 
   /**

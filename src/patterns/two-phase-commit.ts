@@ -6,15 +6,15 @@
  * C. Mohan, B. Lindsay, R. Obermarck, "Transaction Management in the R* Distributed Database Management System", ACM TODS
  * 11(4), 1986, for presumed abort; https://www.postgresql.org/docs/current/sql-prepare-transaction.html for the branches.
  *
- * What it promises: all branches or none, through the death of the coordinator and of the databases at any moment, once a
- * recovery has run.
+ * Guarantees: once a recovery has run, all branches are committed or none is, whenever the coordinator or a database
+ * crashes. Works behind PgBouncer in transaction mode.
  *
- * Under which conditions: `max_prepared_transactions` is set, which is 0 by default, or Postgres prepares nothing; the sessions
- * have a `lock_timeout`, since it sees no deadlock that spans two servers; and the log keeps what it commits.
+ * Requirements: `max_prepared_transactions` is above its default of 0. Sessions have a `lock_timeout`, because Postgres
+ * cannot detect a deadlock across servers. The log is durable. Recovery runs periodically, because a PREPARE whose
+ * connection was lost can finish after its transaction was aborted.
  *
- * Where it is not enough: somebody may wait. A branch that is prepared keeps its locks until it hears the decision, and after
- * the coordinator's death that is when the next recovery has run. Nor are the branches committed in one instant: who reads two
- * databases may see the one with and the other without.
+ * Limits: a prepared branch keeps its locks until it receives the decision, which after a coordinator crash means until the
+ * next recovery. Branches do not commit at the same instant, so a reader of two databases may see only one change.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -80,7 +80,7 @@ export class TwoPhaseCommit {
   /**
    * @param name of all coordinators that share their transactions: any of them recovers what another has left, and none
    * touches those of another name. Without a colon
-   * @param databases all that its transactions may reach, by name
+   * @param databases all that its transactions may reach, by names without a colon
    * @param log where the table `decisions` is
    */
   constructor(name: string, databases: Readonly<Record<string, Database>>, log: Session) {
@@ -104,7 +104,7 @@ export class TwoPhaseCommit {
       // Nothing is written down: abort is what everybody presumes. A vote that was not heard may have been one in favour; if
       // its PREPARE is carried out only after this, a recovery finds it.
       await this.#tell(id, branches, 'abort');
-      throw new TransactionAborted(`${id} was aborted: ${String(against.reason)}`, { cause: against.reason });
+      throw new TransactionAborted(`${id} was aborted: ${describe(against.reason)}`, { cause: against.reason });
     }
     const outcome = await this.#decided(id);
     const untold = await this.#tell(id, branches, outcome);
@@ -159,14 +159,20 @@ export class TwoPhaseCommit {
   /** The first phase, in one database: resolves when it has promised to commit. */
   async #prepare(id: string, branch: string, act: Branch): Promise<void> {
     await this.#database(branch).session(async (session) => {
-      await session.query('BEGIN');
       try {
+        await session.query('BEGIN');
         await withoutFailure(session, act);
       } catch (error) {
         await session.query('ROLLBACK').catch(() => {});
         throw error;
       }
-      await session.query(`PREPARE TRANSACTION ${literal(`${id}:${branch}`)}`);
+      const reply = await session.query(`PREPARE TRANSACTION ${literal(`${id}:${branch}`)}`);
+      // Postgres reports no error when there is no transaction to prepare.
+      if ('command' in reply && reply.command === 'ROLLBACK') {
+        throw new Error(
+          `The branch ${branch} had no transaction to prepare. A branch must not send COMMIT or ROLLBACK.`,
+        );
+      }
     });
   }
 
@@ -240,7 +246,7 @@ export class TwoPhaseCommit {
  */
 async function withoutFailure(session: Session, act: Branch): Promise<void> {
   let failure: { readonly error: unknown } | undefined;
-  const query: Session['query'] = async <Row>(statement: string, values?: readonly unknown[]) => {
+  const send: Session['query'] = async <Row>(statement: string, values?: readonly unknown[]) => {
     try {
       const result = await session.query<Row>(statement, values);
       failure = undefined;
@@ -250,7 +256,22 @@ async function withoutFailure(session: Session, act: Branch): Promise<void> {
       throw error;
     }
   };
-  await act({ query });
+  const replies: Promise<unknown>[] = [];
+  let over = false;
+  const query: Session['query'] = <Row>(statement: string, values?: readonly unknown[]) => {
+    // After PREPARE or ROLLBACK, a statement would commit on its own.
+    if (over) return Promise.reject(new Error('This branch is over. Await every query before it returns or throws.'));
+    const reply = send<Row>(statement, values);
+    replies.push(reply);
+    return reply;
+  };
+  try {
+    await act({ query });
+  } finally {
+    over = true;
+    // A statement that the branch did not await can still fail.
+    await Promise.allSettled(replies);
+  }
   if (failure) throw (failure as { readonly error: unknown }).error;
 }
 
@@ -262,4 +283,13 @@ function literal(words: string): string {
 /** Begins with the time, for that keeps what is written at one time together in indexes; nothing else depends on it. */
 function uniqueName(): string {
   return `${Date.now().toString(16)}-${randomBytes(8).toString('hex')}`;
+}
+
+/** Text for any thrown value. `String` throws for some, such as an object without a prototype. */
+function describe(error: unknown): string {
+  try {
+    return String(error);
+  } catch {
+    return 'an error that cannot be converted to text';
+  }
 }

@@ -7,13 +7,14 @@
  * Sources: last writer wins, Martin Kleppmann, "Designing Data-Intensive Applications", chapter 5; tombstones,
  * https://cassandra.apache.org/doc/latest/cassandra/managing/operating/compaction/tombstones.html
  *
- * What it promises: once all writes of a key have arrived, it has the value of the highest version.
+ * Guarantees: once all writes of a key have arrived, the key has the value of the highest version. Works behind PgBouncer
+ * in transaction mode.
  *
- * Under which conditions: versions come from one place for each key, its owner. Two senders that count for themselves have two
- * writes of one version, and clocks go backwards.
+ * Requirements: one owner assigns the versions of each key. Two senders that count separately produce duplicate versions,
+ * and clocks can go backwards.
  *
- * Where it is not enough: `writeNewer` skips what is late, which is right for writes that say what a thing has become. What
- * says by how much it changes needs `writeNext`, and a key one of whose versions never comes stands still there.
+ * Limits: `writeNewer` skips late writes, which suits writes that carry the whole value. Relative changes need `writeNext`,
+ * where a missing version blocks its key.
  */
 
 /** One session at a Postgres: one query at a time. */
@@ -67,7 +68,7 @@ export async function writeNewer(session: Session, { key, version, value }: Writ
 
 /**
  * Changes a key if it is this version's turn, in a transaction of its own.
- * @param change makes the new value of the old one; null stands for none, before and after
+ * @param change computes the new value from the old one, and may be async; null means no value
  * @returns 'known' when it was done before; 'early' when an earlier version is still to come: to be tried again after it
  */
 export function writeNext(
@@ -88,7 +89,7 @@ export function writeNext(
     await session.query(
       `UPDATE entry SET version = $2, value = $3, written_at = CASE WHEN $3::jsonb IS NULL THEN 'infinity' ELSE now() END
        WHERE key = $1`,
-      [key, version, json(change(rows[0]?.value ?? null))],
+      [key, version, json(await change(rows[0]?.value ?? null))],
     );
     return 'written';
   });
@@ -103,6 +104,9 @@ export async function readEntry(session: Session, key: string): Promise<unknown>
 /**
  * Takes tombstones away, but not those of {@link writeNext}. A write that is older than one, and arrives after that, brings
  * back what was deleted.
+ *
+ * Early versions of `writeNext` did not mark their tombstones. Before purging such a table, run this for the keys they wrote:
+ * `UPDATE entry SET written_at = 'infinity' WHERE value IS NULL AND key = ANY($1)`
  * @param age of the youngest that may go, ms: longer than any write can be under way, retries included
  * @returns how many have gone
  */

@@ -5,7 +5,7 @@ import type { Contender, Transfer } from './contender.ts';
 import { give, take } from './world.ts';
 
 const steps: readonly SagaStep[] = [
-  { service: 'north', operation: 'take', compensation: 'putBack' },
+  { service: 'north', operation: 'take', compensation: 'prevent', pivot: true },
   { service: 'south', operation: 'give' },
 ];
 
@@ -39,10 +39,7 @@ function contender(
       await Promise.all([north.query(sagaStepSchema), south.query(sagaStepSchema), log.query(sagaSchema)]);
       const operations: Operations = {
         ...forward(north, south),
-        putBack: (id, { from, cents }) =>
-          compensateStep(north, id, async (session) => {
-            await session.query(given, [from, cents]);
-          }),
+        prevent: (id) => compensateStep(north, id),
       };
       const call: Call = async (_, operation, message) => {
         const { request, ...id } = message as unknown as StepId & { readonly request: Transfer };

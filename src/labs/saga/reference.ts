@@ -11,7 +11,7 @@ interface Order {
 const steps = [
   { service: 'order-service', operation: 'open', compensation: 'reject' },
   { service: 'stock-service', operation: 'reserve', compensation: 'unreserve' },
-  { service: 'account-service', operation: 'charge', compensation: 'prevent' },
+  { service: 'account-service', operation: 'charge', compensation: 'prevent', pivot: true },
   { service: 'order-service', operation: 'approve' },
 ];
 

@@ -83,7 +83,7 @@ const cases: readonly Case[] = [
     },
     twins: {
       'that zips them': [
-        'for (const answer of await within(limit, ask(some))) found.set(answer.id, answer);',
+        'for (const answer of await within(limit, ask(some))) found.set(String(answer.id), answer);',
         '(await within(limit, ask(some))).forEach((answer, i) => found.set(some[i] ?? 0, answer));',
       ],
     },
@@ -100,10 +100,13 @@ const cases: readonly Case[] = [
       assert.deepEqual(unknown.failures, [failure]);
     },
     twins: {
-      'for which silence is nothing': ['silent.has(id) ? null : told(found.get(id))', 'told(found.get(id))'],
+      'for which silence is nothing': [
+        'silent.has(String(id)) ? null : told(found.get(String(id)))',
+        'told(found.get(String(id)))',
+      ],
       'for which nothing is silence': [
-        'silent.has(id) ? null : told(found.get(id))',
-        'found.has(id) ? told(found.get(id)) : null',
+        'silent.has(String(id)) ? null : told(found.get(String(id)))',
+        'found.has(String(id)) ? told(found.get(String(id))) : null',
       ],
       'that keeps the reason to itself': ['failures.push(error);', ''],
     },
@@ -150,7 +153,10 @@ const cases: readonly Case[] = [
       assert.equal(answers.failures.length, 1);
     },
     twins: {
-      'that loses all': ['for (const id of some) silent.add(id);', 'for (const id of ids) silent.add(id);'],
+      'that loses all': [
+        'for (const id of some) silent.add(String(id));',
+        'for (const id of ids) silent.add(String(id));',
+      ],
       'that does not wait for them': ['await Promise.all(requests);', ''],
     },
   },

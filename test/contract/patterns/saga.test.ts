@@ -514,7 +514,7 @@ const cases: readonly Case[] = [
   {
     name: 'keeps its lease while it tries again',
     in: 'saga',
-    bug: [["await note(by, { id, epoch }, `claimed_until = now() + $3 * interval '1 ms'`, by.lease);", '']],
+    bug: [['await note(by, { id, epoch }, renewal, by.lease, delay);', '']],
     async run(modules) {
       const services = servicesOf(modules, world.databases);
       let tries = 0;

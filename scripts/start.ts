@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { cacheFolder } from '../src/cache.ts';
+import { checkLocale } from '../src/cli/locale.ts';
 import { text } from '../src/protocol/text.ts';
 import { install, mayInstall, unlockSudo } from './setup/apt.ts';
 import { installChinese } from './setup/chinese.ts';
@@ -9,7 +10,7 @@ import { installCodeServer, installExtension, serve, speak } from './setup/code-
 import { provideConsul } from './setup/consul.ts';
 import { hasDesktop, openInDesktop } from './setup/desktop.ts';
 import { end, endOnSignals, interrupted } from './setup/ending.ts';
-import { say } from './setup/language.ts';
+import { locale, say } from './setup/language.ts';
 import { vsixFile } from './setup/places.ts';
 import { type Equipment, equipment, packagesOf } from './setup/servers.ts';
 import { step, tell } from './setup/step.ts';
@@ -110,6 +111,7 @@ async function provideBrowserVsCode(): Promise<void> {
 }
 
 async function start(): Promise<void> {
+  checkLocale(locale);
   const desktop = await hasDesktop();
   const [id] = await Promise.all([provideExtension(), provideRuntime(), desktop ? undefined : provideBrowserVsCode()]);
   const workspace = sampleWorkspace();

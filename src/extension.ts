@@ -22,6 +22,7 @@ import { labProcessOptions } from './host/lab-process-options.ts';
 import { onLanguageChange } from './host/language.ts';
 import { Learning } from './host/learning.ts';
 import { Lenses, lensed } from './host/lenses.ts';
+import { createLog } from './host/log.ts';
 import { showError } from './host/messages.ts';
 import { Opening } from './host/opening.ts';
 import { Panel } from './host/panel.ts';
@@ -29,6 +30,7 @@ import { type Deeds, obeyPanel } from './host/panel-messages.ts';
 import { PastRuns } from './host/past-runs.ts';
 import { ServicesTree } from './host/services-tree.ts';
 import { Session } from './host/session.ts';
+import { provideTerminalCommand } from './host/terminal-command.ts';
 import { registerTests } from './host/test-controller.ts';
 import { LabsTree } from './host/trees.ts';
 import { WorkspaceLabs } from './host/workspace-labs.ts';
@@ -39,7 +41,7 @@ let inspector: LazyInspector | undefined;
 
 export function activate(context: vscode.ExtensionContext): void {
   const dist = join(context.extensionPath, 'dist');
-  const log = vscode.window.createOutputChannel('Distributed Lab', { log: true });
+  const log = createLog();
   const { workspaceFile, workspaceFolders } = vscode.workspace;
   const kept = new KeptResults(
     context.globalStorageUri.fsPath,
@@ -95,6 +97,7 @@ export function activate(context: vscode.ExtensionContext): void {
     opening,
     panel.onMessage((message) => obeyPanel(message, deeds, parts)),
     registerCommands(deeds, parts, inspector, labCommands(context)),
+    provideTerminalCommand(context),
     followWithStatusBar(session),
     followWithContexts(session),
     new Diagnostics(session),

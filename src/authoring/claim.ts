@@ -26,6 +26,9 @@ export interface Claim {
   readonly scene?: string;
   readonly client?: string;
   readonly proven: boolean;
+  /** For a search: whether it reached a conclusion, and its seed. */
+  readonly complete?: boolean;
+  readonly seed?: number;
   readonly sentence: Text;
   /** Absolute path of the history that shows it. */
   readonly history?: string;

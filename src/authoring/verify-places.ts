@@ -4,7 +4,7 @@ import type { Lab } from '../engine/lab.ts';
 import type { Whose } from '../engine/laboratory.ts';
 import { labsFolder } from '../paths.ts';
 import { mine } from '../protocol/catalogue.ts';
-import { type SearchResult, searchSummary } from '../protocol/search.ts';
+import { isComplete, type SearchResult, searchSummary } from '../protocol/search.ts';
 import { answersOf, asFile, searchedAnswersOf } from './answers.ts';
 import { type Claim, unlessUnfit } from './claim.ts';
 
@@ -32,5 +32,13 @@ export async function* verifyPlaces(
 function claimOf(client: string, kind: 'right' | 'wrong', result: SearchResult): Claim {
   const proven = result.found === (kind === 'wrong');
   const history = result.found ? { history: result.file } : {};
-  return { claim: 'places', client, proven, sentence: searchSummary(result), ...history };
+  return {
+    claim: 'places',
+    client,
+    proven,
+    complete: isComplete(result),
+    seed: result.seed,
+    sentence: searchSummary(result),
+    ...history,
+  };
 }

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import { hardestFirst, isToBeSolved, type Lab, type Scene } from '../engine/lab.ts';
-import type { Laboratory } from '../engine/laboratory.ts';
+import type { Laboratory, SearchLimits } from '../engine/laboratory.ts';
 import type { Judged } from '../engine/player.ts';
 import { labsFolder } from '../paths.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
@@ -18,6 +18,10 @@ const unfinished = ['threw', 'hung', 'operation-failed', 'scene-stuck'];
 /** How a scene ends that waits for what only its fault brings about. */
 const stuck = ['scene-stuck', 'hung', 'operation-failed', 'timeout'];
 
+interface VerifyOptions extends Partial<Pick<SearchLimits, 'seed' | 'onAborted'>> {
+  progress?(message: Text): void;
+}
+
 /**
  * Plays the lab with all code that it has, side by side, and tells claim by claim what came of it.
  * @param laboratory one that offers the lab; it is opened here, and left open
@@ -30,9 +34,10 @@ export async function* verifyLab(
   laboratory: Pick<Laboratory, 'open' | 'runAside' | 'search' | 'reset' | 'fingerprint'>,
   signal: AbortSignal,
   seconds: number,
+  { seed = 1, progress = () => {}, onAborted }: VerifyOptions = {},
 ): AsyncGenerator<Claim> {
   yield guides(info);
-  await laboratory.open(lab.id, signal, () => {});
+  await laboratory.open(lab.id, signal, (step) => progress(step.text));
   // The servers may be those of the lab before.
   await laboratory.reset();
   const before = await laboratory.fingerprint();
@@ -46,6 +51,8 @@ export async function* verifyLab(
     for (const claim of claims) claim.catch(() => {});
     for (const coming of claims) {
       const claim = await coming;
+      // An aborted run neither proves nor refutes anything.
+      signal.throwIfAborted();
       if (!claim.proven) refuted.add(claim.client);
       yield claim;
     }
@@ -56,8 +63,8 @@ export async function* verifyLab(
     over.abort();
   }
   if (lab.search && seconds > 0) {
-    const limits = { seconds, seed: 1, extent: 'brief' } as const;
-    yield* verifyPlaces(lab, (code) => laboratory.search(code, limits, signal, () => {}), refuted);
+    const limits = { seconds, seed, onAborted, extent: 'brief' } as const;
+    yield* verifyPlaces(lab, (code) => laboratory.search(code, limits, signal, progress), refuted);
   }
   await laboratory.reset();
   const same = (await laboratory.fingerprint()) === before;

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { judgeBrokenOff } from '../checkers/broken-off.ts';
 import type { Judgement } from '../checkers/judgement.ts';
 import { isExpected, type Scene } from '../engine/lab.ts';
@@ -8,17 +9,21 @@ import { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent, Verdict } from '../protocol/history.ts';
 import { brokenScene } from '../protocol/search.ts';
 import { text } from '../protocol/text.ts';
-import { parse } from './arguments.ts';
+import { userPath } from '../user-path.ts';
+import type { Arguments } from './commands.ts';
 import { allLabs, labNamed } from './labs.ts';
+import { indented } from './output.ts';
+import { collectResults, type Result } from './results.ts';
 import { language } from './usage.ts';
+import { verdictJson, verdictSigns, verdictStatus } from './verdict.ts';
 
-/**
- * `dlab check <history file>`: judges a history again, from its events alone.
- * 0 when the verdict is as the lab says of its client, 1 when not, or when the run was not judged.
- */
-export async function check(args: string[]): Promise<number> {
-  const { positionals } = parse(args, {}, ['<history file>']);
-  const { history, truncated } = await readHistory(positionals[0] ?? '');
+/** `dlab check <file>` */
+export function check({ values, positionals: [file = ''] }: Arguments<'check'>): Promise<number> {
+  return collectResults('check', values.junit, async (report) => report(await checkFile(userPath(file, 'dlab check'))));
+}
+
+async function checkFile(file: string): Promise<Result> {
+  const { history, truncated } = await readHistory(file);
   const { lab: id, scene: sceneId, client } = history.header;
   const lab = labNamed(await allLabs(), id);
   if (!lab) {
@@ -34,17 +39,23 @@ export async function check(args: string[]): Promise<number> {
   const recorded = history.events.findLast((event) => event.type === 'verdict');
   const judgement = judged(scene, history.events, recorded);
   const expected = isExpected(scene, history.header, judgement.outcome);
-  const sign = { holds: '✓', violated: '✗', unknown: '?', aborted: '!' }[judgement.outcome];
-  process.stdout.write(`${sign} ${id} · ${sceneId} · ${client}\n    ${judgement.sentence[language]}\n`);
-  if (judgement.cause) process.stdout.write(`    ${judgement.cause[language]}\n`);
-  if (truncated) {
-    const words = text(
-      'The file breaks off in mid-line; what was before it was judged.',
-      '文件在一行中间截断；以上结论只依据截断之前的内容。',
-    );
-    process.stdout.write(`    ${words[language]}\n`);
-  }
-  return expected ? 0 : 1;
+  const name = `${sceneId} · ${client}`;
+  const message = judgement.sentence[language];
+  const truncation = text(
+    'The file ends in the middle of a line. Only the events before that line were checked.',
+    '文件在一行中间截断；以上结论只依据截断之前的内容。',
+  );
+  return {
+    suite: id,
+    name,
+    status: verdictStatus(judgement.outcome, expected),
+    message,
+    json: { lab: id, scene: sceneId, client, ...verdictJson(judgement), expected, truncated, history: resolve(file) },
+    lines: [
+      `${verdictSigns[judgement.outcome]} ${id} · ${name}`,
+      ...indented(message, judgement.cause?.[language], truncated ? truncation[language] : undefined),
+    ],
+  };
 }
 
 /** A run that did not come to its end says nothing by what is missing. */

@@ -1,57 +1,72 @@
-/** Whose code a call runs. */
-
+/** Resolves `--client` and `--command` to the code under test. */
+import { existsSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import type { Lab } from '../engine/lab.ts';
 import type { Whose } from '../engine/laboratory.ts';
-import { findClient } from '../engine/lookup.ts';
+import { idOf } from '../engine/lookup.ts';
+import { exerciseFile } from '../exercises/places.ts';
 import { builtLibrary } from '../libraries/build.ts';
 import { programOf, programOfCommand } from '../libraries/own-program.ts';
 import { mine } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { libraries } from '../protocol/libraries.ts';
+import type { Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
+import { maskByPosition } from '../redaction/credentials.ts';
+import { userPath } from '../user-path.ts';
 import { interruptible } from './interruption.ts';
-import type { Note } from './note.ts';
-import { language, wrongUse } from './usage.ts';
+import { unknownName } from './labs.ts';
+import type { clientOptions, ValuesOf } from './options.ts';
+import { progress } from './output.ts';
+import { wrongUse } from './usage.ts';
 
-/** @throws HumanError 'wrong-use' unless the call names one code */
-export function demandCode({ client, command }: { client?: string; command?: string }): void {
-  if (client !== undefined || command !== undefined) return;
-  throw wrongUse(text('Say whose code: --client <file.ts>.', '请指明是谁的代码：--client <文件.ts>。'));
+type ClientValues = ValuesOf<typeof clientOptions>;
+
+/** The name of the code in results. Empty if neither option was given. */
+export function clientLabel({ client, command = '' }: ClientValues): string {
+  return client ?? maskByPosition(command);
 }
 
-/**
- * The named client's, that of a library, a file's, a command's, or each client's in turn.
- * @throws HumanError 'unknown-client', 'no-file', 'unfit-library'; what is wrong when a library cannot be built
- */
-export async function codeOf(
-  lab: Lab,
-  { client: wanted, command }: { client?: string; command?: string },
-  note: Note,
-): Promise<Whose[]> {
+/** Builds the code if necessary. @throws HumanError 'unknown-client', 'no-file', 'unfit-library', or a build error */
+export async function codeOf(lab: Lab, { client = '', command }: ClientValues, settings: Settings): Promise<Whose> {
   if (command !== undefined) {
-    if (wanted !== undefined)
-      throw wrongUse(text('Give --client or --command, not both.', '--client 和 --command 只能用一个。'));
-    return [{ client: mine, program: await interruptible((signal) => programOfCommand(wordsOf(command), signal)) }];
+    return { client: mine, program: await interruptible((signal) => programOfCommand(wordsOf(command), signal)) };
   }
-  if (wanted === undefined) return lab.clients.map(({ id }) => ({ client: id }));
-  if (!/[/\\]|\.\w+$/.test(wanted)) {
-    const file = await libraryNamed(lab, wanted, note);
-    return [file === undefined ? { client: findClient(lab, wanted).id } : { client: wanted, program: file }];
+  const python = { setting: settings.pythonPath };
+  if (client === mine || /[/\\]|\.\w+$/.test(client)) {
+    const file = await existingFile(client === mine ? findExercise(lab.id) : userPath(client, '--client'));
+    const program = await interruptible((signal) => programOf(file, progress.update, signal, python));
+    return { client: mine, mine: file, program };
   }
-  const file = await realpath(wanted).catch(() => undefined);
-  if (file !== undefined) {
-    const program = await interruptible((signal) => programOf(file, (words) => note(words[language]), signal));
-    return [{ client: mine, mine: file, program }];
-  }
+  if (lab.clients.some(({ id }) => id === client)) return { client };
+  const library = libraryNamed(lab, client);
+  return { client, program: await interruptible((signal) => builtLibrary(library, progress.update, signal, python)) };
+}
+
+/** Looks in `folder`, and then in its parents. */
+function findExercise(lab: string, folder: string = process.cwd()): string {
+  const file = exerciseFile(folder, lab);
+  if (existsSync(file)) return file;
+  if (dirname(folder) !== folder) return findExercise(lab, dirname(folder));
   throw new HumanError(
     'no-file',
-    text(`There is no file ${wanted}.`, `没有文件 ${wanted}。`),
     text(
-      'Give the path of a .ts file whose default export is the client.',
-      '请给出一个 .ts 文件的路径，它的默认导出就是客户端。',
+      `There is no exercise for ${lab} in this folder or its parents.`,
+      `当前目录及其上级目录中没有 ${lab} 的练习。`,
     ),
+    text(`Create it with 'dlab exercise ${lab}'.`, `请运行 'dlab exercise ${lab}' 创建练习。`),
   );
+}
+
+function existingFile(path: string): Promise<string> {
+  return realpath(path).catch(() => {
+    throw new HumanError(
+      'no-file',
+      text(`There is no file ${path}.`, `没有文件 ${path}。`),
+      text('Check the path, or use --client mine for your exercise.', '请检查路径，或用 --client mine 运行你的练习。'),
+    );
+  });
 }
 
 /** Spaces part words, but for those in quotes. No shell reads it: all else is taken as it stands. @throws HumanError 'wrong-use' */
@@ -68,18 +83,18 @@ function wordsOf(command: string): string[] {
   );
 }
 
-/** The program that is the lock of a library; undefined: there is none of this name. */
-async function libraryNamed(lab: Lab, id: string, note: Note): Promise<string | undefined> {
+function libraryNamed(lab: Lab, id: string): (typeof libraries)[number] {
   const library = libraries.find((known) => known.id === id);
-  if (!library || lab.clients.some((own) => own.id === id)) return undefined;
+  if (!library) {
+    const suitable = libraries.filter(({ labs }) => labs.includes(lab.id));
+    throw unknownName('client', id, [...lab.clients.map(idOf), mine, ...suitable.map(idOf)]);
+  }
   if (!library.labs.includes(lab.id)) {
     throw new HumanError(
       'unfit-library',
       text(`${id} cannot be a client of ${lab.id}.`, `${id} 不能用作 ${lab.id} 的客户端。`),
-      text(`Play it in ${library.labs.join(' or ')}.`, `请在 ${library.labs.join(' 或 ')} 里运行它。`),
+      text(`Run it in ${library.labs.join(' or ')}.`, `请在 ${library.labs.join(' 或 ')} 里运行它。`),
     );
   }
-  const file = await interruptible((signal) => builtLibrary(library, (words) => note(words[language]), signal));
-  note('');
-  return file;
+  return library;
 }

@@ -1,18 +1,26 @@
+import { text } from '../protocol/text.ts';
 import { diagnose } from '../runtimes/doctor.ts';
-import { parse } from './arguments.ts';
+import { withResolvedPaths } from '../user-path.ts';
+import type { Arguments } from './commands.ts';
 import { allLabs } from './labs.ts';
+import { indented, printResult, progress } from './output.ts';
 import { readSettings } from './settings.ts';
 import { language } from './usage.ts';
 
 const signs = { ok: '✓', missing: '–', broken: '✗', info: '·' } as const;
 
-/** `dlab doctor`: 0 when labs can run here, 1 when something must be mended first. */
-export async function doctor(args: string[]): Promise<number> {
-  const { values } = parse(args, { settings: { type: 'string' } }, []);
+/** `dlab doctor` */
+export async function doctor({ values }: Arguments<'doctor'>): Promise<number> {
+  const settings = await readSettings(values.settings, values.runtime);
   const { catalogue } = await allLabs();
-  const findings = await diagnose(await readSettings(values.settings, undefined), catalogue);
-  for (const { status, text, mend } of findings) {
-    process.stdout.write(`${signs[status]} ${text[language]}\n${mend ? `    ${mend}\n` : ''}`);
+  progress.step(text('Checking this machine', '正在检查本机环境'));
+  const findings = await diagnose(withResolvedPaths(settings, process.cwd()), catalogue);
+  for (const { id, status, text: description, mend: fix } of findings) {
+    const message = description[language];
+    printResult({ id, status, message, fix }, [
+      `${signs[status]} ${message}`,
+      ...indented(...(fix?.split('\n') ?? [])),
+    ]);
   }
   return findings.some(({ id, status }) => id === 'chosen' && (status === 'missing' || status === 'broken')) ? 1 : 0;
 }

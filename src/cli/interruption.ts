@@ -1,22 +1,50 @@
+/** Turns Ctrl+C and other termination signals into an orderly stop. */
+import { constants } from 'node:os';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 
-/** Does `work` with a signal that aborts when the call is interrupted: whoever works has the time to tidy up. */
+export const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** npm forwards a signal that the terminal has already delivered, so a quick repeat is the same request. */
+const duplicateMs = 1000;
+
+export class Interrupted extends HumanError {
+  readonly signal: NodeJS.Signals;
+
+  constructor(signal: NodeJS.Signals) {
+    super('cancelled', text('Interrupted.', '已中断。'));
+    this.signal = signal;
+  }
+}
+
+export function exitCodeOf(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}
+
+/**
+ * Runs `work` with a signal that aborts on interruption, and waits for its cleanup. A second Ctrl+C ends the process at once.
+ * @throws Interrupted after an interruption, whatever the outcome of `work`
+ */
 export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const interrupted = new AbortController();
-  const interrupt = (): void => interrupted.abort(new HumanError('cancelled', text('Interrupted.', '已中断。')));
+  const controller = new AbortController();
+  let firstAt: number | undefined;
   let hungUp = false;
-  // Without cleanup, a closed terminal would leave unrecorded data that blocks the next run on external servers.
-  const hangUp = (): void => {
-    hungUp = true;
-    for (const stream of [process.stdout, process.stderr]) stream.removeAllListeners('error').on('error', () => {});
-    interrupt();
+  const stop = (name: NodeJS.Signals): void => {
+    firstAt ??= performance.now();
+    if (name === 'SIGHUP') {
+      // Cleanup must continue although the terminal is gone.
+      hungUp = true;
+      for (const stream of [process.stdout, process.stderr]) stream.removeAllListeners('error').on('error', () => {});
+    } else if (!hungUp && performance.now() - firstAt > duplicateMs) {
+      process.off(name, stop).kill(process.pid, name);
+    }
+    controller.abort(new Interrupted(name));
   };
-  process.once('SIGINT', interrupt).once('SIGTERM', interrupt).on('SIGHUP', hangUp);
+  for (const name of stopSignals) process.on(name, stop);
   try {
-    return await work(interrupted.signal);
+    return await work(controller.signal);
   } finally {
-    process.off('SIGINT', interrupt).off('SIGTERM', interrupt).off('SIGHUP', hangUp);
+    for (const name of stopSignals) process.off(name, stop);
     if (hungUp && process.platform !== 'win32') process.kill(process.pid, 'SIGHUP');
+    controller.signal.throwIfAborted();
   }
 }

@@ -1,9 +1,12 @@
 /** The laboratory of a call: made for it, ended with it, also when it is interrupted. */
 import { Laboratory } from '../engine/laboratory.ts';
 import type { Settings } from '../protocol/settings.ts';
+import { bypassProxyForLoopback } from '../proxy.ts';
+import { registerPasswordsIn } from '../redaction/secrets.ts';
 import { chooseRuntime } from '../runtimes/choose.ts';
-import { forgetProcess, recordProcess, releaseAll, sweep } from '../runtimes/leftovers.ts';
+import { cleanUpWhenKilled, forgetProcess, recordProcess, releaseAll, sweep } from '../runtimes/leftovers.ts';
 import { serviceOf } from '../servers/servers.ts';
+import { withResolvedPaths } from '../user-path.ts';
 import { interruptible } from './interruption.ts';
 import type { AllLabs } from './labs.ts';
 
@@ -30,6 +33,10 @@ async function inLaboratoryUntil<T>(
   settings: Settings,
   work: (bench: Bench) => Promise<T>,
 ): Promise<T> {
+  const resolved = withResolvedPaths(settings, process.cwd());
+  registerPasswordsIn(settings);
+  bypassProxyForLoopback();
+  cleanUpWhenKilled();
   let runtime = '';
   const laboratory = new Laboratory({
     labs,
@@ -45,7 +52,7 @@ async function inLaboratoryUntil<T>(
     onView: () => {},
     log: () => {},
   });
-  laboratory.configure(settings);
+  laboratory.configure(resolved);
   try {
     return await work({ laboratory, signal, runtime: () => runtime });
   } finally {

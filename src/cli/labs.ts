@@ -2,11 +2,12 @@
 import { type FoundLabs, findLabs, infosOf, workspaceAround } from '../authoring/find.ts';
 import { catalogueOf } from '../engine/catalogue.ts';
 import type { Lab } from '../engine/lab.ts';
+import { idOf, unknown } from '../engine/lookup.ts';
 import { labs as ours } from '../labs/index.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { errorOf, HumanError } from '../protocol/errors.ts';
 import type { UnreadLab } from '../protocol/host.ts';
-import { text } from '../protocol/text.ts';
+import { suggestion } from './suggest.ts';
 
 export interface AllLabs {
   readonly labs: readonly Lab[];
@@ -35,15 +36,16 @@ export function labNamed({ labs, broken }: AllLabs, id: string): Lab | undefined
   return lab;
 }
 
-/** What is known of the lab of this name. @throws HumanError 'unknown-lab', or the reason why it cannot be read */
-export function knownLab(all: AllLabs, id: string): LabInfo {
-  const named = labNamed(all, id)?.id;
-  const lab = all.catalogue.find((known) => known.id === named);
-  if (lab) return lab;
-  const ids = all.catalogue.map((known) => known.id).join(', ');
-  throw new HumanError(
-    'unknown-lab',
-    text(`There is no lab '${id}'.`, `没有名为 '${id}' 的实验。`),
-    text(`There are: ${ids}.`, `可选：${ids}。`),
-  );
+/** @throws HumanError 'unknown-lab', or the reason why the lab cannot be read */
+export function knownLab(all: AllLabs, id: string): { lab: Lab; info: LabInfo } {
+  const lab = labNamed(all, id);
+  const info = all.catalogue.find((known) => known.id === id);
+  if (lab && info) return { lab, info };
+  throw unknownName('lab', id, all.labs.map(idOf));
+}
+
+/** The error for an unknown name, with a suggestion. */
+export function unknownName(kind: 'lab' | 'scene' | 'client', typed: string, known: readonly string[]): HumanError {
+  const { code, text } = unknown(kind, typed, known);
+  return new HumanError(code, text, suggestion(typed, known));
 }

@@ -1,22 +1,33 @@
+import { idOf } from '../engine/lookup.ts';
 import { text } from '../protocol/text.ts';
-import { parse } from './arguments.ts';
 import { allLabs } from './labs.ts';
+import { printResult } from './output.ts';
 import { language } from './usage.ts';
 
 const ofWorkspace = text(' · workspace', ' · 工作区');
 
 /** `dlab list`: labs that cannot be read come last, each with its reason. */
-export async function list(args: string[]): Promise<number> {
-  parse(args, {}, []);
+export async function list(): Promise<number> {
   const { catalogue, broken } = await allLabs();
   for (const lab of catalogue) {
-    process.stdout.write(
-      `${lab.id}  ${lab.title[language]} (${lab.services.map((service) => service.id).join(', ')})${lab.folder ? ofWorkspace[language] : ''}\n`,
+    const title = lab.title[language];
+    const services = lab.services.map(idOf);
+    const scenes = lab.scenes.map((scene) => ({ id: scene.id, title: scene.title[language] }));
+    printResult(
+      { lab: lab.id, title, services, scenes, clients: lab.clients.map(idOf), workspace: Boolean(lab.folder) },
+      [
+        `${lab.id}  ${title} (${services.join(', ')})${lab.folder ? ofWorkspace[language] : ''}`,
+        ...scenes.map((scene) => `  ${scene.id}  ${scene.title}`),
+      ],
     );
-    for (const scene of lab.scenes) process.stdout.write(`  ${scene.id}  ${scene.title[language]}\n`);
   }
   for (const { id, error } of broken) {
-    process.stdout.write(`! ${id}\n  ${error.text[language]}\n${error.next ? `  ${error.next[language]}\n` : ''}`);
+    const [message, next] = [error.text[language], error.next?.[language]];
+    printResult({ lab: id, workspace: true, error: { code: error.code, message, next } }, [
+      `! ${id}`,
+      `  ${message}`,
+      ...(next ? [`  ${next}`] : []),
+    ]);
   }
   return 0;
 }

@@ -1,13 +1,15 @@
 #!/usr/bin/env node
-/** `dlab`: the labs without an editor. */
-import { reportOf } from '../protocol/errors.ts';
-import { text } from '../protocol/text.ts';
-import { splitAtSeparator } from './separator.ts';
-import { withoutCredentials } from './terminal-text.ts';
-import { language, usage, words, wrongUse } from './usage.ts';
+/** The entry point of `dlab`. */
+import { readFile } from 'node:fs/promises';
+import { hasFlag, parse, type Request, requestOf } from './arguments.ts';
+import { type Arguments, type CommandName, commandNames } from './commands.ts';
+import { failureOf } from './failure.ts';
+import { helpJson, helpLines } from './help.ts';
+import { openOutput, printFailure, printResult, progress } from './output.ts';
+import { language } from './usage.ts';
 
-/** Each command takes its arguments and resolves with the exit code; loaded when called, so that wrong use answers at once. */
-const commands: Readonly<Record<string, () => Promise<(args: string[]) => Promise<number>>>> = {
+/** Handlers resolve with the exit code. They load on demand, which keeps help and usage errors fast. */
+const handlers: { [Name in CommandName]: () => Promise<(args: Arguments<Name>) => Promise<number>> } = {
   list: async () => (await import('./list.ts')).list,
   run: async () => (await import('./run.ts')).run,
   break: async () => (await import('./break.ts')).breakIt,
@@ -20,55 +22,37 @@ const commands: Readonly<Record<string, () => Promise<(args: string[]) => Promis
   doctor: async () => (await import('./doctor.ts')).doctor,
 };
 
-/** Errors of the call's own words. */
-const misuse = [
-  'wrong-use',
-  'unknown-lab',
-  'unknown-scene',
-  'unknown-client',
-  'bad-setting',
-  'broken-lab',
-  'bad-guide',
-  'no-file',
-  'unfit-library',
-  'outside-workspace',
-  'not-a-file',
-  'no-history',
-  'damaged-history',
-  'foreign-history',
-  'bad-url',
-];
-
-/** The exit codes that shells use for these errors. */
-const shellCodes: Readonly<Record<string, number>> = { 'command-not-executable': 126, 'command-not-found': 127 };
-
-async function main([name, ...args]: string[]): Promise<number> {
-  if (name === 'help' || [name, ...splitAtSeparator(args).own].some((word) => word === '--help' || word === '-h')) {
-    process.stdout.write(usage[language]);
-    return 0;
-  }
-  const command = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
-  if (!command) {
-    throw wrongUse(
-      name === undefined
-        ? text('Say what to do.', '请给出命令。')
-        : text(`There is no command '${name}'.`, `没有命令 '${name}'。`),
-    );
-  }
-  return (await command())(args);
+async function execute<Name extends CommandName>(name: Name, args: readonly string[]): Promise<number> {
+  const parsed = parse(name, args);
+  const load: () => Promise<(args: Arguments<Name>) => Promise<number>> = handlers[name];
+  return (await load())(parsed);
 }
 
-// The reader of our output may have had enough (`dlab list | head`): that is no failure.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code !== 'EPIPE') throw error;
-});
+async function printVersion(): Promise<void> {
+  const manifest = new URL(import.meta.url.endsWith('.ts') ? '../../package.json' : '../package.json', import.meta.url);
+  const { version } = JSON.parse(await readFile(manifest, 'utf8')) as { version: string };
+  printResult({ version }, [version]);
+}
 
+function printHelp(name: CommandName | undefined): void {
+  const commands = (name ? [name] : commandNames).map((each) => helpJson(each, language));
+  printResult({ commands }, helpLines(name, language));
+}
+
+const argv = process.argv.slice(2);
+const json = hasFlag(argv, 'json');
+// Scripts that merge stderr into the JSON output expect only results in it.
+openOutput({ json, progress: !hasFlag(argv, 'quiet') && (!json || hasFlag(argv, 'progress')) });
+let request: Request | undefined;
 try {
-  process.exitCode = await main([...words]);
+  request = requestOf(argv);
+  if (request.action === 'command') process.exitCode = await execute(request.name, request.args);
+  else if (request.action === 'help') printHelp(request.name);
+  else await printVersion();
 } catch (error) {
-  const report = reportOf(error);
-  const cause = withoutCredentials(report.text[language], words);
-  process.stderr.write(`${cause}\n${report.next ? `${report.next[language]}\n` : ''}`);
-  if (report.stack) process.stderr.write(`${withoutCredentials(report.stack, words)}\n`);
-  process.exitCode = misuse.includes(report.code) ? 2 : (shellCodes[report.code] ?? 1);
+  const failure = failureOf(error, request?.name);
+  printFailure(failure);
+  process.exitCode = failure.exitCode;
+} finally {
+  progress.clear();
 }

@@ -1,24 +1,21 @@
 import { cardText, questionsPage } from '../protocol/questions.ts';
-import { parse } from './arguments.ts';
+import type { Arguments } from './commands.ts';
 import { allLabs, knownLab } from './labs.ts';
+import { printJson, printLines } from './output.ts';
 import { language } from './usage.ts';
 
-/** `dlab questions [<lab>]`: the interview cards as one page of Markdown, or as data. 2 when there is no such lab. */
-export async function questions(args: string[]): Promise<number> {
-  const { values, positionals } = parse(args, { json: { type: 'boolean' } }, ['[<lab>]']);
+/** `dlab questions [<lab>]` */
+export async function questions({ values, positionals: [wanted] }: Arguments<'questions'>): Promise<number> {
   const all = await allLabs();
   const { catalogue } = all;
-  const lab = positionals[0] === undefined ? undefined : knownLab(all, positionals[0]);
+  const lab = wanted === undefined ? undefined : knownLab(all, wanted).info;
   if (values.json) {
-    for (const { id, card } of lab ? [lab] : catalogue) {
-      if (card) process.stdout.write(`${JSON.stringify({ lab: id, ...card })}\n`);
-    }
+    for (const { id, card } of lab ? [lab] : catalogue) if (card) printJson({ lab: id, ...card });
     return 0;
   }
-  process.stdout.write(
-    lab
-      ? `# ${lab.card?.question[language] ?? lab.title[language]}\n\n${cardText(lab, catalogue, language)}\n`
-      : questionsPage(catalogue, language),
-  );
+  const markdown = lab
+    ? `# ${lab.card?.question[language] ?? lab.title[language]}\n\n${cardText(lab, catalogue, language)}`
+    : questionsPage(catalogue, language);
+  printLines(markdown.trimEnd().split(/\r?\n/));
   return 0;
 }

@@ -1,82 +1,107 @@
 import { dirname, resolve, sep } from 'node:path';
-import { findScene, noSearch } from '../engine/lookup.ts';
+import type { Whose } from '../engine/laboratory.ts';
+import { idOf, noSearch } from '../engine/lookup.ts';
 import type { Judged } from '../engine/player.ts';
-import { newSeed } from '../engine/search/random.ts';
 import { readHistory } from '../history/read.ts';
 import { labsFolder, pageFolder } from '../paths.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
-import type { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 import { sharePage } from '../sharing/page.ts';
-import { parse } from './arguments.ts';
-import { codeOf, demandCode } from './code.ts';
-import { inLaboratory } from './laboratory.ts';
-import { allLabs, knownLab, labNamed } from './labs.ts';
-import { noteTaker } from './note.ts';
-import { searchLines } from './search-lines.ts';
+import { clientLabel, codeOf } from './code.ts';
+import type { Arguments } from './commands.ts';
+import { type Bench, inLaboratory } from './laboratory.ts';
+import { allLabs, knownLab, unknownName } from './labs.ts';
+import { indented, progress, verbatim, warn } from './output.ts';
+import { collectResults, type Result } from './results.ts';
+import { search } from './search.ts';
+import { searchStatus } from './search-result.ts';
 import { readSettings } from './settings.ts';
 import { language, wrongUse } from './usage.ts';
+import { verdictJson, verdictSigns, verdictStatus } from './verdict.ts';
 
-const options = {
-  scene: { type: 'string' },
-  client: { type: 'string' },
-  command: { type: 'string' },
-  runtime: { type: 'string' },
-  settings: { type: 'string' },
-  html: { type: 'string' },
-  places: { type: 'boolean' },
-  json: { type: 'boolean' },
-} as const;
+type SceneRun = Whose & { readonly scene: string };
 
-/** `dlab run <lab>`: 0 when every verdict is as the lab says, 1 when one is not, or `--places` breaks the code. */
-export async function run(args: string[]): Promise<number> {
-  const { values, positionals } = parse(args, options, ['<lab>']);
-  const settings = await readSettings(values.settings, values.runtime);
-  const id = positionals[0] ?? '';
-  const all = await allLabs();
-  const lab = labNamed(all, id);
-  if (values.places) demandCode(values);
-  if (values.places && lab && !lab.search) throw noSearch(id);
-  const scenes = lab && (values.scene === undefined ? lab.scenes : [findScene(lab, values.scene)]);
-  const note = noteTaker(values.json);
-  const clients = lab && (await codeOf(lab, values, note));
-  const wanted = (scenes ?? []).flatMap((scene) => (clients ?? []).map((client) => ({ scene: scene.id, ...client })));
-  if (values.html !== undefined && wanted.length > 1) throw tooMany();
-  return inLaboratory(all, settings, async ({ laboratory, signal, runtime }) => {
-    await laboratory.open(id, signal, ({ text: words }) => note(words[language]));
-    note('');
-    const over = new AbortController();
-    const ends = AbortSignal.any([signal, over.signal]);
-    const runs = wanted.map((choice) => laboratory.runAside(choice, ends));
-    for (const running of runs) running.catch(() => {});
-    let unexpected = 0;
-    let holds = true;
-    try {
-      for (const [i, running] of runs.entries()) {
-        const judged = await running;
-        if (!judged.verdict.expected) unexpected++;
+/** `dlab run <lab>` */
+export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promise<number> {
+  return collectResults('run', values.junit, async (report) => {
+    const settings = await readSettings(values.settings, values.runtime);
+    const all = await allLabs();
+    const { lab, info } = knownLab(all, id);
+    if (values.places && !lab.search) throw noSearch(id);
+    const scenes = lab.scenes.map(idOf);
+    if (values.scene && !scenes.includes(values.scene)) throw unknownName('scene', values.scene, scenes);
+    const label = clientLabel(values);
+    const code = label ? await codeOf(lab, values, settings) : undefined;
+    const clients = code ? [code] : lab.clients.map((client) => ({ client: client.id }));
+    const planned = (values.scene ? [values.scene] : scenes).flatMap((scene) =>
+      clients.map((client) => ({ scene, ...client })),
+    );
+    const page = values.html && resolve(values.html);
+    if (page && planned.length > 1) {
+      throw wrongUse(
+        text(
+          'A page shows one run: name the scene and the client (--scene, --client).',
+          '一个网页只放一次运行：请指定场景和客户端（--scene、--client）。',
+        ),
+      );
+    }
+    await inLaboratory(all, settings, async (bench) => {
+      await bench.laboratory.open(id, bench.signal, (step) => progress.update(step.text));
+      let holds = true;
+      for await (const [{ scene, client, mine: file }, judged] of runScenes(bench, planned)) {
         holds &&= judged.verdict.outcome === 'holds';
-        const { scene = '', client = '' } = wanted[i] ?? {};
-        if (values.html !== undefined) await writePage(judged.file, values.html, knownLab(all, id), wanted[i]?.mine);
-        const page = values.html === undefined ? {} : { page: resolve(values.html) };
-        const code = client === mine ? (values.client ?? values.command ?? '') : client;
-        const about = { lab: id, scene, client: code, runtime: runtime(), ...page };
-        process.stdout.write(values.json ? jsonLine(about, judged) : plainLines(about, judged));
+        if (page) await writePage(judged.file, page, info, file);
+        report(
+          formatScene(
+            { lab: id, scene, client: client === mine ? label : client, runtime: bench.runtime(), page },
+            judged,
+          ),
+        );
       }
-    } finally {
-      over.abort();
-    }
-    const [whose] = clients ?? [];
-    if (values.places && holds && whose) {
-      const limits = { seconds: settings.search.seconds, seed: newSeed(), extent: 'whole' } as const;
-      const result = await laboratory.search(whose, limits, signal, (words) => note(words[language]));
-      note('');
-      const about = { lab: id, client: values.client ?? values.command ?? '', runtime: runtime() };
-      process.stdout.write(searchLines(about, result, values.json));
-      if (result.found) return 1;
-    }
-    return unexpected === 0 ? 0 : 1;
+      if (!values.places || !code) return;
+      if (holds) {
+        const extent = values.seconds === undefined ? 'whole' : undefined;
+        return search(
+          bench,
+          { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds, extent },
+          report,
+        );
+      }
+      const reason = text('The search was skipped because a scene did not pass.', '有场景未通过，已跳过搜索。');
+      if (!values.json || values['require-complete']) warn(reason);
+      const status = searchStatus(false, false, values['require-complete']);
+      report({ suite: id, name: `search · ${label}`, status, message: reason[language] });
+    });
   });
+}
+
+/** Runs scenes in parallel and yields them in order. After an interruption, it yields the finished ones and then throws. */
+async function* runScenes(
+  { laboratory, signal }: Bench,
+  planned: readonly SceneRun[],
+): AsyncGenerator<[SceneRun, Judged]> {
+  const done = new AbortController();
+  const stopped = AbortSignal.any([signal, done.signal]);
+  const runs = planned.map((choice) => {
+    const running = laboratory.runAside(choice, stopped).then(
+      (judged) => (signal.aborted && judged.verdict.outcome === 'aborted' ? undefined : judged),
+      (error: unknown) => (signal.aborted ? undefined : Promise.reject(error)),
+    );
+    running.catch(() => {});
+    return { choice, running };
+  });
+  try {
+    for (const [i, { choice, running }] of runs.entries()) {
+      const position = `${i + 1}/${runs.length}`;
+      if (!signal.aborted)
+        progress.step(text(`Running ${position}: ${choice.scene}`, `正在运行 ${position}：${choice.scene}`));
+      const judged = await running;
+      if (judged) yield [choice, judged];
+    }
+    signal.throwIfAborted();
+  } finally {
+    done.abort();
+  }
 }
 
 /** @param own the learner's file */
@@ -92,50 +117,38 @@ async function writePage(history: string, page: string, lab: LabInfo, own: strin
   });
 }
 
-function tooMany(): HumanError {
-  return wrongUse(
-    text(
-      'A page shows one run: name the scene and the client (--scene, --client).',
-      '一个网页只放一次运行：请指定场景和客户端（--scene、--client）。',
-    ),
-  );
-}
-
-interface About {
+interface SceneSubject {
   readonly lab: string;
   readonly scene: string;
   readonly client: string;
   readonly runtime: string;
-  /** What it was written to for others. */
-  readonly page?: string;
+  /** The file that `--html` wrote. */
+  readonly page: string | undefined;
 }
 
-function jsonLine(about: About, { verdict, file, duration }: Judged): string {
-  const { outcome, name, expected, reason } = verdict;
-  const line = {
-    ...about,
-    verdict: outcome,
-    ...(name ? { name } : {}),
-    expected,
-    sentence: verdict.sentence[language],
-    ...(verdict.cause ? { cause: verdict.cause[language] } : {}),
-    ...(reason ? { reason } : {}),
-    ...(verdict.line ? { line: verdict.line } : {}),
-    ...(verdict.places?.length ? { places: verdict.places } : {}),
-    duration,
-    history: file,
+function formatScene(subject: SceneSubject, { verdict, file, duration }: Judged): Result {
+  const { outcome, expected, places = [] } = verdict;
+  const name = `${subject.scene} · ${subject.client}`;
+  const message = verdict.sentence[language];
+  const remark = expected ? '' : text('  (not the expected result)', '  （与预期不符）')[language];
+  const sources = new Set([verdict, ...places].map(({ line }) => line && `${line.file}:${line.line}`));
+  return {
+    suite: subject.lab,
+    name,
+    status: verdictStatus(outcome, expected),
+    message,
+    ms: duration,
+    json: {
+      ...subject,
+      ...verdictJson(verdict),
+      expected,
+      ...(places.length > 0 ? { places } : {}),
+      duration,
+      history: file,
+    },
+    lines: [
+      `${verdictSigns[outcome]} ${name} · ${(duration / 1000).toFixed(1)} s${remark}`,
+      ...indented(message, verdict.cause?.[language], ...[...sources, file, subject.page].map(verbatim)),
+    ],
   };
-  return `${JSON.stringify(line)}\n`;
-}
-
-function plainLines({ scene, client, page }: About, { verdict, file, duration }: Judged): string {
-  const sign = { holds: '✓', violated: '✗', unknown: '?', aborted: '!' }[verdict.outcome];
-  const unexpected = verdict.expected
-    ? ''
-    : text('  (not what the lab says of this client)', '  （与实验所述不符）')[language];
-  const cause = verdict.cause ? `    ${verdict.cause[language]}\n` : '';
-  const seconds = (duration / 1000).toFixed(1);
-  const places = [verdict.line, ...(verdict.places ?? []).map(({ line }) => line)].filter((line) => line !== undefined);
-  const lines = [...new Set(places.map((place) => `    ${place.file}:${place.line}\n`))].join('');
-  return `${sign} ${scene} · ${client} · ${seconds} s${unexpected}\n    ${verdict.sentence[language]}\n${cause}${lines}    ${file}\n${page ? `    ${page}\n` : ''}`;
 }

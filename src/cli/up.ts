@@ -2,16 +2,15 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type StartedSandbox, startSandbox } from '../inspector/sandbox/sandbox.ts';
 import { type InspectedKind, inspectedKinds } from '../protocol/inspector/records.ts';
 import { text } from '../protocol/text.ts';
-import { releaseAll } from '../runtimes/leftovers.ts';
-import { parse } from './arguments.ts';
+import { cleanUpWhenKilled, releaseAll } from '../runtimes/leftovers.ts';
+import type { Arguments } from './commands.ts';
 import { runCommand } from './inspector/command.ts';
 import { logDisplay } from './inspector/displays.ts';
 import { type Invocation, invoke } from './inspector/invocation.ts';
-import { displayFor, type SharedValues, savePage, settingsFor, sharedOptions } from './inspector/options.ts';
+import { displayFor, type SharedValues, savePage, settingsFor } from './inspector/options.ts';
 import { Reporter } from './inspector/reporter.ts';
-import { noteTaker } from './note.ts';
-import { splitAtSeparator } from './separator.ts';
-import { printable } from './terminal-text.ts';
+import { formatLines, formatMessage, progress } from './output.ts';
+import { suggestion } from './suggest.ts';
 import { language, wrongUse } from './usage.ts';
 
 const mainVariables = ['REDIS_URL', 'DATABASE_URL', 'ZOOKEEPER_HOSTS', 'MARIADB_URL'];
@@ -19,14 +18,11 @@ const mainVariables = ['REDIS_URL', 'DATABASE_URL', 'ZOOKEEPER_HOSTS', 'MARIADB_
 const drainTimeoutMs = 2000;
 
 /** `dlab up [server…] [-- <command>]`: runs a sandbox until it is stopped or the command exits. */
-export async function up(args: string[]): Promise<number> {
-  const { own, command } = splitAtSeparator(args);
-  const { values, positionals } = parse(own, sharedOptions, ['[server…]']);
-  if (command && !command[0]) throw wrongUse(text('Expected a command after --.', '-- 后面需要一条命令。'));
+export async function up({ values, positionals, program: command }: Arguments<'up'>): Promise<number> {
   const settings = await settingsFor(values);
   const kinds = positionals.length > 0 ? positionals.map(kindNamed) : settings.sandbox.servers;
+  cleanUpWhenKilled();
   return invoke(async (invocation) => {
-    const note = noteTaker(values.json);
     try {
       const sandbox = await startSandbox({
         kinds,
@@ -34,9 +30,9 @@ export async function up(args: string[]): Promise<number> {
         workspace: process.cwd(),
         owner: { window: `cli-${process.pid}` },
         signal: invocation.signal,
-        progress: (progress) => note(progress.text[language]),
+        progress: (step) => progress.update(step.text),
         log: () => {},
-      }).finally(() => note(''));
+      }).finally(progress.clear);
       return await watch(sandbox, command, values, invocation).finally(() => sandbox.close());
     } finally {
       await releaseAll();
@@ -47,12 +43,14 @@ export async function up(args: string[]): Promise<number> {
 function kindNamed(name: string): InspectedKind {
   const kind = inspectedKinds.find((known) => known === name.toLowerCase());
   if (kind) return kind;
-  const [shown, known] = [printable(name), inspectedKinds.join(', ')];
+  const known = inspectedKinds.join(', ');
+  const choices = text(
+    `Choose from ${known}. Put a command after --, and use dlab inspect for a URL.`,
+    `可选：${known}。命令请写在 -- 之后；URL 请用 dlab inspect。`,
+  );
   throw wrongUse(
-    text(
-      `Unknown server '${shown}'. Choose from ${known}. Put a command after --, and use dlab inspect for a URL.`,
-      `未知的服务器 '${shown}'，可选：${known}。命令请写在 -- 之后；URL 请用 dlab inspect。`,
-    ),
+    text(`Unknown server '${name}'.`, `未知的服务器 '${name}'。`),
+    suggestion(name, inspectedKinds, choices),
   );
 }
 
@@ -79,7 +77,9 @@ async function watch(
     if (command) {
       await Promise.race([Promise.all([stdout.flushed(), stderr.flushed()]), stopped]);
       signal.throwIfAborted();
-      exitCode = await runCommand(command, { ...process.env, ...sandbox.environment(process.env) }, requests);
+      // The editor's launcher sets this variable for dlab only.
+      const { ELECTRON_RUN_AS_NODE: _, ...inherited } = process.env;
+      exitCode = await runCommand(command, { ...inherited, ...sandbox.environment(inherited) }, requests);
       await drain(sandbox);
     } else await stopped;
     await sandbox.refresh();
@@ -106,8 +106,8 @@ function introduction({ variables, notices }: StartedSandbox, hasCommand: boolea
         'The sandbox is running. Press Ctrl+C to stop it. Stopping discards its data.',
         '沙箱已启动。按 Ctrl+C 停止；停止后数据会被丢弃。',
       );
-  const sentences = [...notices, lifetime].map((sentence) => printable(sentence[language]));
-  return `${[...(json || hasCommand ? [] : assignments), ...sentences].join('\n')}\n`;
+  const sentences = [...notices, lifetime].map((sentence) => formatMessage('notice', sentence));
+  return formatLines(json || hasCommand ? [] : assignments.map((verbatim) => ({ verbatim }))) + sentences.join('');
 }
 
 /** A line to paste into a shell. No value contains a quote. */

@@ -1,68 +1,77 @@
 import type { Claim } from '../authoring/claim.ts';
 import { verifyLab } from '../authoring/verify.ts';
-import { searchSeconds } from '../protocol/search.ts';
-import type { Settings } from '../protocol/settings.ts';
-import { numberOf, parse } from './arguments.ts';
+import { idOf } from '../engine/lookup.ts';
+import { type SearchResult, searchSummary } from '../protocol/search.ts';
+import { text } from '../protocol/text.ts';
+import { type Arguments, verifySeed } from './commands.ts';
 import { inLaboratory } from './laboratory.ts';
-import { type AllLabs, allLabs } from './labs.ts';
+import { allLabs, knownLab, unknownName } from './labs.ts';
+import { indented, progress, verbatim, warn } from './output.ts';
+import { collectResults, type Result } from './results.ts';
+import { incompleteSearch, searchStatus } from './search-result.ts';
 import { readSettings } from './settings.ts';
-import { language } from './usage.ts';
+import { language, wrongUse } from './usage.ts';
 
-const options = {
-  seconds: { type: 'string' },
-  runtime: { type: 'string' },
-  settings: { type: 'string' },
-  json: { type: 'boolean' },
-} as const;
-
-type Tell = (lab: string, claim: Claim) => void;
-
-/** `dlab verify [<lab>]`: 0 when all that the labs say of themselves is so, 1 when something is not. */
-export async function verify(args: string[]): Promise<number> {
-  const { values, positionals } = parse(args, options, ['[<lab>]']);
-  const settings = await readSettings(values.settings, values.runtime);
-  const seconds = numberOf('--seconds', values.seconds, 0, searchSeconds.most) ?? settings.search.seconds;
-  let failed = 0;
-  const tell: Tell = (lab, claim) => {
-    if (!claim.proven) failed++;
-    process.stdout.write(values.json ? `${JSON.stringify(jsonOf(lab, claim))}\n` : plainLines(lab, claim));
-  };
-  await verifyAll(await allLabs(), positionals[0], { ...settings, seconds }, tell);
-  return failed === 0 ? 0 : 1;
-}
-
-/** @param wanted one lab; undefined: all of them */
-async function verifyAll(
-  all: AllLabs,
-  wanted: string | undefined,
-  { seconds, ...settings }: Settings & { readonly seconds: number },
-  tell: Tell,
-): Promise<void> {
-  const isWanted = ({ id }: { readonly id: string }): boolean => wanted === undefined || id === wanted;
-  const labs = all.labs.filter(isWanted);
-  // Another of the same name may be in order.
-  const broken = all.broken.filter(isWanted);
-  for (const { id, error } of broken) {
-    const claim = error.code === 'bad-guide' ? 'guides' : 'readable';
-    tell(id, { claim, proven: false, sentence: error.text });
-  }
-  if (labs.length === 0 && broken.length > 0) return;
-  await inLaboratory(all, settings, async ({ laboratory, signal }) => {
-    // Says which labs there are.
-    if (labs.length === 0) await laboratory.open(wanted ?? '', signal, () => {});
-    for (const lab of labs) {
-      const info = all.catalogue.find(({ id }) => id === lab.id);
-      if (!info) continue;
-      for await (const claim of verifyLab(lab, info, laboratory, signal, seconds)) tell(lab.id, claim);
+/** `dlab verify [<lab>]` */
+export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): Promise<number> {
+  return collectResults('verify', values.junit, async (report) => {
+    const settings = await readSettings(values.settings, values.runtime);
+    const { seconds = settings.search.seconds, seed = verifySeed, 'require-complete': requireComplete } = values;
+    if (requireComplete && seconds === 0) {
+      throw wrongUse(
+        text(
+          '--require-complete needs a search, but --seconds 0 turns it off.',
+          '--require-complete 需要搜索，但 --seconds 0 关闭了搜索。',
+        ),
+      );
     }
+    const all = await allLabs();
+    const ids = [...all.labs, ...all.broken].map(idOf);
+    if (wanted !== undefined && !ids.includes(wanted)) throw unknownName('lab', wanted, ids);
+    const isWanted = ({ id }: { readonly id: string }): boolean => wanted === undefined || id === wanted;
+    for (const { id, error } of all.broken.filter(isWanted)) {
+      const claim = error.code === 'bad-guide' ? 'guides' : 'readable';
+      report(formatClaim(id, { claim, proven: false, sentence: error.text }));
+    }
+    const labs = all.labs.filter(isWanted);
+    if (labs.length === 0) return;
+    const options = { seed, progress: progress.update, onAborted: warnOfAbortedSearch };
+    await inLaboratory(all, settings, async ({ laboratory, signal }) => {
+      for (const lab of labs) {
+        progress.step(text(`Verifying ${lab.id}`, `正在验证 ${lab.id}`));
+        const { info } = knownLab(all, lab.id);
+        for await (const claim of verifyLab(lab, info, laboratory, signal, seconds, options)) {
+          report(formatClaim(lab.id, claim, requireComplete));
+        }
+      }
+    });
   });
 }
 
-function jsonOf(lab: string, { sentence, ...claim }: Claim): object {
-  return { lab, ...claim, sentence: sentence[language] };
+function warnOfAbortedSearch(partial: SearchResult): void {
+  const { en, 'zh-cn': zh } = searchSummary(partial);
+  warn(text(`Unfinished search (--seed ${partial.seed}): ${en}`, `未完成的搜索（--seed ${partial.seed}）：${zh}`));
 }
 
-function plainLines(lab: string, { claim, scene, client, proven, sentence, history }: Claim): string {
-  const about = [lab, claim, scene, client].filter((part) => part !== undefined).join(' · ');
-  return `${proven ? '✓' : '✗'} ${about}\n    ${sentence[language]}\n${proven || !history ? '' : `    ${history}\n`}`;
+function formatClaim(lab: string, claim: Claim, requireComplete?: boolean): Result {
+  const { proven, complete = true, seed, history } = claim;
+  const name = [claim.claim, claim.scene, claim.client].filter((part) => part !== undefined).join(' · ');
+  const sentence = claim.sentence[language];
+  const caveat = complete ? undefined : incompleteSearch[language];
+  return {
+    suite: lab,
+    name,
+    status: searchStatus(!proven, complete, requireComplete),
+    message: caveat ?? sentence,
+    json: { lab, ...claim, sentence },
+    lines: [
+      `${proven ? (complete ? '✓' : '?') : '✗'} ${lab} · ${name}`,
+      ...indented(
+        sentence,
+        caveat,
+        seed === undefined ? undefined : `--seed ${seed}`,
+        proven ? undefined : verbatim(history),
+      ),
+    ],
+  };
 }

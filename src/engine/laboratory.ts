@@ -59,7 +59,7 @@ export interface Choice extends Whose {
   readonly faultless?: boolean | undefined;
 }
 
-export type SearchLimits = Pick<BreakOptions, 'seconds' | 'seed' | 'most' | 'extent'>;
+export type SearchLimits = Pick<BreakOptions, 'seconds' | 'seed' | 'most' | 'extent' | 'onAborted'>;
 
 export class Laboratory {
   readonly #options: LaboratoryOptions;

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import type { SceneInfo } from './catalogue.ts';
 import { verdict } from './history.ts';
-import { kindsOf, placeWords, type TriedPlace, tallyOf, triedPlace, unstruckOf } from './places.ts';
+import { isTriedEverywhere, kindsOf, placeWords, type TriedPlace, tallyOf, triedPlace, unstruckOf } from './places.ts';
 import { type Text, text } from './text.ts';
 
 const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
@@ -60,6 +60,13 @@ export const searchResult = v.variant('found', [
   }),
 ]);
 export type SearchResult = v.InferOutput<typeof searchResult>;
+
+/** Whether the search found a failure, or tested every injection point, scripted scenario and interleaving. */
+export function isComplete(result: SearchResult): boolean {
+  if (result.found) return true;
+  const { places, orders, untriedSituations } = result;
+  return places !== undefined && isTriedEverywhere(places) && !orders?.untried && !untriedSituations?.length;
+}
 
 /** What came of a search, in a few sentences. Of what was found, its verdict comes first. */
 export function searchSummary(result: SearchResult): Text {

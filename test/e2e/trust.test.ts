@@ -4,6 +4,7 @@ import { open, theServer } from '../support/editor.ts';
 import { InspectorEditor } from '../support/inspector-editor.ts';
 import { wrongLock } from '../support/own-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
+import { runInNewTerminal } from '../support/terminal.ts';
 import type { Window } from '../support/vscode.ts';
 import { orderLab } from './order-lab.ts';
 
@@ -15,7 +16,11 @@ describe('a workspace that is not trusted', function () {
   before(async () => {
     const server = await theServer();
     folder = server.folder('foreign');
-    await server.setSettings({ 'security.workspace.trust.enabled': true, 'distributedLab.sandbox.servers': ['redis'] });
+    await server.setSettings({
+      'security.workspace.trust.enabled': true,
+      'terminal.integrated.allowInUntrustedWorkspace': true,
+      'distributedLab.sandbox.servers': ['redis'],
+    });
     window = await open(folder, {
       ...(await orderLab()),
       '.distributed-lab/redis-lock.ts': wrongLock,
@@ -43,6 +48,12 @@ describe('a workspace that is not trusted', function () {
     await window.message('Programs cannot be started in an untrusted workspace').waitFor();
     await inspector.stop();
     await window.clear();
+  });
+
+  it('does not add dlab to terminals', async () => {
+    await window.openView();
+    await window.treeRow(/^Redis lock\s*redis$/).waitFor();
+    await runInNewTerminal(window, 'echo "found=$(echo "$PATH" | grep -c bin/terminal)"', /found=0/);
   });
 
   it('has our labs run, by the settings of the person alone, and none of its own', async () => {
@@ -104,5 +115,10 @@ describe('a workspace that is not trusted', function () {
     await window.command('Distributed Lab: Start Redis Lock');
     await window.message('No redis answers at 127.0.0.1:1').waitFor();
     await window.screenshot('external-refused');
+  });
+
+  it('adds dlab to new terminals once it is trusted', async () => {
+    await window.clear();
+    await runInNewTerminal(window, 'command -v dlab', /bin\/terminal\/dlab/);
   });
 });

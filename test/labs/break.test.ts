@@ -131,11 +131,11 @@ describe('dlab break', function () {
   });
 
   for (const [what, args, message] of [
-    ['no client', ['redis-lock'], /Say whose code/],
+    ['no client', ['redis-lock'], /requires --client or --command/],
     ['a missing file', ['redis-lock', '--client', './nowhere.ts'], /There is no file/],
     ['an unknown lab', ['redis-luck', '--client', 'naive', '--runtime', 'processes'], /There is no lab 'redis-luck'/],
-    ['no time', ['redis-lock', '--client', 'naive', '--seconds', '0'], /--seconds is a whole number from 1 to 3600/],
-    ['a seed that is no number', ['redis-lock', '--client', 'naive', '--seed', 'x'], /--seed is a whole number/],
+    ['no time', ['redis-lock', '--client', 'naive', '--seconds', '0'], /--seconds\.\nUse an integer from 1 to 3600/],
+    ['a seed that is no number', ['redis-lock', '--client', 'naive', '--seed', 'x'], /--seed\.\nUse an integer/],
   ] as const) {
     it(`wrong use: ${what}`, async () => {
       const { code, out, err } = await dlab('C', 'break', ...args);

@@ -55,10 +55,10 @@ describe('dlab exercise', function () {
   });
 
   it('refuses a link out of the folder, an unknown lab and no lab', () => {
-    assert.match(dlab(['exercise']).err, /Expected: <lab>/);
+    assert.match(dlab(['exercise']).err, /Missing argument <lab>/);
     const unknown = dlab(['exercise', 'redis-luck']);
     assert.equal(unknown.code, 2);
-    assert.match(unknown.err, /There is no lab 'redis-luck'\.\nThere are: redis-lock/);
+    assert.match(unknown.err, /There is no lab 'redis-luck'\.\nDid you mean 'redis-lock'/);
     symlinkSync(tmpdir(), join(folder, '.distributed-lab'));
     const { code, out, err } = dlab(['exercise', 'redis-lock']);
     assert.deepEqual([code, out], [2, '']);

@@ -66,7 +66,7 @@ describe('dlab', function () {
     for (const args of [['--help'], ['run', '--help'], ['break', 'redis-lock', '-h']]) {
       const { code, out, err } = await dlab(...args);
       assert.deepEqual([code, err], [0, ''], args.join(' '));
-      assert.match(out, /^ {2}dlab run <lab> /m);
+      assert.match(out, new RegExp(`^Usage: dlab ${args.length > 1 ? args[0] : '<command>'} `));
     }
   });
 
@@ -218,19 +218,23 @@ describe('dlab', function () {
   });
 
   for (const [what, args, message] of [
-    ['no command', [], /Say what to do/],
-    ['an unknown command', ['fly'], /There is no command 'fly'/],
-    ['a command named like an object property', ['constructor'], /There is no command 'constructor'/],
+    ['no command', [], /Missing command/],
+    ['an unknown command', ['fly'], /Unknown command 'fly'/],
+    ['a command named like an object property', ['constructor'], /Unknown command 'constructor'/],
     ['an unknown option', ['run', 'redis-lock', '--fast'], /--fast/],
-    ['no lab', ['run'], /Expected: <lab>/],
+    ['no lab', ['run'], /Missing argument <lab>/],
     [
       'an unknown lab',
       ['run', 'redis-luck', '--runtime', 'processes'],
-      /There is no lab 'redis-luck'\.\nThere are: redis-lock/,
+      /There is no lab 'redis-luck'\.\nDid you mean 'redis-lock'/,
     ],
-    ['an unknown scene', ['run', 'redis-lock', '--scene', 'x'], /There is no scene 'x'\.\nThere are: one-at-a-time/],
+    ['an unknown scene', ['run', 'redis-lock', '--scene', 'x'], /There is no scene 'x'\.\nChoose from: one-at-a-time/],
     ['an unknown client', ['run', 'redis-lock', '--client', 'x'], /There is no client 'x'/],
-    ['an unknown runtime', ['run', 'redis-lock', '--runtime', 'moon'], /There is no runtime 'moon'/],
+    ['a mistyped scene', ['run', 'redis-lock', '--scene', 'crahs'], /Did you mean 'crash'/],
+    ['a mistyped library', ['run', 'redis-lock', '--client', 'redison'], /Did you mean 'redisson'/],
+    ['a mistyped server', ['up', 'postgers'], /Did you mean 'postgres'/],
+    ['an unknown locale', ['list', '--locale', 'cn'], /--locale zh-cn/],
+    ['an unknown runtime', ['run', 'redis-lock', '--runtime', 'moon'], /Invalid value 'moon' for --runtime/],
     ['a missing settings file', ['run', 'redis-lock', '--settings', '/nowhere.json'], /\/nowhere\.json/],
     ['a missing history', ['check', '/nowhere.jsonl'], /\/nowhere\.jsonl/],
   ] as const) {

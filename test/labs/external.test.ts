@@ -125,7 +125,7 @@ describe('a lab on external servers', function () {
   }
 
   for (const [signal, exit] of [
-    ['SIGINT', [1, null]],
+    ['SIGINT', [130, null]],
     ['SIGHUP', [null, 'SIGHUP']],
   ] as const) {
     it(`removes its data when dlab receives ${signal} during a scene`, async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { usage } from '../../src/cli/usage.ts';
+import { helpLines } from '../../src/cli/help.ts';
 import { versionOf } from '../../src/libraries/library.ts';
 import { libraries } from '../../src/protocol/libraries.ts';
 
@@ -11,7 +11,12 @@ describe('libraries', () => {
 
   it('are told of by dlab', () => {
     for (const { id, labs } of libraries) {
-      for (const words of Object.values(usage)) assert.match(words, new RegExp(`^  ${labs[0]}.* ${id}`, 'm'));
+      for (const language of ['en', 'zh-cn'] as const) {
+        const unwrapped = helpLines('run', language)
+          .join('\n')
+          .replace(/\n {3,}/g, ' ');
+        assert.match(unwrapped, new RegExp(`^  ${labs[0]}.* ${id}`, 'm'));
+      }
     }
   });
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { searchLines } from '../../src/cli/search-lines.ts';
+import { formatSearch } from '../../src/cli/search-result.ts';
 import { language } from '../../src/cli/usage.ts';
 import { isTriedEverywhere, type TriedPlace, trialNames } from '../../src/protocol/places.ts';
-import { searchSummary } from '../../src/protocol/search.ts';
+import { type SearchResult, searchSummary } from '../../src/protocol/search.ts';
 import { text } from '../../src/protocol/text.ts';
 
 type Outcome = TriedPlace['trials'][number]['outcome'];
@@ -42,8 +42,10 @@ describe('what is said of a search that found nothing', () => {
     const held = { found: false, seed: 1, tries: 10, ms: 60_000, places: placeWith('holds') } as const;
     const result = { ...held, untriedSituations: [words] };
     assert.match(searchSummary(result).en, / Not tried, since no run came to it: Two leaders at once\.$/);
-    assert.deepEqual(JSON.parse(searchLines({}, result, true)).untriedSituations, [words[language]]);
-    assert.ok(!('untriedSituations' in JSON.parse(searchLines({}, held, true))));
+    const line = (of: SearchResult): string =>
+      JSON.stringify(formatSearch({ lab: '', client: '', runtime: '' }, of).json);
+    assert.deepEqual(JSON.parse(line(result)).untriedSituations, [words[language]]);
+    assert.ok(!('untriedSituations' in JSON.parse(line(held))));
   });
 });
 

@@ -6,9 +6,10 @@ import { isatty } from 'node:tty';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import { descendants, signal } from '../../runtimes/end-process.ts';
+import { forgetProcess, recordProcess } from '../../runtimes/leftovers.ts';
 import { identify, isAlive, type ProcessIdentity } from '../../runtimes/owner.ts';
-import { printable } from '../terminal-text.ts';
-import { exitCodeOf, type Invocation } from './invocation.ts';
+import { exitCodeOf } from '../interruption.ts';
+import type { Invocation } from './invocation.ts';
 
 /** The time between a forwarded signal and SIGKILL. */
 const graceMs = 10_000;
@@ -27,7 +28,12 @@ export async function runCommand(
     child = spawn(program, args, { env, stdio: 'inherit' });
     await once(child, 'spawn');
   } catch (error) {
-    throw notStarted(printable(program), (error as NodeJS.ErrnoException).code);
+    throw notStarted(program, (error as NodeJS.ErrnoException).code);
+  }
+  const { pid } = child;
+  if (pid !== undefined) {
+    recordProcess(pid);
+    child.once('exit', () => forgetProcess(pid));
   }
   const exited = new Promise<number>((resolve) =>
     child.once('exit', (code, name) => resolve(name ? exitCodeOf(name) : (code ?? 1))),

@@ -2,7 +2,8 @@
 import { formatDuration } from '../../protocol/duration.ts';
 import { inspectionReport, type ReportInput, type ReportLine } from '../../protocol/inspector/report.ts';
 import { type Language, text } from '../../protocol/text.ts';
-import { printable, widthOf, wrap } from '../terminal-text.ts';
+import { formatJson } from '../output.ts';
+import { widthOf, wrap } from '../terminal-text.ts';
 import { maxReleasesShown, type SectionName, Sections, sectionNames } from './sections.ts';
 
 export type LineFields = Pick<ReportLine, 'type' | 'environment' | 'runtime' | 'exitCode'>;
@@ -23,7 +24,13 @@ export function jsonDisplay(language: Language): Display {
   return {
     intervalMs: 100,
     showsBriefLocks: true,
-    render: (input, fields) => `${printable(JSON.stringify({ ...fields, ...inspectionReport(input, language) }))}\n`,
+    // Scripts match locks by key, and connect with the sandbox's variables.
+    render: (input, fields) =>
+      formatJson({ ...fields, ...inspectionReport(input, language) }, [
+        'id',
+        'key',
+        ...Object.keys(fields.environment ?? {}),
+      ]),
   };
 }
 

@@ -1,11 +1,10 @@
 /** The lifetime of `dlab up` and `dlab inspect`: their output streams and the requests to stop. */
 import { EventEmitter } from 'node:events';
-import { constants } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { Output } from './output.ts';
+import { exitCodeOf, stopSignals } from '../interruption.ts';
+import { Output } from './stream.ts';
 
-const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** After a signal, how long the last output may wait for its reader. */
 const flushTimeoutMs = 5000;
 
@@ -17,10 +16,6 @@ export interface Invocation {
   readonly stopped: Promise<void>;
   /** Emits every request to stop. A closed standard output counts as SIGTERM. */
   readonly requests: EventEmitter<{ stop: [NodeJS.Signals] }>;
-}
-
-export function exitCodeOf(signal: NodeJS.Signals): number {
-  return 128 + constants.signals[signal];
 }
 
 /** Resolves with the exit code. Signals stay handled until `work` ends, so that a second Ctrl+C cannot interrupt cleanup. */
@@ -39,8 +34,6 @@ export async function invoke(work: (invocation: Invocation) => Promise<number>):
   };
   const stdout = new Output(process.stdout, () => received ?? stop('SIGTERM'));
   const stderr = new Output(process.stderr);
-  // Progress notes fail once the terminal is gone.
-  process.stderr.on('error', () => {});
   for (const name of stopSignals) process.on(name, stop);
   try {
     return await work({ stdout, stderr, signal, stopped: stopped.promise, requests });

@@ -8,40 +8,18 @@ import type { Settings } from '../../protocol/settings.ts';
 import { text } from '../../protocol/text.ts';
 import { writePage } from '../../sharing/document.ts';
 import { inspectionPage } from '../../sharing/inspection-page.ts';
+import type { Arguments } from '../commands.ts';
+import { formatMessage } from '../output.ts';
 import { readSettings } from '../settings.ts';
-import { printable } from '../terminal-text.ts';
-import { language, wrongUse } from '../usage.ts';
+import { language } from '../usage.ts';
 import { type Display, jsonDisplay, logDisplay, terminalDisplay } from './displays.ts';
-import type { TextOutput } from './output.ts';
+import type { TextOutput } from './stream.ts';
 
-export const sharedOptions = {
-  json: { type: 'boolean' },
-  html: { type: 'string' },
-  'include-values': { type: 'boolean' },
-  'lock-key': { type: 'string', multiple: true },
-  'ignore-key': { type: 'string', multiple: true },
-  runtime: { type: 'string' },
-  settings: { type: 'string' },
-} as const;
-
-export interface SharedValues {
-  readonly json?: boolean;
-  readonly html?: string;
-  readonly 'include-values'?: boolean;
-  readonly 'lock-key'?: string[];
-  readonly 'ignore-key'?: string[];
-  readonly runtime?: string;
-  readonly settings?: string;
-}
+export type SharedValues = Arguments<'up'>['values'];
 
 /** Validates the options, and adds their key patterns to those of the settings file. @throws HumanError */
 export async function settingsFor(values: SharedValues): Promise<Settings> {
   if (values.html !== undefined) await checkWritable(values.html);
-  else if (values['include-values']) {
-    throw wrongUse(
-      text('--include-values requires --html <file>.', '--include-values 需要与 --html <文件> 一起使用。'),
-    );
-  }
   const settings = await readSettings(values.settings, values.runtime);
   const lockKeys = [...settings.inspector.lockKeys, ...(values['lock-key'] ?? [])];
   const ignoreKeys = [...settings.inspector.ignoreKeys, ...(values['ignore-key'] ?? [])];
@@ -59,7 +37,7 @@ async function checkWritable(file: string): Promise<void> {
   if (allowed && folder?.isDirectory() && !existing?.isDirectory()) return;
   throw new HumanError(
     'no-file',
-    text(`Cannot write the page to '${printable(file)}'.`, `无法将网页写入 '${printable(file)}'。`),
+    text(`Cannot write the page to '${file}'.`, `无法将网页写入 '${file}'。`),
     text(
       'Give --html a file name in an existing, writable folder.',
       '请为 --html 指定文件名，所在文件夹必须存在且可写。',
@@ -85,6 +63,6 @@ export async function savePage(inspector: Inspector, values: SharedValues, messa
     folders: [process.cwd()],
   });
   await writePage(values.html, page);
-  const path = printable(resolve(values.html));
-  messages.write(`${text(`Saved the timeline to ${path}`, `时间线已保存到 ${path}`)[language]}\n`);
+  const path = resolve(values.html);
+  messages.write(formatMessage('notice', text(`Saved the timeline to ${path}`, `时间线已保存到 ${path}`)));
 }

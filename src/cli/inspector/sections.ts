@@ -25,7 +25,7 @@ import {
 } from '../../protocol/inspector/words.ts';
 import { serviceName } from '../../protocol/servers.ts';
 import { type Language, type Text, text } from '../../protocol/text.ts';
-import { printable } from '../terminal-text.ts';
+import { formatLine } from '../output.ts';
 
 export const sectionNames = [
   'servers',
@@ -69,7 +69,7 @@ export class Sections {
   }
 
   lines(names: readonly SectionName[] = sectionNames): string[] {
-    return names.flatMap((name) => this.#section(name)).map(printable);
+    return names.flatMap((name) => this.#section(name)).map(formatLine);
   }
 
   #section(name: SectionName): string[] {

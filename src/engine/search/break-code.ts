@@ -12,7 +12,7 @@ import { isCall } from './place.ts';
 import type { PlaceMap } from './place-map.ts';
 import type { Schedule } from './schedule.ts';
 import { frugalScene, scheduledScene } from './scheduled-scene.ts';
-import { search } from './search.ts';
+import { type Found, type SearchOptions, type SearchOutcome, search } from './search.ts';
 import { isBroken, type Room } from './tries.ts';
 import { inWords, orderInWords } from './words.ts';
 import type { Workload } from './workload.ts';
@@ -37,6 +37,8 @@ export interface BreakOptions {
   /** Filled with what was tried at each place. */
   readonly map: PlaceMap;
   progress(words: Text, fraction: number): void;
+  /** Receives the results so far, before an aborted search rejects. A failure in them may not be minimized. */
+  onAborted?(partial: SearchResult): void;
   readonly room: Room;
   /** Runs a scene for its verdict, beside others or alone: no history is kept, and nothing is shown. The signal ends the run. */
   tryOut(scene: Scene, signal: AbortSignal, company: Company): Promise<Evidence>;
@@ -65,7 +67,10 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
   const orders = workload.race && new OrderMap(workload.race);
   const situations = (workload.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
   const untried = new Set(workload.situations);
-  const outcome = await search({
+  const began = performance.now();
+  let runs = 0;
+  let firstFailure: Found | undefined;
+  const plan: SearchOptions = {
     faults: workload.faults,
     rounds: [() => [...situations, ...map.schedules(seed)], ...map.followUps(seed)],
     orders: () => orders?.schedules(seed) ?? [],
@@ -81,29 +86,47 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
       const tried = await triedOut(options, schedule, ends);
       // A run that was ended has tried nothing.
       ends.throwIfAborted();
-      if (isBroken(tried.verdict)) broke.set(tried.verdict, tried);
+      runs++;
+      if (isBroken(tried.verdict)) {
+        broke.set(tried.verdict, tried);
+        const ms = performance.now() - began;
+        firstFailure ??= { found: true, tries: runs, ms, schedule, shrunk: schedule, verdict: tried.verdict };
+      }
       const cameAbout = tried.verdict.outcome !== 'aborted' && replaysFor(schedule, tried) === 0;
       if (schedule.situation && cameAbout) untried.delete(schedule.situation);
       map.hear(schedule, tried);
       orders?.hear(schedule, tried);
       return tried.verdict;
     },
-  });
-  const ms = Math.round(outcome.ms);
-  const evidence = outcome.found ? broke.get(outcome.verdict) : undefined;
-  const common = { seed, ms, ...map.told, ...orders?.told };
-  if (!outcome.found || !evidence) {
-    const left = untried.size > 0 ? { untriedSituations: [...untried].map(({ words }) => words) } : {};
-    return { found: false, tries: outcome.tries, ...common, ...left };
-  }
-  const { tries, schedule, shrunk } = outcome;
-  return {
-    ...{ found: true, tries, ...common },
-    schedule: wordsOf(schedule, workload, evidence),
-    shrunk: wordsOf(shrunk, workload, evidence),
-    faults: shrunk.faults.map((fault) => ({ ...fault })),
-    ...(await playBack(options, shrunk, evidence)),
   };
+  const resultOf = async (outcome: SearchOutcome, maxPlaybacks: number): Promise<SearchResult> => {
+    const ms = Math.round(outcome.ms);
+    const evidence = outcome.found ? broke.get(outcome.verdict) : undefined;
+    const common = { seed, ms, ...map.told, ...orders?.told };
+    if (!outcome.found || !evidence) {
+      const left = untried.size > 0 ? { untriedSituations: [...untried].map(({ words }) => words) } : {};
+      return { found: false, tries: outcome.tries, ...common, ...left };
+    }
+    const { tries, schedule, shrunk } = outcome;
+    return {
+      ...{ found: true, tries, ...common },
+      schedule: wordsOf(schedule, workload, evidence),
+      shrunk: wordsOf(shrunk, workload, evidence),
+      faults: shrunk.faults.map((fault) => ({ ...fault })),
+      ...(await playBack(options, shrunk, evidence, maxPlaybacks)),
+    };
+  };
+  let outcome: SearchOutcome | undefined;
+  try {
+    outcome = await search(plan);
+    return await resultOf(outcome, extent === 'brief' ? 0 : playbacks);
+  } catch (error) {
+    if (signal.aborted && options.onAborted) {
+      outcome ??= firstFailure ?? { found: false, tries: runs, ms: performance.now() - began };
+      options.onAborted(await resultOf(outcome, 0));
+    }
+    throw error;
+  }
 }
 
 async function triedOut({ workload, tryOut }: BreakOptions, schedule: Schedule, ends: AbortSignal): Promise<Evidence> {
@@ -141,11 +164,11 @@ async function playBack(
   options: BreakOptions,
   shrunk: Schedule,
   evidence: Evidence,
+  most: number,
 ): Promise<Pick<Extract<SearchResult, { found: true }>, 'playbacks' | 'verdict' | 'file'>> {
   const { workload, signal, progress } = options;
   const scene = scheduledScene(workload, shrunk);
   options.found(scene, wordsOf(shrunk, workload, evidence));
-  const most = options.extent === 'brief' ? 0 : playbacks;
   for (let of = 1; of <= most; of++) {
     progress(text(`Playback ${of}.`, `第 ${of} 次重放。`), 1);
     const { verdict, file } = await options.play(scene, isBroken);

@@ -7,7 +7,7 @@ import { jsonDisplay, logDisplay, terminalDisplay } from '../../../src/cli/inspe
 import { Reporter } from '../../../src/cli/inspector/reporter.ts';
 import { takeLocale } from '../../../src/cli/locale.ts';
 import { splitAtSeparator } from '../../../src/cli/separator.ts';
-import { printable, withoutCredentials, wrap } from '../../../src/cli/terminal-text.ts';
+import { printable, wrap } from '../../../src/cli/terminal-text.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';
 import type { LockRecord } from '../../../src/protocol/inspector/records.ts';
 import { inspectionReport, type ReportInput, type ReportLine } from '../../../src/protocol/inspector/report.ts';
@@ -126,19 +126,8 @@ describe('Inspector output on the command line', () => {
     assert.ok(display.render(input, { type: 'change' }).startsWith(`\x1b[${wrapped.length}F`));
   });
 
-  it('hides a quoted URL whatever its password contains, but not a Windows path', () => {
-    fc.assert(
-      fc.property(fc.string({ unit: fc.constantFrom(...'a\\/@:\r') }), (password) => {
-        const url = `redis://:${password}@host`;
-        assert.equal(withoutCredentials(`${url} ${printable(url)}`, [url]), '<url> <url>');
-      }),
-      seeded,
-    );
-    assert.equal(withoutCredentials('C:\\a@b', ['C:\\a@b']), 'C:\\a@b');
-  });
-
   it('names an unknown option in both languages, without its value', () => {
-    assert.throws(() => parse(['--password=secret'], {}, []), {
+    assert.throws(() => parse('up', ['--password=secret']), {
       text: text("Unknown option '--password'.", "未知选项 '--password'。"),
     });
   });

@@ -124,6 +124,7 @@ describe('package.json', () => {
       'onDebugResolve',
       `workspaceContains:${folderName}/tsconfig.json`,
       `workspaceContains:${earlierName}/tsconfig.json`,
+      'workspaceContains:node_modules/.bin/dlab',
     ]);
   });
 

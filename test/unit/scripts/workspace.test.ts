@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,17 +18,17 @@ describe('the sample workspace', () => {
   it('is made in the home folder, with a page in both languages', () => {
     const folder = sampleWorkspace(home, cache, 'en');
     assert.equal(folder, join(home, 'distributed-lab'));
-    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.md', 'README.zh-cn.md', 'shop']);
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.md', 'README.zh-cn.md', 'node_modules', 'shop']);
   });
 
   it('opens with a page in Chinese where that is the language', () => {
     const folder = sampleWorkspace(home, cache, 'zh-cn');
-    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'shop']);
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'node_modules', 'shop']);
     const [first, other] = ['README.md', 'README.en.md'].map((name) => readFileSync(join(folder, name), 'utf8'));
     assert.match(first ?? '', /\(README\.en\.md\).*开始实验/s);
     assert.match(other ?? '', /\(README\.md\).*Start a Lab/s);
     assert.equal(sampleWorkspace(home, cache, 'en'), folder);
-    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'shop']);
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', 'node_modules', 'shop']);
   });
 
   it('is never changed: what the person wrote stays', () => {
@@ -53,12 +54,45 @@ describe('the sample workspace', () => {
     assert.deepEqual([readFileSync(program, 'utf8'), readFileSync(launch, 'utf8')], ['// mine', '{}']);
   });
 
+  it('resolves dlab locally for npx, also in a subfolder', function () {
+    this.timeout(120_000);
+    const folder = sampleWorkspace(home, cache, 'en');
+    const env = {
+      ...process.env,
+      npm_config_cache: join(home, 'npm'),
+      npm_config_offline: 'true',
+      npm_config_yes: 'false',
+    };
+    for (const cwd of [folder, join(folder, 'shop')]) {
+      assert.match(execSync('npx dlab --help', { cwd, env, encoding: 'utf8' }), /inspect <url>/);
+    }
+  });
+
+  it('updates its own launcher after the checkout moves, and keeps any other', () => {
+    const launcher = join(sampleWorkspace(home, cache, 'en'), 'node_modules', '.bin', 'dlab');
+    const current = readFileSync(launcher, 'utf8');
+    for (const [before, after] of [
+      [current.replace('file:///', 'file:///old/'), current],
+      ['# mine', '# mine'],
+    ] as const) {
+      writeFileSync(launcher, before);
+      sampleWorkspace(home, cache, 'en');
+      assert.equal(readFileSync(launcher, 'utf8'), after);
+    }
+  });
+
   it('leaves a folder of the same name that is another thing alone', () => {
     const other = join(home, 'distributed-lab');
     mkdirSync(other);
     writeFileSync(join(other, 'thesis.txt'), 'about locks');
     assert.equal(sampleWorkspace(home, cache, 'en'), join(cache, 'workspace'));
     assert.deepEqual(readdirSync(other), ['thesis.txt']);
-    assert.deepEqual(readdirSync(join(cache, 'workspace')).sort(), ['.vscode', 'README.md', 'README.zh-cn.md', 'shop']);
+    assert.deepEqual(readdirSync(join(cache, 'workspace')).sort(), [
+      '.vscode',
+      'README.md',
+      'README.zh-cn.md',
+      'node_modules',
+      'shop',
+    ]);
   });
 });

@@ -1,0 +1,174 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import manifest from '../../package.json' with { type: 'json' };
+import { junitCases } from '../support/junit.ts';
+import { itInProof } from '../support/proving.ts';
+import { fixtureFile, writeLab } from '../support/workspace-lab.ts';
+
+const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
+const reported = '--runtime processes --junit reports/junit.xml';
+const forgingLock = String.raw`export default () => ({
+  async acquire() { throw new Error('\x1b[31mRED\x07\r✓ holds\n✓ holds ]]> redis://:madeup123@db'); },
+  async release() { return true; },
+});`;
+
+const records = (output: string): Record<string, unknown>[] =>
+  output
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+
+describe('dlab in scripts and CI', function () {
+  this.timeout(400_000);
+  let folder: string;
+
+  /** Once the output matches `interruptAt`, signals the whole process group, as Ctrl+C does. */
+  async function dlab(
+    line: string,
+    { interruptAt, cwd = folder }: { interruptAt?: RegExp; cwd?: string } = {},
+  ): Promise<{ code: number | null; out: string; err: string }> {
+    const child = spawn(process.execPath, [entry, ...line.split(' ')], {
+      cwd,
+      env: { ...process.env, LC_ALL: 'C' },
+      detached: true,
+      timeout: 360_000,
+    });
+    const output = { out: '', err: '' };
+    let interrupted = false;
+    for (const name of ['out', 'err'] as const) {
+      child[`std${name}`].setEncoding('utf8').on('data', (chunk) => {
+        output[name] += chunk;
+        if (!interrupted && child.pid && interruptAt?.test(output[name]))
+          interrupted = process.kill(-child.pid, 'SIGINT');
+      });
+    }
+    const [code] = await once(child, 'close');
+    return { code, ...output };
+  }
+
+  async function statuses(): Promise<string[]> {
+    return junitCases(await readFile(join(folder, 'reports/junit.xml'), 'utf8')).map(({ status }) => status);
+  }
+
+  beforeEach(async () => {
+    folder = await realpath(await mkdtemp(join(tmpdir(), 'dlab-ci-')));
+    await writeFile(join(folder, 'forge.ts'), forgingLock);
+  });
+  afterEach(() => rm(folder, { recursive: true }));
+
+  it('prints its version, labs, diagnosis and help as JSON', async () => {
+    assert.deepEqual(await dlab('--version'), { code: 0, out: `${manifest.version}\n`, err: '' });
+    assert.partialDeepStrictEqual(records((await dlab('list --json')).out)[0], {
+      lab: 'redis-lock',
+      services: ['redis'],
+    });
+    assert.partialDeepStrictEqual(records((await dlab('doctor --json --runtime processes')).out), [
+      { id: 'redis', status: 'ok' },
+    ]);
+    assert.partialDeepStrictEqual(JSON.parse((await dlab('run --help --json')).out), {
+      commands: [{ command: 'run' }],
+    });
+  });
+
+  it('reports a usage error in two lines, or as JSON on stderr', async () => {
+    assert.deepEqual(await dlab('rnu'), { code: 2, out: '', err: "Unknown command 'rnu'.\nDid you mean 'run'?\n" });
+    assert.doesNotMatch((await dlab('x\n✓\x1b[2K')).err, /^✓|(?!\n)\p{Cc}/mu);
+    const { code, out, err } = await dlab(`run redis-luck --json ${reported}`);
+    assert.deepEqual([code, out, await statuses()], [2, '', ['error']]);
+    assert.partialDeepStrictEqual(JSON.parse(err), { type: 'error', code: 'unknown-lab', exitCode: 2 });
+  });
+
+  it('hides the password of a URL that an error quotes, whatever characters it has', async () => {
+    const { code, err } = await dlab('redis://:qq\\zz/qq@zz:qq\rzz@host');
+    assert.equal(code, 2);
+    assert.doesNotMatch(err, /qq|zz/);
+  });
+
+  it('refuses a report path that is unusable or holds another file', async () => {
+    for (const path of ['forge.ts', 'forge.ts/report.xml', '.']) {
+      assert.partialDeepStrictEqual(await dlab(`run redis-lock ${reported} --junit ${path}`), { code: 2, out: '' });
+    }
+    assert.equal(await readFile(join(folder, 'forge.ts'), 'utf8'), forgingLock);
+  });
+
+  it('runs the exercise as --client mine from a subfolder, and checks its history', async () => {
+    assert.match((await dlab(`run redis-lock --client mine ${reported}`)).err, /dlab exercise redis-lock/);
+    const { file } = JSON.parse((await dlab('exercise redis-lock --json')).out);
+    const ran = await dlab('run redis-lock --client mine --scene wrong-release --runtime processes --json', {
+      cwd: join(folder, 'reports'),
+    });
+    assert.deepEqual([ran.code, ran.err], [1, '']);
+    const { line, history, verdict } = JSON.parse(ran.out);
+    assert.equal(line.file, file);
+    await writeFile(join(folder, 'run.jsonl'), await readFile(history));
+    const checked = await dlab('check run.jsonl --json --junit reports/junit.xml');
+    assert.partialDeepStrictEqual(JSON.parse(checked.out), { verdict, expected: false, truncated: false });
+    assert.deepEqual([checked.code, await statuses()], [1, ['failure']]);
+  });
+
+  it('does not let an error message forge a verdict or reveal a password', async () => {
+    const ran = await dlab(`run redis-lock --client forge.ts --scene one-at-a-time --html run.html ${reported}`);
+    for (const { out, err } of [ran, await dlab('check run.html')]) {
+      assert.match(out, /RED/);
+      assert.doesNotMatch(out + err, /^\s*✓|(?!\n)\p{Cc}|madeup123/mu);
+    }
+    assert.deepEqual(await statuses(), ['error']);
+  });
+
+  it('marks an unfinished search as skipped, and fails it with --require-complete', async () => {
+    const search = `redis-lock --client reference --seconds 1 --seed 7 --json ${reported}`;
+    const lenient = await dlab(`break ${search} --progress`);
+    assert.deepEqual([lenient.code, await statuses()], [0, ['skipped']]);
+    assert.partialDeepStrictEqual(records(lenient.err), [{ type: 'progress' }]);
+    const strict = await dlab(`run ${search} --scene one-at-a-time --places --require-complete`);
+    assert.deepEqual([strict.code, await statuses()], [1, ['passed', 'failure']]);
+    for (const { out } of [lenient, strict])
+      assert.partialDeepStrictEqual(records(out).at(-1), { found: false, complete: false, seed: 7 });
+  });
+
+  itInProof('passes a finished search with --require-complete', async () => {
+    const { code, out } = await dlab(
+      `run redis-lock --client reference --scene one-at-a-time --places --require-complete ${reported}`,
+    );
+    assert.deepEqual([code, await statuses()], [0, ['passed', 'passed']], out);
+  });
+
+  it('passes the seed to the searches of verify, and fails unfinished ones on request', async () => {
+    await writeLab(folder, 'my-lock', await fixtureFile());
+    const { code, out } = await dlab(`verify my-lock --seconds 1 --seed 7 --require-complete --json ${reported}`);
+    const claims = records(out);
+    assert.partialDeepStrictEqual(claims, [{ claim: 'places', proven: true, complete: false, seed: 7 }]);
+    assert.deepEqual(
+      [code, await statuses()],
+      [1, claims.map(({ claim }) => (claim === 'places' ? 'failure' : 'passed'))],
+    );
+  });
+
+  it('prints the seed and the results so far after Ctrl+C', async () => {
+    const { code, out } = await dlab(`break redis-lock --client reference --seed 7 --seconds 300 ${reported}`, {
+      interruptAt: /^[1-9]\d* schedules? tried/m,
+    });
+    assert.match(out, /^\? .*\n.*interrupted.*\n(.*\n)* {4}--seed 7\n$/);
+    assert.deepEqual([code, await statuses()], [130, ['skipped', 'error']]);
+  });
+
+  itInProof('keeps a failure that was found before Ctrl+C', async () => {
+    const { code, out } = await dlab(
+      `break redis-lock --client naive --seed 1 --seconds 300 --json --progress ${reported}`,
+      { interruptAt: /"(?:[2-9]\d schedules tried|It broke)/ },
+    );
+    const { found, interrupted, history } = JSON.parse(out);
+    assert.deepEqual([code, found, interrupted, await statuses()], [130, true, true, ['failure', 'error']]);
+    assert.match(await readFile(history, 'utf8'), /"outcome":"violated"/);
+  });
+
+  it('reports only the finished scenes after Ctrl+C', async () => {
+    const { code, out, err } = await dlab(`run redis-lock --quiet ${reported}`, { interruptAt: /^✓/ });
+    assert.deepEqual([code, err], [130, 'Interrupted.\n']);
+    assert.match((await statuses()).join(), /^(passed,)+error$/, out);
+  });
+});

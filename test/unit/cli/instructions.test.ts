@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { commandNames } from '../../../src/cli/commands.ts';
+
+const root = join(import.meta.dirname, '../../..');
+const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+const download = /\b(?:p?npx|bunx|(?:p?npm|yarn|bun)\s+(?:exec|x|dlx|i|install|add))\s+(?:-\S+\s+)*dlab\b/;
+
+describe('instructions for dlab', function () {
+  this.timeout(60_000);
+
+  it('never make a package manager download the unrelated package of that name', () => {
+    for (const bad of ['npx dlab list', 'npx -y\ndlab', 'npm exec -- dlab', 'npm i -g dlab'])
+      assert.match(bad, download);
+    const patterns = ['*.{md,json}', '{bin,docs,l10n,media,sample,scripts,src,webview,.github,.vscode}/**'];
+    const files = globSync(patterns, { cwd: root }).filter(
+      (file) => !/\.(br|png|gif)$/.test(file) && statSync(join(root, file)).isFile(),
+    );
+    assert.ok(files.includes('README.md') && files.includes(join('src', 'cli', 'commands.ts')));
+    assert.deepEqual(
+      files.filter((file) => download.test(read(file))),
+      [],
+    );
+  });
+
+  it('cover every command in both languages', () => {
+    for (const page of ['docs/cli.md', 'docs/cli.zh-cn.md']) {
+      assert.deepEqual(
+        Array.from(read(page).matchAll(/^\| `dlab (\w+)/gm), ([, name]) => name),
+        commandNames,
+      );
+    }
+  });
+});

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { junitXml } from '../../../src/cli/junit-xml.ts';
+import { formatLines } from '../../../src/cli/output.ts';
+import { formatSearch } from '../../../src/cli/search-result.ts';
+import type { TriedPlace } from '../../../src/protocol/places.ts';
+import { text } from '../../../src/protocol/text.ts';
+import { junitCases } from '../../support/junit.ts';
+
+const awkward = fc.constantFrom('\0', '\x1b', '\n', '\r', '\ud800', '\udc00', '\uffff', '\ufffe', ']]>', '<', '&', '"');
+const anyText = fc.string({ unit: fc.oneof(awkward, fc.string({ unit: 'binary', maxLength: 2 })) });
+
+describe('CLI reports', () => {
+  it('are well-formed XML for any text', () => {
+    const status = fc.constantFrom('passed', 'failure', 'error', 'skipped');
+    fc.assert(
+      fc.property(fc.record({ suite: anyText, name: anyText, message: anyText, status }), (testCase) => {
+        assert.deepEqual(
+          junitCases(junitXml(testCase.name, [testCase])).map((each) => each.status),
+          [testCase.status],
+        );
+      }),
+      { seed: 1 },
+    );
+  });
+
+  it('keep ordinary text in XML, without passwords or the home folder', () => {
+    const name = '<锁> & "🔒"';
+    const lines = [{ verbatim: join(homedir(), 'a.ts') }];
+    const xml = junitXml('', [{ suite: '', name, status: 'failure', message: 'redis://:madeup123@db', lines }]);
+    assert.equal(junitCases(xml)[0]?.name, name);
+    assert.ok(!xml.includes('madeup123') && !xml.includes(homedir()), xml);
+  });
+
+  it('print exactly one line for each line given', () => {
+    fc.assert(
+      fc.property(anyText, (line) => /^(\P{Cc}*\n){2}$/u.test(formatLines([line, { verbatim: line }]))),
+      { seed: 1 },
+    );
+  });
+
+  it('are written only by the output module', () => {
+    const cwd = join(import.meta.dirname, '../../../src/cli');
+    const writers = globSync('**/*.ts', { cwd }).filter((file) =>
+      /process\.std(out|err)\.write|console\.\w+\(/.test(readFileSync(join(cwd, file), 'utf8')),
+    );
+    assert.deepEqual(writers, ['output.ts']);
+  });
+
+  it('pass a search only if nothing is left to test', () => {
+    const subject = { lab: 'lab', client: 'mine', runtime: 'processes' };
+    const places = (outcome: TriedPlace['trials'][number]['outcome']): TriedPlace[] => [
+      { process: 'A', during: 'acquire', side: 'before', command: 'SET', trials: [{ name: 'dies', outcome }] },
+    ];
+    const finished = { found: false, seed: 1, tries: 2, ms: 1, places: places('holds') } as const;
+    assert.equal(formatSearch(subject, finished, true).status, 'passed');
+    assert.equal(formatSearch({ ...subject, interrupted: true }, finished).status, 'skipped');
+    for (const gap of [
+      { places: undefined },
+      { places: places('untried') },
+      { places: places('unknown') },
+      { places: places('unreached') },
+      { untriedSituations: [text('a', 'a')] },
+      { orders: { commands: 2, all: 6, played: 5, untried: 1 } },
+    ]) {
+      const statuses = [false, true].map((required) => formatSearch(subject, { ...finished, ...gap }, required).status);
+      assert.deepEqual(statuses, ['skipped', 'failure'], JSON.stringify(gap));
+    }
+  });
+});

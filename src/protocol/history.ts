@@ -225,8 +225,8 @@ export const verdict = v.object({
   /** holds: every check passed. violated: one is proven broken. unknown: nothing proven. aborted: the run could not be judged (see `reason`). */
   outcome: v.picklist(['holds', 'violated', 'unknown', 'aborted']),
   /**
-   * Of an aborted run: `"service-down"`, `"cancelled"`, `"timeout"`, or what is wrong with the code: `"does-not-compile"`,
-   * `"does-not-fit"`, `"threw"`, `"hung"`, `"ended-early"`, `"flooded"`, `"out-of-memory"`.
+   * Of an aborted run: `"service-down"`, `"cancelled"`, `"timeout"`, `"observer-disconnected"`, or what is wrong with the
+   * code: `"does-not-compile"`, `"does-not-fit"`, `"threw"`, `"hung"`, `"ended-early"`, `"flooded"`, `"out-of-memory"`.
    */
   reason: v.optional(v.string()),
   /**
@@ -258,6 +258,8 @@ export const verdict = v.object({
    * operations of which a statement broke by a change, in one schema, after the first and after the second split.
    */
   figures: v.optional(v.record(v.string(), v.number())),
+  /** The number of events that were checked but not stored, because the history reached a limit. */
+  omittedEvents: v.optional(index),
 });
 
 export const historyEvent = v.variant('type', [invoke, completion, watch, fault, serverState, life, logLine, verdict]);

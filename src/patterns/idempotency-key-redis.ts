@@ -7,13 +7,14 @@
  *
  * What it promises: one effect a key, at whichever instances the request comes, and the first answer to all who ask again.
  *
- * Under which conditions: Redis keeps the key, and no instance dies or is slower than its lease.
+ * Under which conditions: Redis keeps the key, no instance dies, and none is frozen or disconnected from Redis until its lease
+ * expires. A slow effect is safe: its claim is renewed while it runs.
  *
- * Where it is not enough, because key and effect are in two systems: an instance that dies after the effect and before the
- * answer leaves a claim that cannot be told from one without an effect, and the request that comes when its lease is over has
- * the effect again; so does one that comes while a slow instance is still at work after its lease, and every one that comes
- * when Redis has lost the key: by a restart without its data, by eviction, by a failover to a replica that had not heard of
- * it. Where that matters, the database needs a unique key all the same: `idempotency-key.ts`.
+ * Where it is not enough: the key and the effect are in two systems. If an instance dies after the effect, or the effect throws
+ * with an unknown outcome (a lost COMMIT), a retry after the lease runs the effect again. So does a retry after Redis has lost the
+ * key in a restart, an eviction or a failover. Where that matters, use a unique key in the database: `idempotency-key.ts`.
+ *
+ * Upgrades: an early version (70e1d91) stored entries under the request's raw key. See the option `legacyKeys`.
  */
 import { createHash, randomUUID } from 'node:crypto';
 
@@ -31,12 +32,21 @@ export interface Answer {
 }
 
 export interface RedisIdempotencyKeyOptions {
-  /** So long others keep away from a claimed key, ms: longer than the effect ever takes (default: 30 000). */
+  /** How long a claim lasts, in ms (default: 30 000). It is renewed while the effect runs, for at most `keep` ms. */
   readonly lease?: number;
   /** So long an answer is kept, ms: longer than anybody asks again (default: a day). */
   readonly keep?: number;
   /** What the names of all its keys in Redis begin with, so that no request can name another's (default: 'idempotency:'). */
   readonly prefix?: string;
+  /**
+   * How to treat entries under the request's raw key. They have no scope, so calls with an `account` or a custom `prefix` never
+   * use them.
+   * - 'read' (default) honors them and never changes them.
+   * - 'write' also stores new entries there if the name is free. Use it only while instances of the early version still serve
+   *   requests, because it lets clients choose key names in Redis.
+   * - 'ignore' saves one command. Use it in a new service, or `keep` ms after the last early instance has stopped.
+   */
+  readonly legacyKeys?: 'read' | 'write' | 'ignore';
 }
 
 export interface AnswerOptions {
@@ -56,10 +66,22 @@ interface Entry {
 /** No key is longer. */
 const longest = 255;
 
-/** Puts the answer in the place of our own claim, and of nobody else's. */
-const keepAnswer = `
-if redis.call('get', KEYS[1]) == ARGV[1] then
+const defaultPrefix = 'idempotency:';
+
+/** Renews our claim or replaces it with the answer, unless another request has the key. Safe to send twice. */
+const replaceClaim = `
+local value = redis.call('get', KEYS[1])
+if not value or value == ARGV[1] or value == ARGV[2] then
   return redis.call('set', KEYS[1], ARGV[2], 'PX', ARGV[3])
+end
+return false`;
+
+/** Reads a raw key if it expires and starts like an entry. With arguments, first claims the key if it is free. */
+const legacyLookup = `
+if ARGV[1] then redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) end
+if redis.call('type', KEYS[1]).ok == 'string' and redis.call('pttl', KEYS[1]) >= 0
+  and redis.call('getrange', KEYS[1], 0, 15) == '{"fingerprint":"' then
+  return redis.call('get', KEYS[1])
 end
 return false`;
 
@@ -73,23 +95,38 @@ return 0`;
 /** Does what a request asks for, and answers it. A claim whose effect has thrown stays until its lease is over. */
 export type Effect<Request> = (request: Request) => Promise<Answer>;
 
+/** The effect finished after another request had taken over its expired claim. */
+export class ClaimLost extends Error {
+  override readonly name = 'ClaimLost';
+  /** The result of this run of the effect. Retries get the other request's result. */
+  readonly answer: Answer;
+
+  constructor(answer: Answer) {
+    super('Another request took over the idempotency key, so the effect may have run twice. Check for a duplicate.');
+    this.answer = answer;
+  }
+}
+
 export class RedisIdempotencyKeys<Request> {
   readonly #redis: RedisCommands;
   readonly #effect: Effect<Request>;
   readonly #lease: number;
   readonly #keep: number;
   readonly #prefix: string;
+  readonly #legacyKeys: RedisIdempotencyKeyOptions['legacyKeys'];
 
   constructor(
     redis: RedisCommands,
     effect: Effect<Request>,
-    { lease = 30_000, keep = 86_400_000, prefix = 'idempotency:' }: RedisIdempotencyKeyOptions = {},
+    { lease = 30_000, keep = 86_400_000, prefix = defaultPrefix, legacyKeys = 'read' }: RedisIdempotencyKeyOptions = {},
   ) {
+    refuseNodeRedis(redis);
     this.#redis = redis;
     this.#effect = effect;
     this.#lease = lease;
     this.#keep = keep;
     this.#prefix = prefix;
+    this.#legacyKeys = prefix === defaultPrefix ? legacyKeys : 'ignore';
   }
 
   /**
@@ -97,6 +134,7 @@ export class RedisIdempotencyKeys<Request> {
    * key; ask again later. 422: the key was another request's.
    * @throws what the effect throws, the error of Redis, the signal's reason: whether the request had its effect is then
    *   unknown, and it may come again
+   * @throws ClaimLost
    */
   async answer(
     key: string | undefined,
@@ -109,25 +147,79 @@ export class RedisIdempotencyKeys<Request> {
     signal?.throwIfAborted();
     // The two are told apart whatever stands in them.
     const name = `${this.#prefix}${JSON.stringify([account, key])}`;
-    return unlessAborted(signal, this.#answer(name, request, signal));
+    const hasLegacy = this.#legacyKeys !== 'ignore' && account === '' && !key.includes(`${defaultPrefix}["`);
+    return unlessAborted(signal, this.#answer(name, hasLegacy ? key : undefined, request, signal));
   }
 
-  async #answer(name: string, request: Request, signal: AbortSignal | undefined): Promise<Answer> {
+  async #answer(name: string, raw: string | undefined, request: Request, signal?: AbortSignal): Promise<Answer> {
     const fingerprint = fingerprintOf(request);
-    const claim = JSON.stringify({ fingerprint, claim: randomUUID() } satisfies Entry);
+    const id = randomUUID();
+    const claim = JSON.stringify({ fingerprint, claim: id } satisfies Entry);
+    const writesRaw = raw !== undefined && this.#legacyKeys === 'write' && !looksScoped(raw);
+    let names = writesRaw ? [name, raw] : [name];
+    const release = (): Promise<unknown> =>
+      Promise.allSettled(names.map((one) => this.#redis.eval(takeBack, 1, one, claim)));
     try {
-      const there = await this.#claim(name, claim);
-      if (there !== claim) return replay(there, fingerprint);
+      const sent = performance.now();
+      const claiming = this.#claim(name, claim);
+      // Two commands, because the names are in different cluster slots. Only the winner of the first may claim the raw key.
+      const rawClaim = writesRaw && (await claiming) === claim ? claim : undefined;
+      const [there, legacy] = await Promise.all([claiming, this.#legacyEntry(raw, fingerprint, rawClaim)]);
+      if (legacy?.claim !== id) names = [name];
+      const others = legacy && legacy.claim !== id ? [legacy] : [];
+      if (there !== claim) return replay(there === null ? others : [JSON.parse(there), ...others], fingerprint);
+      // After a late reply, the claim may have expired already.
+      const late = performance.now() - sent > this.#lease / 3;
+      if (others.length > 0 || (late && !(await this.#replace(names, claim, claim, this.#lease)))) {
+        await release();
+        return replay(others, fingerprint);
+      }
       signal?.throwIfAborted();
     } catch (error) {
-      // Nothing was done for the claim, which may be there or come yet: this is behind it.
-      this.#redis.eval(takeBack, 1, name, claim).catch(() => {});
+      // The effect has not started. This command follows a claim that may still be in flight.
+      void release();
       throw error;
     }
-    const answer = await this.#effect(request);
+    const answer = await this.#runEffect(request, names, claim);
     const entry = JSON.stringify({ fingerprint, answer } satisfies Entry);
-    await this.#redis.eval(keepAnswer, 1, name, claim, entry, String(this.#keep));
+    if (!(await this.#replace(names, claim, entry, this.#keep))) throw new ClaimLost(answer);
     return answer;
+  }
+
+  /** Runs the effect, and renews the claim after each third of the lease. */
+  async #runEffect(request: Request, names: readonly string[], claim: string): Promise<Answer> {
+    const deadline = performance.now() + this.#keep;
+    const renew = (): void => {
+      if (performance.now() >= deadline) clearInterval(timer);
+      // The next renewal retries a failed one.
+      else this.#replace(names, claim, claim, this.#lease).catch(() => {});
+    };
+    const timer = setInterval(renew, Math.min(this.#lease / 3, 2 ** 31 - 1)).unref();
+    try {
+      return await this.#effect(request);
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  /** @returns false if another request has one of the names */
+  async #replace(names: readonly string[], claim: string, value: string, ttl: number): Promise<boolean> {
+    const replies = names.map((name) => this.#redis.eval(replaceClaim, 1, name, claim, value, String(ttl)));
+    return (await Promise.all(replies)).every(Boolean);
+  }
+
+  /** The entry under a raw key. The client chooses that name, so the value may be anyone's. */
+  async #legacyEntry(raw: string | undefined, fingerprint: string, claim?: string): Promise<Entry | undefined> {
+    if (raw === undefined) return undefined;
+    const args = claim ? [claim, String(this.#lease)] : [];
+    const value = await this.#redis.eval(legacyLookup, 1, raw, ...args).catch((error) => {
+      // The early version could not write a key that this user may not access.
+      if (!(error instanceof Error && /^NOPERM.*key/.test(error.message))) throw error;
+    });
+    const entry = parseLegacy(value);
+    if (!entry || !looksScoped(raw)) return entry;
+    // The entry may belong to an account under another prefix. Neither reveal its answer nor repeat its effect.
+    return entry.fingerprint === fingerprint ? { fingerprint } : undefined;
   }
 
   /**
@@ -140,14 +232,32 @@ export class RedisIdempotencyKeys<Request> {
   }
 }
 
-/** What is answered where another request has the key, or the same one that came before. */
-function replay(value: string | null, fingerprint: string): Answer {
+/** The response when other requests have the key. Without entries, a claim has just expired and a retry may take it. */
+function replay(entries: readonly Entry[], fingerprint: string): Answer {
+  const same = entries.filter((entry) => entry.fingerprint === fingerprint);
+  if (entries.length > 0 && same.length === 0)
+    return refusal(422, 'This idempotency key was used for another request.');
   const inProgress = refusal(409, 'A request with this idempotency key is in progress.');
-  // The lease was over just now: who asks again may claim it.
-  if (value === null) return inProgress;
-  const entry = JSON.parse(value) as Entry;
-  if (entry.fingerprint !== fingerprint) return refusal(422, 'This idempotency key was used for another request.');
-  return entry.answer ?? inProgress;
+  return same.find((entry) => entry.answer)?.answer ?? inProgress;
+}
+
+/** Whether a raw key ends in `["account","key"]`, as the current names do. */
+function looksScoped(raw: string): boolean {
+  return /\[".*",".*"\]$/s.test(raw);
+}
+
+/** Accepts only the exact format that the early version wrote. */
+function parseLegacy(value: unknown): Entry | undefined {
+  const format = /^\{"fingerprint":"[0-9a-f]{64}",("claim":"[0-9a-f-]{36}"|"answer":\{.*\})\}$/s;
+  if (typeof value !== 'string' || !format.test(value)) return undefined;
+  try {
+    const entry = JSON.parse(value) as Entry;
+    return Object.keys(entry).length === 2 && (entry.claim || typeof entry.answer?.status === 'number')
+      ? entry
+      : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function refusal(status: number, error: string): Answer {
@@ -175,4 +285,9 @@ function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Pr
     else signal.addEventListener('abort', giveUp);
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', giveUp));
   });
+}
+
+/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -14,6 +14,9 @@
  *
  * Where it is not enough: a frozen holder's watchdog is frozen as well, and a holder may be told late that it has lost; only
  * the store can keep its writes out.
+ *
+ * Upgrades: an early version (70e1d91) counted in `{key}:fence` even when the key had a hash tag. For such keys, each grant
+ * continues from the higher of the two counters and updates both, so old and new processes can run together.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -36,9 +39,18 @@ export interface FencedLockOptions {
 
 // Takes the lock and counts, in one step: the token. A client that finds its own value was granted the lock before and did not
 // hear of it; nobody can have been granted it after that: the token, and for how long it is still ours, ms. 0: it is another's.
+// KEYS[3], if given, is the legacy counter. A value there that is not an integer is left unchanged.
 const acquireScript = `
 if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
-  return redis.call('incr', KEYS[2])
+  local fence = redis.call('incr', KEYS[2])
+  local legacy = KEYS[3] and redis.pcall('incr', KEYS[3])
+  if type(legacy) == 'number' and legacy ~= fence then
+    fence = math.max(fence, legacy)
+    local digits = string.format('%.0f', fence)
+    redis.call('set', KEYS[2], digits)
+    redis.call('set', KEYS[3], digits)
+  end
+  return fence
 end
 if redis.call('get', KEYS[1]) == ARGV[1] then
   return {tonumber(redis.call('get', KEYS[2])), redis.call('pttl', KEYS[1])}
@@ -59,6 +71,12 @@ return 0`;
 
 /** What Redis answers while it starts, fails over or is too busy; its other errors do not pass. */
 const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
+
+/** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
+const maxDelay = 2 ** 31 - 1;
+
+/** Matches a name with a hash tag: the text in its first braces, from which Redis Cluster computes the slot. */
+const hashTag = /^[^{]*\{[^}]+\}/;
 
 /** A lock that was won. */
 export class FencedLock {
@@ -113,13 +131,13 @@ export class FencedLock {
    */
   async release(signal?: AbortSignal): Promise<boolean> {
     this.#end();
-    return (await within(undefined, this.#redis.eval(releaseScript, 1, this.key, this.token), signal)) === 1;
+    return Number(await within(undefined, this.#redis.eval(releaseScript, 1, this.key, this.token), signal)) === 1;
   }
 
   /** Looks again at a third of the lease, or at its end if that is sooner. */
   #watch(): void {
     const left = this.#validUntil - performance.now();
-    this.#watchdog = setTimeout(() => void this.#look(), Math.max(0, Math.min(this.#ttl / 3, left)));
+    this.#watchdog = setTimeout(() => void this.#look(), Math.max(0, Math.min(this.#ttl / 3, left, maxDelay)));
     this.#watchdog.unref();
   }
 
@@ -136,7 +154,7 @@ export class FencedLock {
     // A reply that does not come must not keep the watchdog from the end of the lease.
     const asked = this.#redis.eval(renewScript, 1, this.key, this.token, String(this.#ttl)).catch(() => undefined);
     const patience = Math.max(0, Math.min(this.#ttl / 3, this.#validUntil - sent));
-    const answer = await Promise.race([asked, pause(patience, undefined, { ref: false })]);
+    const answer = Number(await Promise.race([asked, pause(Math.min(patience, maxDelay), undefined, { ref: false })]));
     if (answer === 1) this.#validUntil = Math.max(this.#validUntil, sent + this.#ttl);
     return answer !== 0;
   }
@@ -164,16 +182,24 @@ export async function acquireFencedLock(
   key: string,
   options: FencedLockOptions,
 ): Promise<FencedLock> {
+  refuseNodeRedis(redis);
   const { ttl, retry = 50, signal } = options;
   signal?.throwIfAborted();
   const token = newToken();
+  const keys = [key, fenceKey(key), ...(hasLegacyNames(redis, key) ? [`{${key}}:fence`] : [])];
   try {
     for (;;) {
       const sent = performance.now();
-      const asked = redis.eval(acquireScript, 2, key, fenceKey(key), token, String(ttl));
+      let rejected: string | undefined;
+      const asked = redis.eval(acquireScript, keys.length, ...keys, token, String(ttl));
       // An answer that takes as long as the lease is worth nothing.
-      const answer = await within(ttl, asked, signal).catch(unlessPassing);
-      const [fence, left = fence && ttl] = (Array.isArray(answer) ? answer : [answer ?? 0]) as [number, number?];
+      const answer = await within(ttl, asked, signal).catch((error) => {
+        // If the server rejects the legacy name, the early version could not use it either.
+        if (keys.length > 2 && error instanceof Error && /CROSSSLOT|NOPERM/.test(error.message)) rejected = keys.pop();
+        else unlessPassing(error);
+      });
+      if (rejected && !signal?.aborted) continue;
+      const [fence, left = fence && ttl] = [answer ?? 0].flat().map(Number) as [number, number?];
       const validUntil = sent + left;
       if (performance.now() < validUntil) return new FencedLock(redis, key, token, fence, validUntil - ttl, options);
       await pause(retry * (0.5 + Math.random() / 2), undefined, signal ? { signal } : {});
@@ -181,7 +207,7 @@ export async function acquireFencedLock(
   } catch (error) {
     // A request that is still under way may be granted: this one comes after it.
     redis.eval(releaseScript, 1, key, token).catch(() => {});
-    throw signal?.aborted ? signal.reason : error;
+    throw signal?.aborted ? signal.reason : explainCrossSlot(error, key);
   }
 }
 
@@ -190,7 +216,19 @@ export async function acquireFencedLock(
  * by the whole name where there are none. A name with a closing brace and no such pair has no neighbour there, and Redis says so.
  */
 export function fenceKey(key: string): string {
-  return /^[^{]*\{[^}]+\}/.test(key) ? `${key}:fence` : `{${key}}:fence`;
+  return hashTag.test(key) ? `${key}:fence` : `{${key}}:fence`;
+}
+
+/** Whether the legacy names of `key` differ from the current ones and can be in the same cluster slot. */
+function hasLegacyNames(redis: object, key: string): boolean {
+  const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
+  return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));
+}
+
+function explainCrossSlot(cause: unknown, key: string): unknown {
+  if (!(cause instanceof Error && cause.message.includes('CROSSSLOT'))) return cause;
+  const advice = `Add a hash tag such as {orders} to the lock name ${key} or to the client's keyPrefix.`;
+  return new Error(`${cause.message}. ${advice}`, { cause });
 }
 
 let unused = '';
@@ -212,8 +250,9 @@ function unlessPassing(error: unknown): void {
 function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (limit === undefined && !signal) return answer;
   return new Promise((resolve, reject) => {
-    const giveUp = (): void => end(() => reject(signal?.reason ?? new Error(`No answer within ${limit} ms.`)));
-    const timer = limit === undefined ? undefined : setTimeout(giveUp, limit);
+    const giveUp = (): void =>
+      end(() => reject(signal?.aborted ? signal.reason : new Error(`No answer within ${limit} ms.`)));
+    const timer = limit === undefined ? undefined : setTimeout(giveUp, Math.min(limit, maxDelay));
     const end = (settle: () => void): void => {
       clearTimeout(timer);
       signal?.removeEventListener('abort', giveUp);
@@ -226,4 +265,9 @@ function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortS
       (error) => end(() => reject(error)),
     );
   });
+}
+
+/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

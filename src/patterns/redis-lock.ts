@@ -20,6 +20,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 export interface RedisCommands {
   set(key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX'): Promise<'OK' | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
+  /** Not used. Declared so that adapters written for earlier versions still compile. */
+  get?(key: string): Promise<string | null>;
 }
 
 export interface RedisLockOptions {
@@ -59,6 +61,9 @@ return 0`;
 /** What Redis answers while it starts, fails over or is too busy; its other errors do not pass. */
 const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
+/** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
+const maxDelay = 2 ** 31 - 1;
+
 /**
  * Waits for the lock `key`, its whole name in Redis. Connections that fail are outlived.
  *
@@ -69,6 +74,7 @@ const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|N
  *   Redis answers and will answer again, as for a key of another type
  */
 export async function acquireRedisLock(redis: RedisCommands, key: string, options: RedisLockOptions): Promise<Lease> {
+  refuseNodeRedis(redis);
   const { ttl, retry = 50, signal } = options;
   signal?.throwIfAborted();
   const token = randomBytes(20).toString('hex');
@@ -98,8 +104,9 @@ export async function acquireRedisLock(redis: RedisCommands, key: string, option
  * @throws the error of the connection, or the signal's reason; the lock is then free at `validUntil` at the latest
  */
 export async function releaseRedisLock(redis: RedisCommands, lease: Lease, signal?: AbortSignal): Promise<boolean> {
+  refuseNodeRedis(redis);
   const asked = redis.eval(releaseScript, 1, lease.key, lease.token);
-  return (await within(undefined, asked, signal)) === 1;
+  return Number(await within(undefined, asked, signal)) === 1;
 }
 
 /** What may be otherwise at the next try is let pass: no answer, or one of a Redis that will be well. @throws every other error */
@@ -111,8 +118,9 @@ function unlessPassing(error: unknown): void {
 function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (limit === undefined && !signal) return answer;
   return new Promise((resolve, reject) => {
-    const giveUp = (): void => end(() => reject(signal?.reason ?? new Error(`No answer within ${limit} ms.`)));
-    const timer = limit === undefined ? undefined : setTimeout(giveUp, limit);
+    const giveUp = (): void =>
+      end(() => reject(signal?.aborted ? signal.reason : new Error(`No answer within ${limit} ms.`)));
+    const timer = limit === undefined ? undefined : setTimeout(giveUp, Math.min(limit, maxDelay));
     const end = (settle: () => void): void => {
       clearTimeout(timer);
       signal?.removeEventListener('abort', giveUp);
@@ -125,4 +133,9 @@ function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortS
       (error) => end(() => reject(error)),
     );
   });
+}
+
+/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -18,6 +18,10 @@
  *
  * Where it is not enough: a holder that is frozen past its lease writes beside the next one, which only the store can prevent,
  * by the fence (`fenced-write.ts`); and a waiter whose connection broke may lose its place.
+ *
+ * Upgrades: an early version (70e1d91) used `{key}:fence` and `{key}:queue` even when the key had a hash tag. For such keys, each
+ * grant continues from the higher of the two counters and updates both, and waiters in the legacy queue are served first. A holder
+ * that runs the early version does not wake the current queue, so those waiters may wait until its lease would have expired.
  */
 import { createHash, randomBytes } from 'node:crypto';
 
@@ -65,6 +69,21 @@ function script(alone: string, body: string): Script {
   const code = `
 local lock, fence, queue = KEYS[1], KEYS[2], KEYS[3]
 local token, ttl = ARGV[1], ARGV[2]
+local legacyFence = KEYS[4]
+local legacyQueue = KEYS[5] and redis.call('type', KEYS[5]).ok == 'list' and KEYS[5]
+
+-- A legacy value that is not an integer is left unchanged.
+local function nextFence()
+  local number = redis.call('incr', fence)
+  local legacy = legacyFence and redis.pcall('incr', legacyFence)
+  if type(legacy) == 'number' and legacy ~= number then
+    number = math.max(number, legacy)
+    local digits = string.format('%.0f', number)
+    redis.call('set', fence, digits)
+    redis.call('set', legacyFence, digits)
+  end
+  return number
+end
 ${alone}
 
 -- The channel of a waiter's client is named by the token up to the dot.
@@ -96,14 +115,18 @@ local function tellFirst(left)
   end
 end
 
+local function nextWaiter()
+  return legacyQueue and redis.call('lpop', legacyQueue) or redis.call('lpop', queue)
+end
+
 -- The lock goes from its holder, or from nobody, to the first waiter that may be there, and is not taken back.
 local function handOver()
-  local next = redis.call('lpop', queue)
+  local next = nextWaiter()
   while next do
     local waiter, lease = string.match(next, '(%S+) (%d+)')
     local known = listens(waiter)
     if known or not alone() then
-      local number = redis.call('incr', fence)
+      local number = nextFence()
       if not known then lease = math.min(lease, math.max(100, math.floor(lease / 10))) end
       redis.call('set', lock, waiter, 'PX', lease)
       local time = redis.call('time')
@@ -112,7 +135,7 @@ local function handOver()
       tellFirst(lease)
       return tell(waiter, known and 'granted ' .. number .. ' ' .. till or 'first 0')
     end
-    next = redis.call('lpop', queue)
+    next = nextWaiter()
   end
   redis.call('del', lock)
 end
@@ -124,8 +147,8 @@ ${body}`;
 // many stand before it, lease left of the holder, Redis's clock]. A caller that finds its own token was granted the lock and
 // did not hear of it, or had to come for it, and has its whole lease from now on: [1, fence].
 const acquireScript = script(
-  `if redis.call('exists', queue) == 0 and redis.call('set', lock, token, 'NX', 'PX', ttl) then
-  return redis.call('incr', fence)
+  `if not legacyQueue and redis.call('exists', queue) == 0 and redis.call('set', lock, token, 'NX', 'PX', ttl) then
+  return nextFence()
 end`,
   `local entry = token .. ' ' .. ttl
 local holder = redis.call('get', lock)
@@ -152,7 +175,7 @@ return {0, place, left, time[1] * 1000 + math.floor(time[2] / 1000)}`,
 
 const releaseScript = script(
   `if redis.call('get', lock) ~= token then return 0 end
-if redis.call('exists', queue) == 0 then return redis.call('del', lock) end`,
+if not legacyQueue and redis.call('exists', queue) == 0 then return redis.call('del', lock) end`,
   `handOver()
 return 1`,
 );
@@ -174,6 +197,12 @@ const grace = (): number => 2 + Math.random() * 5;
 
 /** What Redis answers while it starts, fails over or is too busy; its other errors do not pass. */
 const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
+
+/** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
+const maxDelay = 2 ** 31 - 1;
+
+/** Matches a name with a hash tag: the text in its first braces, from which Redis Cluster computes the slot. */
+const hashTag = /^[^{]*\{[^}]+\}/;
 
 /** A wait for a lock, from its first request to its grant. */
 class Wait {
@@ -212,7 +241,7 @@ class Wait {
 
   wakeIn(ms: number): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.wake(), ms);
+    this.#timer = setTimeout(() => this.wake(), Math.min(ms, maxDelay));
   }
 
   /** Redis has answered that others are before us. At the latest when each of them has had its whole lease, we ask again. */
@@ -249,6 +278,8 @@ export class QueueLocks {
   #count = 0;
 
   constructor(commands: RedisScripts, subscriber: RedisSubscriber) {
+    refuseNodeRedis(commands);
+    refuseNodeRedis(subscriber);
     this.#commands = commands;
     this.#subscriber = subscriber;
     subscriber.on('message', (channel, message) => {
@@ -276,7 +307,7 @@ export class QueueLocks {
         await wait.event();
         if (wait.lock) return wait.lock;
         signal?.throwIfAborted();
-        if (wait.failure) throw wait.failure;
+        if (wait.failure) throw explainCrossSlot(wait.failure, key);
       }
     } catch (error) {
       this.#leave(wait);
@@ -297,7 +328,7 @@ export class QueueLocks {
     const wait = this.#waits.get(token);
     if (wait) wait.abandoned = true;
     this.#waits.delete(token);
-    return (await unlessAborted(signal, this.#run(releaseScript, key, token))) === 1;
+    return Number(await unlessAborted(signal, this.#run(releaseScript, key, token))) === 1;
   }
 
   /** Asks for the lock, or for our place in the queue; the answer wakes the wait, or tells when to wake it. */
@@ -310,8 +341,8 @@ export class QueueLocks {
       // A cluster may have carried it out after the release.
       if (wait.abandoned) return this.#leave(wait);
       if (wait.lock) return;
-      if (typeof answer === 'number') return wait.granted(answer, sent + wait.ttl);
-      const [granted, number, left, clock] = answer as [number, number, number, number];
+      if (!Array.isArray(answer)) return wait.granted(Number(answer), sent + wait.ttl);
+      const [granted, number, left, clock] = answer.map(Number) as [number, number, number, number];
       if (granted) wait.granted(number, sent + wait.ttl);
       else wait.queued(sent, number, left, clock);
     } catch (error) {
@@ -359,17 +390,42 @@ export class QueueLocks {
     return `lock-waiter:${this.#id}`;
   }
 
-  async #run({ code, sha }: Script, key: string, ...args: string[]): Promise<unknown> {
-    // A Redis Cluster goes by what stands in the first braces, or by the whole name where there are none.
-    const beside = /^[^{]*\{[^}]+\}/.test(key) ? key : `{${key}}`;
-    const given = [key, `${beside}:fence`, `${beside}:queue`, ...args];
+  async #run(script: Script, key: string, ...args: string[]): Promise<unknown> {
+    const base = hashTag.test(key) ? key : `{${key}}`;
+    // The locks `a` and `{a}` have the same base. They may share a counter, but never a queue.
+    const queue = key.startsWith('{') && key.endsWith('}') ? `${base}:waiters` : `${base}:queue`;
+    const keys = [key, `${base}:fence`, queue];
+    if (hasLegacyNames(this.#commands, key)) {
+      try {
+        return await this.#evaluate(script, [...keys, `{${key}}:fence`, `{${key}}:queue`], args);
+      } catch (error) {
+        // If the server rejects the legacy names, the early version could not use them either.
+        if (!(error instanceof Error && /CROSSSLOT|NOPERM/.test(error.message))) throw error;
+      }
+    }
+    return this.#evaluate(script, keys, args);
+  }
+
+  async #evaluate({ code, sha }: Script, keys: readonly string[], args: readonly string[]): Promise<unknown> {
     try {
-      return await this.#commands.evalsha(sha, 3, ...given);
+      return await this.#commands.evalsha(sha, keys.length, ...keys, ...args);
     } catch (error) {
       if (!(error instanceof Error && error.message.startsWith('NOSCRIPT'))) throw error;
-      return this.#commands.eval(code, 3, ...given);
+      return this.#commands.eval(code, keys.length, ...keys, ...args);
     }
   }
+}
+
+/** Whether the legacy names of `key` differ from the current ones and can be in the same cluster slot. */
+function hasLegacyNames(redis: object, key: string): boolean {
+  const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
+  return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));
+}
+
+function explainCrossSlot(cause: unknown, key: string): unknown {
+  if (!(cause instanceof Error && cause.message.includes('CROSSSLOT'))) return cause;
+  const advice = `Add a hash tag such as {orders} to the lock name ${key} or to the client's keyPrefix.`;
+  return new Error(`${cause.message}. ${advice}`, { cause });
 }
 
 /** Resolves as `work` does, unless the signal comes before that. @throws its reason */
@@ -381,4 +437,9 @@ function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Pr
     else signal.addEventListener('abort', giveUp);
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', giveUp));
   });
+}
+
+/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

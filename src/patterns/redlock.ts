@@ -127,7 +127,7 @@ export class Redlock {
     // A master that hears of a shorter lease has it from then on, whatever we hear of that.
     this.#validUntil = Math.min(this.#validUntil, validUntil);
     const extend = (node: RedlockNode): Promise<boolean> =>
-      node.eval(extendScript, 1, this.key, this.token, String(ttl)).then((answer) => answer === 1);
+      node.eval(extendScript, 1, this.key, this.token, String(ttl)).then((answer) => Number(answer) === 1);
     const { votes } = await majority(this.#nodes, extend, this.#limit);
     if (votes.granted < quorum(this.#nodes) || performance.now() >= this.#validUntil) return false;
     // Of several at once, the masters go by the last.
@@ -156,6 +156,7 @@ export async function acquireRedlock(
   key: string,
   options: RedlockOptions,
 ): Promise<Redlock> {
+  for (const node of nodes) refuseNodeRedis(node);
   const {
     ttl,
     nodeLimit = Math.min(100, Math.max(10, ttl / 10)),
@@ -180,9 +181,10 @@ export async function acquireRedlock(
     // Whoever gives up does not wait for that either.
     signal?.throwIfAborted();
     await undone;
+    signal?.throwIfAborted();
     left -= 1;
     if (left <= 0 || votes.silent >= quorum(nodes)) throw new RedlockRefused(key, votes);
-    await pause(Math.random() * retry, undefined, signal ? { signal } : {});
+    await pause(Math.random() * retry, undefined, signal ? { signal } : {}).catch(() => signal?.throwIfAborted());
   }
 }
 
@@ -253,7 +255,7 @@ async function releaseOnAll(
   const told = nodes.map((node) =>
     node.eval(releaseScript, 1, key, token).then(
       (answer) => {
-        if (answer === 1) released++;
+        if (Number(answer) === 1) released++;
         if (released >= quorum(nodes)) resolve();
       },
       () => {},
@@ -264,4 +266,9 @@ async function releaseOnAll(
   await enough;
   clearTimeout(timer);
   return released;
+}
+
+/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

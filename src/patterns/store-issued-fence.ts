@@ -26,6 +26,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 export interface RedisCommands {
   get(key: string): Promise<string | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
+  /** Not used. Declared so that adapters written for earlier versions still compile. */
+  set?(key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX'): Promise<'OK' | null>;
 }
 
 /** A connection to Postgres. */
@@ -74,6 +76,9 @@ return 0`;
 /** What Redis answers while it starts, fails over or is too busy; its other errors do not pass. */
 const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
+/** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
+const maxDelay = 2 ** 31 - 1;
+
 /** A lock that Redis has given, and the row's token as it was before that. */
 interface Taken {
   readonly read: number;
@@ -91,6 +96,7 @@ export async function acquireStoreFencedLock(
   key: string,
   options: StoreFencedLockOptions,
 ): Promise<StoreFencedLock> {
+  refuseNodeRedis(redis);
   const { signal } = options;
   for (;;) {
     signal?.throwIfAborted();
@@ -130,7 +136,7 @@ async function take(
       const left = await within(ttl, asked, signal).catch(unlessPassing);
       const validUntil = sent + Number(left ?? 0);
       if (performance.now() < validUntil) return { read, validUntil };
-      if (left !== 0) unsure = read;
+      if (Number(left) !== 0) unsure = read;
     }
     await pause(retry * (0.5 + Math.random() / 2), undefined, signal ? { signal } : {});
   }
@@ -154,7 +160,8 @@ export async function releaseStoreFencedLock(
   lock: StoreFencedLock,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  return (await within(undefined, redis.eval(releaseScript, 1, lock.key, lock.token), signal)) === 1;
+  refuseNodeRedis(redis);
+  return Number(await within(undefined, redis.eval(releaseScript, 1, lock.key, lock.token), signal)) === 1;
 }
 
 /** What may be otherwise at the next try is let pass: no answer, or one of a Redis that will be well. @throws every other error */
@@ -166,8 +173,9 @@ function unlessPassing(error: unknown): void {
 function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (limit === undefined && !signal) return answer;
   return new Promise((resolve, reject) => {
-    const giveUp = (): void => end(() => reject(signal?.reason ?? new Error(`No answer within ${limit} ms.`)));
-    const timer = limit === undefined ? undefined : setTimeout(giveUp, limit);
+    const giveUp = (): void =>
+      end(() => reject(signal?.aborted ? signal.reason : new Error(`No answer within ${limit} ms.`)));
+    const timer = limit === undefined ? undefined : setTimeout(giveUp, Math.min(limit, maxDelay));
     const end = (settle: () => void): void => {
       clearTimeout(timer);
       signal?.removeEventListener('abort', giveUp);
@@ -180,4 +188,9 @@ function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortS
       (error) => end(() => reject(error)),
     );
   });
+}
+
+/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+function refuseNodeRedis(redis: object): void {
+  if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -102,20 +102,20 @@ class Place {
   }
 
   /** Removes our node, and each other of ours that was made because we did not hear of it. @returns whether it was there */
-  async giveBack(node: string, signal?: AbortSignal): Promise<boolean> {
-    const wasThere = await this.#leave(node, signal);
-    if (this.#unsure) await this.abandon(signal);
+  async giveBack(node: string): Promise<boolean> {
+    const wasThere = await this.#leave(node);
+    if (this.#unsure) await this.abandon();
     return wasThere;
   }
 
   /** Removes a node. @returns whether it was there until then */
-  async #leave(node: string, signal?: AbortSignal): Promise<boolean> {
+  async #leave(node: string): Promise<boolean> {
     let tries = 0;
     try {
       await this.ask(() => {
         tries++;
         return this.client.delete(node);
-      }, signal);
+      });
       return true;
     } catch (error) {
       if (codeOf(error) === 'SessionExpired') return false;
@@ -126,13 +126,13 @@ class Place {
   }
 
   /** Removes our nodes wherever they are in the queue, also those whose making was not answered. */
-  async abandon(signal?: AbortSignal): Promise<void> {
-    const names = await this.#listAll(signal).catch((error) => {
+  async abandon(): Promise<void> {
+    const names = await this.#listAll().catch((error) => {
       // No queue, or no session: nothing of ours is left.
       if (codeOf(error) !== 'NoNode' && codeOf(error) !== 'SessionExpired') throw error;
       return [];
     });
-    for (const name of names) if (this.#isOurs(name)) await this.#leave(this.#at(name), signal);
+    for (const name of names) if (this.#isOurs(name)) await this.#leave(this.#at(name));
   }
 
   /** Makes our node, just once. @returns the queue with it */
@@ -267,13 +267,13 @@ export class ZooKeeperLock {
 
   /**
    * Gives the lock up; harmless when it was lost.
-   * @param signal ends the wait for an answer; the lock is then free when the session ends
+   * @param signal ends only the wait for the reply; the release continues in the background
    * @returns false when it was not ours any more
    */
   async release(signal?: AbortSignal): Promise<boolean> {
     this.#deaf();
     this.#sure = false;
-    return this.#place.giveBack(this.node, signal);
+    return unlessAborted(signal, this.#place.giveBack(this.node));
   }
 
   async #stat(signal?: AbortSignal): Promise<{ readonly czxid: bigint } | undefined> {
@@ -307,7 +307,7 @@ export async function acquireZooKeeperLock(
     try {
       return new ZooKeeperLock(place, await place.reachFront(data, signal));
     } catch (error) {
-      if (codeOf(error) === 'SessionExpired') continue;
+      if (!signal?.aborted && codeOf(error) === 'SessionExpired') continue;
       place.abandon().catch(() => {});
       throw error;
     }
@@ -354,5 +354,5 @@ function numberOf(name: string): number {
 
 /** ZooKeeper's name of an error. */
 function codeOf(error: unknown): unknown {
-  return (error as { readonly code?: unknown }).code;
+  return (error as { readonly code?: unknown } | null | undefined)?.code;
 }

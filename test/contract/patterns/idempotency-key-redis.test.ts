@@ -119,7 +119,7 @@ const cases: readonly Case[] = [
   {
     name: 'refuses another request with the same key, and only another',
     bugs: [
-      [['if (entry.fingerprint !== fingerprint)', 'if (entry.fingerprint === undefined)']],
+      [['(entry) => entry.fingerprint === fingerprint', '() => true']],
       [['.sort(([a], [b]) => (a < b ? -1 : 1))', '']],
     ],
     async run(pattern) {
@@ -146,7 +146,7 @@ const cases: readonly Case[] = [
     name: 'takes over from one that was killed before the effect when its lease is over, and no sooner',
     bugs: [
       [["'PX', this.#lease, 'NX'", "'PX', 86_400_000, 'NX'"]],
-      [['return entry.answer ?? inProgress', "return entry.answer ?? { status: 500, body: 'it failed' }"]],
+      [['?? inProgress', "?? { status: 500, body: 'it failed' }"]],
     ],
     async run(pattern) {
       const lease = 300;
@@ -161,12 +161,15 @@ const cases: readonly Case[] = [
   },
   {
     name: 'does not put its answer in the place of another claim when its lease is over',
-    bugs: [[["redis.call('get', KEYS[1]) == ARGV[1]", "redis.call('get', KEYS[1])"]]],
+    bugs: [[['value == ARGV[1]', 'true']]],
     async run(pattern) {
       const [there, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+      let frozen = false;
       const slow = await start({
         at(at) {
-          if (!at.startsWith('after INSERT INTO charge')) return undefined;
+          // A frozen process sends no renewals either.
+          frozen ||= at.startsWith('after INSERT INTO charge');
+          if (!frozen) return undefined;
           there.resolve();
           return go.promise;
         },
@@ -175,7 +178,7 @@ const cases: readonly Case[] = [
       await there.promise;
       const { answer } = await insist(keysOf(pattern, own, { lease: soon }));
       go.resolve();
-      await late;
+      await assert.rejects(late, pattern.ClaimLost);
       assert.deepEqual(await keysOf(pattern, own).answer('k', payment), answer);
     },
   },
@@ -201,7 +204,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'keeps the answer for longer than the claim',
-    bugs: [[['String(this.#keep)', 'String(this.#lease)']]],
+    bugs: [[['entry, this.#keep', 'entry, this.#lease']]],
     async run(pattern) {
       await keysOf(pattern, own, { lease: 1000, keep: 60_000 }).answer('k', payment);
       const left = await own.redis.pttl(inRedis);

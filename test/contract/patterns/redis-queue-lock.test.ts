@@ -136,7 +136,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'gives each grant a higher token, whichever way it comes',
-    bug: [["local number = redis.call('incr', fence)", "local number = redis.call('get', fence)"]],
+    bug: [['local number = nextFence()', "local number = redis.call('get', fence)"]],
     async run(pattern) {
       const [a, b] = (await open(pattern, 2)) as Trio;
       const first = await a.acquire();

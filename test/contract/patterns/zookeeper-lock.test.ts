@@ -259,7 +259,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'waits on in its next session when the one it waited in is lost',
-    bug: [["if (codeOf(error) === 'SessionExpired') continue;", '']],
+    bug: [["if (!signal?.aborted && codeOf(error) === 'SessionExpired') continue;", '']],
     async run({ acquireZooKeeperLock }) {
       const lock = await acquireZooKeeperLock(await ensemble.client(library), path);
       const b = await ensemble.linked(library, short);
@@ -294,7 +294,7 @@ const cases: readonly Case[] = [
     name: 'leaves no node when the wait is given up before its making is answered',
     bug: [
       [
-        'const names = await this.#listAll(signal).catch((error) => {\n      // No queue, or',
+        'const names = await this.#listAll().catch((error) => {\n      // No queue, or',
         'const names = await Promise.resolve([]).catch((error) => {\n      // No queue, or',
       ],
     ],
@@ -315,7 +315,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'leaves none of its nodes behind, though it has made two',
-    bug: [['if (this.#unsure) await this.abandon(signal);', '']],
+    bug: [['if (this.#unsure) await this.abandon();', '']],
     async run({ acquireZooKeeperLock }) {
       const { client, link } = await ensemble.linked(library);
       await beside.create('/locks', '', 'persistent');

@@ -1,0 +1,86 @@
+/** Servers that the tests of one `describe` block share. After each test, its clients are closed and the data is removed. */
+import { Cluster, Redis, type RedisOptions } from 'ioredis';
+import pg from 'pg';
+import { serviceOf } from '../../../src/servers/servers.ts';
+import type { Endpoint } from '../../../src/servers/service.ts';
+import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { RedisCluster } from '../support/redis-cluster.ts';
+
+export type ClientOptions = Pick<RedisOptions, 'keyPrefix' | 'stringNumbers' | 'username' | 'password' | 'db'>;
+
+export interface SharedServer<Client, Options> {
+  readonly endpoint: Endpoint;
+  connect(options?: Options): Client;
+}
+
+/** The table that `fenced-write.ts` and `store-issued-fence.ts` expect, with the row `order-1`. */
+export const ordersTable = `
+CREATE TABLE orders (id text PRIMARY KEY, status text NOT NULL, fence bigint NOT NULL DEFAULT 0);
+INSERT INTO orders VALUES ('order-1', 'new')`;
+
+export function sharedRedis(): SharedServer<Redis, ClientOptions> {
+  return sharedServer<Redis, ClientOptions>(
+    'redis',
+    ({ host, port, password }, options) => new Redis({ host, port, password, ...options }).on('error', () => {}),
+    (client) => client.disconnect(),
+  );
+}
+
+/** `connect` accepts the endpoint of a proxy. */
+export function sharedPostgres(): SharedServer<pg.Pool, Endpoint> {
+  return sharedServer<pg.Pool, Endpoint>(
+    'postgres',
+    (endpoint, proxy) => new pg.Pool({ ...(proxy ?? endpoint) }).on('error', () => {}),
+    (pool) => pool.end(),
+  );
+}
+
+/** `nodes` opens a plain connection to each node. */
+export function sharedCluster(): { connect(options?: { keyPrefix: string }): Cluster; nodes(): Redis[] } {
+  const cluster = new RedisCluster();
+  const clients: (Cluster | Redis)[] = [];
+  const host = '127.0.0.1';
+  const track = <Client extends Cluster | Redis>(client: Client): Client => {
+    client.on('error', () => {});
+    clients.push(client);
+    return client;
+  };
+  before(() => cluster.start());
+  afterEach(async () => {
+    for (const client of clients.splice(0)) client.disconnect();
+    await cluster.clear();
+  });
+  after(() => cluster.close());
+  return {
+    connect: (options) => track(new Cluster([{ host, port: cluster.ports[0] }], options)),
+    nodes: () => cluster.ports.map((port) => track(new Redis({ host, port }))),
+  };
+}
+
+function sharedServer<Client, Options>(
+  kind: 'redis' | 'postgres',
+  open: (endpoint: Endpoint, options?: Options) => Client,
+  close: (client: Client) => unknown,
+): SharedServer<Client, Options> {
+  const place = processesPlace();
+  const clients: Client[] = [];
+  let endpoint: Endpoint;
+  before(async () => {
+    ({ endpoint } = await place.runtime.start(uniqueId(kind), kind, startOptions()));
+  });
+  afterEach(async () => {
+    await Promise.all(clients.splice(0).map(close));
+    await serviceOf(kind).reset(endpoint);
+  });
+  after(() => place.close());
+  return {
+    get endpoint() {
+      return endpoint;
+    },
+    connect(options) {
+      const client = open(endpoint, options);
+      clients.push(client);
+      return client;
+    },
+  };
+}

@@ -4,6 +4,7 @@ import { basename, extname } from 'node:path';
 
 const isWindows = process.platform === 'win32';
 
+/** Commands on the PATH. For Java and Python, `programOf` in libraries/own-program.ts chooses a specific installation first. */
 const interpreters: Readonly<Record<string, readonly [program: string, ...args: string[]]>> = {
   '.go': ['go', 'run'],
   '.jar': ['java', '-jar'],
@@ -18,9 +19,14 @@ const interpreters: Readonly<Record<string, readonly [program: string, ...args: 
 /** Extensions of the files that are run with something: '.py'. */
 export const languages: readonly string[] = Object.keys(interpreters);
 
+/** In lower case, so that `lock.PY` is Python too. */
+export function extensionOf(file: string): string {
+  return extname(file).toLowerCase();
+}
+
 /** Whether people can read the file: a .jar is run with something, too, and has no code to show. */
 export function isReadable(file: string): boolean {
-  const extension = extname(file).toLowerCase();
+  const extension = extensionOf(file);
   return isModule(file) || (languages.includes(extension) && extension !== '.jar');
 }
 
@@ -35,6 +41,6 @@ export const commandFile = 'command.json';
 /** What runs a file that is no module: what its language is run with, or the file itself. */
 export function commandOf(file: string): readonly [program: string, ...args: string[]] {
   if (basename(file) === commandFile) return JSON.parse(readFileSync(file, 'utf8'));
-  const [program, ...args] = interpreters[extname(file).toLowerCase()] ?? [];
+  const [program, ...args] = interpreters[extensionOf(file)] ?? [];
   return program === undefined ? [file] : [program, ...args, file];
 }

@@ -23,8 +23,10 @@ export const pageFolder: string = join(bundled ? here : built, 'webview');
 export const clientEntry: string = clients ? join(clients, 'client.cjs') : join(here, 'clients', 'main.ts');
 /** The worker thread beside code that is not ours. */
 export const watchdogEntry: string = bundled ? join(here, 'client-watchdog.mjs') : join(here, 'clients', 'watchdog.ts');
-/** What makes an older Node run TypeScript; packaged only. */
-export const typeScriptHooks: string = join(here, 'client-typescript.mjs');
+/** The TypeScript compiler for clients. */
+export const typeScriptHooks: string = bundled
+  ? join(here, 'client-typescript.mjs')
+  : join(here, 'clients', 'typescript-hooks.ts');
 /** What the lab process runs. */
 export const labProcessEntry: string = bundled ? join(here, 'lab-process.mjs') : join(here, 'lab-process', 'main.ts');
 /** The driver hooks for users' Node programs: a bundle when packaged, otherwise its entry point. */

@@ -1,18 +1,38 @@
-/** Loads TypeScript where Node does not strip types by itself (before 22.18). Lines stay where they are. */
-import { readFile } from 'node:fs/promises';
+/**
+ * Compiles TypeScript with Amaro, the compiler that Node itself uses. Node 20 does not include it, and Node 26 offers only its
+ * type stripping. This module is large, so it is bundled separately and loaded on demand.
+ */
 import type { LoadHook } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { transform } from 'sucrase';
-import { encodingOf } from '../saved-text.ts';
+import { transformSync } from 'amaro';
+import { readModule } from './typescript-source.ts';
 
-export const load: LoadHook = async (url, context, nextLoad) => {
-  if (!isTypeScript(url)) return nextLoad(url, context);
-  const saved = await readFile(fileURLToPath(url));
-  const source = new TextDecoder(encodingOf(saved)).decode(saved);
-  const { code } = transform(source, { transforms: ['typescript'], disableESTransforms: true });
-  return { format: 'module', source: code, shortCircuit: true };
-};
-
-function isTypeScript(url: string): boolean {
-  return /^file:.*\.m?ts(\?.*)?$/.test(url);
+/** @returns JavaScript with an inline source map @throws SyntaxError whose stack starts with the location, as Node's does */
+export function compile(source: string, url: string): string {
+  try {
+    const { code, map = '' } = transformSync(source, {
+      mode: 'transform',
+      sourceMap: true,
+      filename: url,
+      transform: { verbatimModuleSyntax: false, nativeClassProperties: true, noEmptyExport: true },
+    });
+    return `${code}\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`;
+  } catch (thrown) {
+    const { message, startLine, snippet } = thrown as { message: string; startLine?: number; snippet?: string };
+    if (startLine === undefined) throw thrown;
+    const error = new SyntaxError(message);
+    error.stack = `${fileURLToPath(url)}:${startLine}\n${snippet}\nSyntaxError: ${message}`;
+    throw error;
+  }
 }
+
+/** The hook for Node versions that do not run TypeScript. */
+export const load: LoadHook = (url, context, nextLoad) => {
+  const file = readModule(url);
+  if (!file || (file.isPlain && !file.isTypeScript)) return nextLoad(url, context);
+  return {
+    format: file.format,
+    source: file.isTypeScript ? compile(file.source, url) : file.source,
+    shortCircuit: true,
+  };
+};

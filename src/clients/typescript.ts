@@ -1,44 +1,50 @@
 /**
- * TypeScript as the client's code is written. Node strips types by itself, which keeps every line where it is; syntax that
- * is more than types (an enum, a parameter property) is transformed here instead, with a source map for its lines.
+ * Runs learners' TypeScript. Node's own type stripping is used where it suffices, because it is fast and keeps line numbers.
+ * Enums, namespaces and parameter properties are compiled instead, with a source map.
  */
-import { readFileSync } from 'node:fs';
 import * as module from 'node:module';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { typeScriptHooks } from '../paths.ts';
-import { encodingOf } from '../saved-text.ts';
+import type * as hooks from './typescript-hooks.ts';
+import { readModule } from './typescript-source.ts';
 
-/** Makes Node run what type stripping refuses. For files of this process that are imported from now on. */
+/** Applies to the files that this process imports from now on. */
 export function runAnyTypeScript(): void {
-  // Before 22.18 it strips none by itself. Source: https://nodejs.org/api/typescript.html#type-stripping
-  if (!process.features.typescript) return module.register(pathToFileURL(typeScriptHooks));
+  // Node strips no types before 22.18. Source: https://nodejs.org/api/typescript.html#type-stripping
+  if (!process.features.typescript) {
+    process.setSourceMapsEnabled(true);
+    module.register(pathToFileURL(typeScriptHooks));
+    return;
+  }
   module.registerHooks({
     load(url, context, nextLoad) {
-      if (!/^file:.*\.m?ts(\?.*)?$/.test(url) || url.includes('/node_modules/')) return nextLoad(url, context);
-      const saved = readFileSync(fileURLToPath(url));
-      const encoding = encodingOf(saved);
-      const source = new TextDecoder(encoding).decode(saved);
-      // Node reads UTF-8 alone; compilers and editors also take what PowerShell writes.
-      if (encoding === 'utf-8' && !needsMore(source)) return nextLoad(url, context);
-      // Not before: Node would read the maps of all that is loaded after it, which takes a tenth of a client's start.
-      module.setSourceMapsSupport(true);
-      const code = module.stripTypeScriptTypes(source, { mode: 'transform', sourceMap: true, sourceUrl: url });
-      return { format: 'module', source: code, shortCircuit: true };
+      const file = readModule(url);
+      if (!file) return nextLoad(url, context);
+      const { source, format, isTypeScript, isPlain } = file;
+      if (isTypeScript && needsMore(source)) {
+        const { compile } = module.createRequire(typeScriptHooks)(typeScriptHooks) as typeof hooks;
+        // Enabled late, because reading the source maps of other modules slows a client's start.
+        module.setSourceMapsSupport(true);
+        return { format, source: compile(source, url), shortCircuit: true };
+      }
+      if (isPlain) return nextLoad(url, context);
+      return { format: isTypeScript ? `${format}-typescript` : format, source, shortCircuit: true };
     },
   });
 }
 
 /** A space or a comment. */
 const gap = /(?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)/.source;
+const identifier = /[\w$\u00c0-\uffdc]+/.source;
 /** What syntax that is more than types looks like. */
 const looks = new RegExp(
   [
-    /\benum\s+[\w$]+\s*\{/.source,
-    /\b(?:namespace|module)\s+[\w$.]+\s*\{/.source,
+    `\\benum\\s+${identifier}${gap}*\\{`,
+    `\\b(?:namespace|module)\\s+${identifier}(?:\\.${identifier})*${gap}*\\{`,
     /\bexport\s*=/.source,
     /\b(?:import|export\s+import)\s+(?:type\s+)?[\w$]+\s*=/.source,
     // A parameter with a modifier.
-    `[(,]${gap}*(?:(?:public|private|protected|readonly|override)${gap}+)+[\\w$]+${gap}*[?:=,)]`,
+    `[(,]${gap}*(?:(?:public|private|protected|readonly|override)${gap}+)+${identifier}${gap}*[?:=,)]`,
   ].join('|'),
 );
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { savedText } from '../../src/saved-text.ts';
+import fc from 'fast-check';
+import { savedText, sourceText } from '../../src/saved-text.ts';
 import { savedAnew } from '../support/saved-anew.ts';
 
 const text = '# 锁\n\nA lock: 🔒\n';
@@ -17,5 +18,23 @@ describe('the text of a file', () => {
       code: 'not-unicode',
       message: /^guide\.zh-cn\.md is not saved as UTF-8\. .*"Save with Encoding"/,
     });
+  });
+});
+
+describe('decoding source code', () => {
+  it('recognizes GBK, Windows-1252 and UTF-8 with a damaged byte', () => {
+    assert.equal(sourceText(Buffer.from('// \xbc\xd3\xcb\xf8\r\n', 'latin1')), '// 加锁\n');
+    for (const latin of ['// Schlüssel', '`café`']) assert.equal(sourceText(Buffer.from(latin, 'latin1')), latin);
+    assert.equal(sourceText(Buffer.concat([Buffer.from('// 加锁 '), Buffer.from([0xff])])), '// 加锁 \ufffd');
+  });
+
+  it('restores any text from every Unicode encoding', () => {
+    fc.assert(
+      fc.property(fc.string({ unit: 'grapheme' }), (comment) => {
+        for (const [how, bytes] of savedAnew(`// ${comment}\n`))
+          assert.equal(sourceText(bytes), `// ${comment}\n`, how);
+      }),
+      { seed: 1 },
+    );
   });
 });

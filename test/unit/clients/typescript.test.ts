@@ -9,6 +9,8 @@ describe('syntax that is more than types', () => {
     'namespace Words.Long {\n}',
     'module Words { export const ok = 1; }',
     "import fs = require('fs');",
+    'enum 状态 /* comment */ { 成功 }',
+    'class A { constructor(private 锁: Lock) {} }',
     'export = lock;',
     'class A { constructor(private redis: Redis) {} }',
     'class A {\n  constructor(\n    name: string, // its own\n    /* kept */ protected readonly ms = 10,\n  ) {}\n}',

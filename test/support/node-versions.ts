@@ -1,0 +1,23 @@
+/** The Node versions that the packages support, installed from the npm package `node`. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { makeFolder, npm } from '../../scripts/setup/npm-packages.ts';
+import { cacheFolder } from '../../src/cache.ts';
+import { proving } from './proving.ts';
+
+/** The project's own version. The full suite adds the oldest for `dlab`, that of VS Code 1.104, and the newest. */
+export const nodeVersions: readonly string[] = [
+  process.versions.node,
+  ...(proving ? ['20.16.0', '22.18.0', '26.15.1'] : []),
+];
+
+export async function nodeExecutable(version: string): Promise<string> {
+  if (version === process.versions.node) return process.execPath;
+  const folder = join(cacheFolder(), 'node-versions', version);
+  if (!existsSync(folder)) {
+    await makeFolder(folder, async (place) => {
+      await npm(place, ['install', `node@${version}`], () => {});
+    });
+  }
+  return join(folder, 'node_modules', 'node', 'bin', 'node');
+}

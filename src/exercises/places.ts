@@ -1,7 +1,7 @@
 /** Where an exercise lies in a workspace. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { languages } from '../languages.ts';
+import { existsSync, readdirSync } from 'node:fs';
+import { join, parse } from 'node:path';
+import { extensionOf, languages } from '../languages.ts';
 
 /**
  * Name of the folder in the workspace, which labs of the workspace are in, too. Compilers leave hidden folders out.
@@ -20,11 +20,24 @@ export function exerciseFolder(workspace: string): string {
 }
 
 /**
- * The file that the learner of a lab works on; it may not exist yet. Who has put one there in another language, `redis-lock.py`,
- * works on that.
+ * The learner's file for a lab, which may not exist yet. A file in another language, such as `redis-lock.py`, takes precedence
+ * over TypeScript. The extension of an existing file may be in any case.
+ * @param extension restricts the search to one language
  */
-export function exerciseFile(workspace: string, lab: string): string {
+export function exerciseFile(workspace: string, lab: string, extension?: string): string {
   const folder = exerciseFolder(workspace);
-  const other = languages.map((extension) => join(folder, `${lab}${extension}`)).find((file) => existsSync(file));
-  return other ?? join(folder, `${lab}.ts`);
+  const names = namesIn(folder).filter((name) => parse(name).name === lab && existsSync(join(folder, name)));
+  const wanted = extension === undefined ? [...languages, '.ts'] : [extension];
+  // Lower case sorts last, and wins if both spellings exist.
+  const [found] = wanted.flatMap((each) => names.sort().findLast((name) => extensionOf(name) === each) ?? []);
+  return join(folder, found ?? `${lab}${extension ?? '.ts'}`);
+}
+
+function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch {
+    // Creating the exercise reports what is wrong with the folder.
+    return [];
+  }
 }

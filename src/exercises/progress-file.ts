@@ -1,14 +1,16 @@
-/** The file of the learner's progress: read and written whole, and set aside when it is damaged. */
+/** The file of the learner's progress: read and written whole, and backed up before anything in it is dropped. */
 import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
-import { copyFile, mkdir, open, readFile, rename, rm } from 'node:fs/promises';
+import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HumanError } from '../protocol/errors.ts';
-import { text } from '../protocol/text.ts';
-import { savedText } from '../saved-text.ts';
+import { type Text, text } from '../protocol/text.ts';
+import { sourceText } from '../saved-text.ts';
+import { checkNesting, readUserFile } from '../user-files.ts';
 import { checkInside } from './inside.ts';
 import { exerciseFolder } from './places.ts';
-import { formatProgress, type LabProgress, type Progress, parseProgress, untouched } from './progress.ts';
+import { formatProgress, type LabProgress, type Progress, untouched } from './progress.ts';
+import { type Recovered, recoverProgress } from './progress-recovery.ts';
 
 export class ProgressFile {
   readonly #workspace: string;
@@ -17,7 +19,7 @@ export class ProgressFile {
 
   /**
    * @param workspace an absolute path
-   * @param setAside told of a damaged file, after it was renamed
+   * @param setAside called after a backup was made, with the reason
    */
   constructor(workspace: string, setAside: (damaged: HumanError) => void) {
     this.#workspace = workspace;
@@ -29,9 +31,9 @@ export class ProgressFile {
     return join(exerciseFolder(this.#workspace), 'progress.json');
   }
 
-  /** What was done in a lab. @throws HumanError 'no-progress' when the file cannot be read; 'outside-workspace' */
+  /** What was done in a lab. @throws HumanError 'no-progress' when the file cannot be read; 'outside-workspace', 'file-too-large', 'file-too-deep' */
   async read(lab: string): Promise<LabProgress> {
-    return this.#inTurn(async () => labOf(await this.#read(), lab));
+    return this.#inTurn(async () => labOf((await this.#read()).progress, lab));
   }
 
   /**
@@ -41,10 +43,10 @@ export class ProgressFile {
    */
   async change(lab: string, by: (before: LabProgress) => LabProgress): Promise<LabProgress> {
     return this.#inTurn(async () => {
-      const all = await this.#read();
+      const { progress: all, hasExtras } = await this.#read();
       const before = labOf(all, lab);
       const after = by(before);
-      if (after !== before) await this.#write({ ...all, labs: { ...all.labs, [lab]: after } });
+      if (after !== before) await this.#write({ ...all, labs: { ...all.labs, [lab]: after } }, hasExtras);
       return after;
     });
   }
@@ -52,36 +54,37 @@ export class ProgressFile {
   /** Forgets what was done in a lab. @throws HumanError as {@link read} */
   async forget(lab: string): Promise<void> {
     await this.#inTurn(async () => {
-      const all = await this.#read();
+      const { progress: all, hasExtras } = await this.#read();
       if (!Object.hasOwn(all.labs, lab)) return;
       const { [lab]: _, ...labs } = all.labs;
-      await this.#write({ ...all, labs });
+      await this.#write({ ...all, labs }, hasExtras);
     });
   }
 
-  async #read(): Promise<Progress> {
+  async #read(): Promise<Recovered> {
     await checkInside(this.#workspace, this.#file);
-    const bytes = await readFile(this.#file).catch((error: NodeJS.ErrnoException) => {
+    const bytes = await readUserFile(this.#file).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return Buffer.from('{}');
-      throw unusable(this.#file, error);
+      throw error instanceof HumanError ? error : unusable(this.#file, error);
     });
-    try {
-      return parseProgress(savedText(bytes, this.#file));
-    } catch (error) {
-      const kept = await this.#keepDamaged();
-      this.#setAside(damaged(kept, error));
-      return parseProgress('{}');
-    }
+    const json = sourceText(bytes);
+    checkNesting(json, this.#file);
+    const recovered = recoverProgress(json);
+    if (!recovered.damage) return recovered;
+    const kept = await this.#backUp('damaged');
+    // Saved at once, so that the damage is reported only once.
+    await this.#write(recovered.progress);
+    this.#setAside(damaged(kept, recovered.damage));
+    return { progress: recovered.progress };
   }
 
-  /** Moved, not copied, so that it is told once; never over one that was kept before. */
-  async #keepDamaged(): Promise<string> {
+  /** Never overwrites an earlier backup. */
+  async #backUp(reason: 'damaged' | 'edited'): Promise<string> {
     const date = new Date().toISOString().slice(0, 10);
     for (let n = 1; ; n++) {
-      const kept = this.#file.replace(/\.json$/, `.damaged-${date}${n === 1 ? '' : `-${n}`}.json`);
+      const kept = this.#file.replace(/\.json$/, `.${reason}-${date}${n === 1 ? '' : `-${n}`}.json`);
       try {
         await copyFile(this.#file, kept, constants.COPYFILE_EXCL);
-        await rm(this.#file);
         return kept;
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw unusable(this.#file, error);
@@ -90,7 +93,8 @@ export class ProgressFile {
   }
 
   /** Beside it first and then in its place: whoever reads it, also after a crash, finds a whole file. */
-  async #write(progress: Progress): Promise<void> {
+  async #write(progress: Progress, hasExtras = false): Promise<void> {
+    if (hasExtras) this.#setAside(extrasDropped(await this.#backUp('edited')));
     const next = `${this.#file}.${randomBytes(4).toString('hex')}`;
     try {
       await mkdir(exerciseFolder(this.#workspace), { recursive: true });
@@ -115,19 +119,28 @@ function labOf({ labs }: Progress, lab: string): LabProgress {
   return (Object.hasOwn(labs, lab) && labs[lab]) || untouched;
 }
 
-function damaged(kept: string, cause: unknown): HumanError {
-  const why = cause instanceof Error ? cause.message : String(cause);
+function damaged(kept: string, why: Text): HumanError {
   return new HumanError(
     'damaged-progress',
     text(
-      `progress.json is damaged (${why}); it is kept as ${kept}.`,
-      `progress.json 已损坏（${why}），原文件保留为 ${kept}。`,
+      `progress.json was damaged (${why.en}). The original is kept as ${kept}.`,
+      `progress.json 已损坏（${why['zh-cn']}），原文件保留为 ${kept}。`,
     ),
     text(
-      'Progress starts anew. To have the old one back, mend that file and name it progress.json again.',
-      '进度从头记录。想找回原来的进度，请修好那个文件，再改名为 progress.json。',
+      'The readable entries were recovered. If any are missing, copy them from the original.',
+      '能读取的记录已经恢复。如有缺失，请从原文件中复制。',
     ),
-    { cause },
+  );
+}
+
+function extrasDropped(kept: string): HumanError {
+  return new HumanError(
+    'edited-progress',
+    text(
+      `progress.json is saved without comments and duplicate keys. Your version is kept as ${kept}.`,
+      `保存 progress.json 时不会保留注释和重复的键，你编辑的版本保留为 ${kept}。`,
+    ),
+    text('To keep a note in the file, add a field such as "note".', '如需在文件中保留备注，请添加字段，例如 "note"。'),
   );
 }
 

@@ -18,39 +18,44 @@ import * as v from 'valibot';
 
 export const byHand = 'marked by hand';
 
-/** A learner who writes one by hand has no use for the milliseconds. */
-const date = v.pipe(
+/** Only the presence of a date matters, so any numeric spelling is accepted and kept as written. */
+const datePattern = /^(?:\d{1,4}[-/.年] ?\d{1,2}[-/.月] ?\d{1,4}|\d{8})/;
+const date = v.pipe(v.string(), v.trim(), v.regex(datePattern));
+const dateOrMark = v.pipe(
   v.string(),
-  v.regex(/^\d{4}-\d\d-\d\d(T\S+)?$/),
-  v.check((written) => !Number.isNaN(Date.parse(written))),
+  v.trim(),
+  v.transform((value) => (value.toLowerCase() === byHand ? byHand : value)),
+  v.check((value) => value === byHand || datePattern.test(value)),
 );
+/** Reads "2" as 2 and "true" as true. */
+const unquoted = v.pipe(
+  v.unknown(),
+  v.transform((value): unknown =>
+    typeof value === 'string' && /^ *(0|[1-9]\d*|true|false) *$/i.test(value) ? JSON.parse(value.toLowerCase()) : value,
+  ),
+);
+const notArray = v.custom<object>((json) => !Array.isArray(json));
 
 const labProgress = v.looseObject({
   /** By the scene's id: when it first passed with the learner's code (ISO 8601), or that it was marked. */
-  scenes: v.optional(v.record(v.string(), v.union([date, v.literal(byHand)])), {}),
+  scenes: v.optional(v.pipe(notArray, v.record(v.string(), dateOrMark)), {}),
   /** When the code first held at every place between two commands. */
   places: v.optional(date),
   /** How many hints were asked for. */
-  hints: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0)), 0),
-  solutionSeen: v.optional(v.boolean(), false),
+  hints: v.optional(v.pipe(unquoted, v.number(), v.integer(), v.minValue(0)), 0),
+  solutionSeen: v.optional(v.pipe(unquoted, v.boolean()), false),
 });
 export type LabProgress = v.InferOutput<typeof labProgress>;
 
-const progress = v.pipe(
-  v.custom<object>((json) => !Array.isArray(json)),
-  v.looseObject({ labs: v.optional(v.record(v.string(), labProgress), {}) }),
+export const progressSchema = v.pipe(
+  notArray,
+  v.looseObject({ labs: v.optional(v.pipe(notArray, v.record(v.string(), v.pipe(notArray, labProgress))), {}) }),
 );
-export type Progress = v.InferOutput<typeof progress>;
+export type Progress = v.InferOutput<typeof progressSchema>;
 
 /** Of a lab that nothing was done in. */
 export const untouched: LabProgress = { scenes: {}, hints: 0, solutionSeen: false };
 
-/** The progress in the text of a file. @throws when it is damaged */
-export function parseProgress(json: string): Progress {
-  return v.parse(progress, JSON.parse(json));
-}
-
-/** As {@link parseProgress} reads it. */
 export function formatProgress(progress: Progress): string {
   return `${JSON.stringify(progress, null, 2)}\n`;
 }

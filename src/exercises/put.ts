@@ -3,6 +3,7 @@
 import { constants, existsSync } from 'node:fs';
 import { copyFile, mkdir, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, extname, join, resolve } from 'node:path';
+import { extensionOf } from '../languages.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { Language } from '../protocol/text.ts';
@@ -84,7 +85,7 @@ const companions: Readonly<Record<string, string>> = {
  */
 export async function putExercise(workspace: string, lab: LabInfo, given: Given, extension?: string): Promise<Put> {
   const folder = exerciseFolder(workspace);
-  const file = extension === undefined ? exerciseFile(workspace, lab.id) : join(folder, `${lab.id}${extension}`);
+  const file = exerciseFile(workspace, lab.id, extension);
   await checkInside(workspace, file);
   try {
     await putTypes(workspace, folder, given.types);
@@ -128,7 +129,7 @@ export async function beginAgain(workspace: string, lab: LabInfo, given: Given):
 
 /** What the learner's file begins as. @throws HumanError 'no-exercise' when the lab has none in its language */
 function exerciseOf(file: string, lab: LabInfo, { labs, language }: Given): string {
-  const extension = extname(file);
+  const extension = extensionOf(file);
   const given = resolve(labs, lab.exercise.file.replace(/\.ts$/, extension));
   if (!existsSync(given)) throw noExercise(lab.id, extension);
   return commentsIn(starterOf(given, labs), language, given);

@@ -34,5 +34,5 @@ export class Lenses implements vscode.CodeLensProvider {
 export const lensed: vscode.DocumentSelector = {
   scheme: 'file',
   language: 'typescript',
-  pattern: `**/{${folderName},${earlierName}}/*.ts`,
+  pattern: `**/{${folderName},${earlierName}}/*.[tT][sS]`,
 };

@@ -15,7 +15,7 @@ export function piecesOf(file: string, code: string): readonly TemplateResult[][
   // The page is drawn at each step, and the file stays.
   if (last?.code !== code) {
     const whole = code.trimEnd();
-    const isScript = /\.[cm]?[jt]s$/.test(file);
+    const isScript = /\.[cm]?[jt]s$/i.test(file);
     last = { code, lines: isScript ? split(whole) : whole.split(/\r?\n/).map((line) => [html`${line}`]) };
   }
   return last.lines;

@@ -15,13 +15,21 @@ import fc from 'fast-check';
 import {
   byHand,
   formatProgress,
-  parseProgress,
+  type Progress,
   untouched,
   withMark,
   withPass,
 } from '../../../src/exercises/progress.ts';
 import { ProgressFile } from '../../../src/exercises/progress-file.ts';
+import { recoverProgress } from '../../../src/exercises/progress-recovery.ts';
 import type { HumanError } from '../../../src/protocol/errors.ts';
+import { savedAnew } from '../../support/saved-anew.ts';
+
+function parseProgress(json: string): Progress {
+  const { progress, damage } = recoverProgress(json);
+  assert.equal(damage, undefined);
+  return progress;
+}
 
 const noon = new Date('2026-11-24T12:00:00.000Z');
 
@@ -170,6 +178,91 @@ describe('the progress of a learner', () => {
       assert.equal(said.length, 1);
     });
   }
+
+  const done = { scenes: { crash: noon.toISOString(), pause: byHand }, hints: 2, solutionSeen: true };
+  const clean = formatProgress({ labs: { saga: done, tcc: done } });
+  const save = (content: string | Buffer): void => {
+    mkdirSync(folder(), { recursive: true });
+    writeFileSync(path(), content);
+  };
+
+  it('accepts trailing commas, other quotes, encodings and date formats without a warning', async () => {
+    const edits = [clean.replace('true', 'true,'), clean.replaceAll('"', "'"), clean.replace(': 2', ': "2"')];
+    for (const content of [...edits, ...savedAnew(clean).map(([, bytes]) => bytes)]) {
+      save(content);
+      await file.forget('tcc');
+      assert.deepEqual(await file.read('saga'), done);
+    }
+    for (const date of ['2026-11-24 12:00', '2026/1/2', '24.11.2026', '2026年11月24日']) {
+      save(clean.replace(noon.toISOString(), date));
+      assert.equal((await file.read('saga')).scenes.crash, date);
+    }
+    assert.deepEqual([said, readdirSync(folder())], [[], ['progress.json']]);
+  });
+
+  it('backs up comments once, before a save drops them', async () => {
+    save(`// 备注\n${clean}`);
+    assert.deepEqual(await file.read('saga'), done);
+    assert.equal(said.length, 0);
+    for (const lab of ['saga', 'tcc']) await file.forget(lab);
+    assert.deepEqual(
+      said.map(({ code }) => code),
+      ['edited-progress'],
+    );
+    const backup = readdirSync(folder()).find((entry) => entry.includes('edited')) ?? '';
+    assert.equal(readFileSync(join(folder(), backup), 'utf8'), `// 备注\n${clean}`);
+  });
+
+  for (const [what, content, cause] of [
+    ['a missing comma', clean.replace('2,', '2'), /syntax error at line 9/],
+    ['a full-width comma', clean.replace('2,', '2，'), /syntax error at line 8/],
+    ['a missing brace', clean.slice(0, -2), /syntax error/],
+    [
+      'an invalid date',
+      clean.replace('"crash"', '"x": "soon", "crash"'),
+      /"soon" is not a valid value for labs.saga.scenes.x/,
+    ],
+    [
+      'a merge conflict',
+      clean.replace(
+        /.*"crash".*\n.*\n/,
+        `<<<<<<< HEAD\n"crash": "${noon.toISOString()}"\n=======\n"pause": "${byHand}"\n>>>>>>> other\n`,
+      ),
+      /merge conflict/,
+    ],
+  ] as const) {
+    it(`recovers all other entries after ${what}`, async () => {
+      save(content);
+      assert.deepEqual([await file.read('saga'), await file.read('tcc')], [done, done]);
+      assert.equal(said.length, 1);
+      assert.match(said[0]?.message ?? '', cause);
+      assert.equal(readFileSync(join(folder(), kept()[0] ?? ''), 'utf8'), content);
+    });
+  }
+
+  it('keeps a valid lab whatever another lab contains', () => {
+    const lab = fc.oneof(fc.jsonValue(), fc.dictionary(fc.constantFrom('scenes', 'hints', 'places'), fc.jsonValue()));
+    fc.assert(
+      fc.property(lab, (tcc) => {
+        assert.deepEqual(recoverProgress(JSON.stringify({ labs: { tcc, saga: done } })).progress.labs.saga, done);
+      }),
+      { seed: 1 },
+    );
+  });
+
+  it('refuses a file past the size or nesting limit, and leaves it unchanged', async () => {
+    for (const [code, content] of [
+      ['file-too-deep', `{"note":${'['.repeat(20_000)}${']'.repeat(20_000)}}`],
+      ['file-too-large', clean.padEnd(5_000_000)],
+    ] as const) {
+      save(content);
+      await assert.rejects(
+        file.change('saga', () => done),
+        { code },
+      );
+      assert.equal(readFileSync(path(), 'utf8'), content);
+    }
+  });
 
   it('says what is wrong where it is no file, or leads out of the workspace', async () => {
     mkdirSync(path(), { recursive: true });

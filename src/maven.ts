@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { configuredUrl, displayUrl, download } from './download.ts';
 import { HumanError } from './protocol/errors.ts';
 import { text } from './protocol/text.ts';
 
@@ -11,8 +12,12 @@ export type Jars = Readonly<Record<string, string>>;
 /** Where Maven has what is published. */
 const central = 'https://repo1.maven.org/maven2/';
 /** A file of 20 MB may take so long, ms. */
-const patience = 10 * 60_000;
+const timeout = 10 * 60_000;
 const atOnce = 6;
+const advice = text(
+  'Check your network, or set DISTRIBUTED_LAB_MAVEN to the URL of a mirror, with valid credentials if it needs them.',
+  '请检查网络，或把 DISTRIBUTED_LAB_MAVEN 设为镜像仓库的 URL；如果仓库需要登录，请在 URL 中填写有效的凭据。',
+);
 
 /**
  * Puts jars into a folder, each whole or not at all.
@@ -44,36 +49,20 @@ export async function fetchJars(
 }
 
 async function fetchJar(path: string, digest: string, folder: string, signal: AbortSignal): Promise<void> {
-  const url = `${(process.env.DISTRIBUTED_LAB_MAVEN || central).replace(/\/$/, '')}/${path}`;
-  const bytes = await download(url, AbortSignal.any([signal, AbortSignal.timeout(patience)]));
+  const url = configuredUrl(process.env.DISTRIBUTED_LAB_MAVEN?.trim() || central, 'DISTRIBUTED_LAB_MAVEN');
+  url.pathname = `${url.pathname.replace(/\/$/, '')}/${path}`;
+  const bytes = await download(url, AbortSignal.any([signal, AbortSignal.timeout(timeout)]), advice);
   if (createHash('sha256').update(bytes).digest('hex') !== digest) {
     throw new HumanError(
       'not-fetched',
-      text(`${url} is not the file that it was.`, `${url} 已经不是原来的文件。`),
-      text('Something on the way has changed it: look at your proxy.', '途中有东西改动了它：请检查代理。'),
+      text(`Checksum mismatch for ${displayUrl(url)}.`, `${displayUrl(url)} 的校验和不匹配。`),
+      text(
+        'Check whether your proxy or mirror returns a different file, such as a login page.',
+        '请检查代理或镜像仓库是否返回了其他内容，例如登录页面。',
+      ),
     );
   }
   const file = join(folder, basename(path));
   await writeFile(`${file}.${process.pid}`, bytes);
   await rename(`${file}.${process.pid}`, file);
-}
-
-async function download(url: string, signal: AbortSignal): Promise<Buffer> {
-  try {
-    const response = await fetch(url, { signal });
-    if (!response.ok) throw new Error(`${response.status} ${response.statusText}`.trim());
-    return Buffer.from(await response.arrayBuffer());
-  } catch (error) {
-    const { message, cause } = error as Error;
-    const why = cause instanceof Error ? cause.message : message;
-    throw new HumanError(
-      'not-fetched',
-      text(`${url} cannot be fetched: ${why}.`, `无法下载 ${url}：${why}。`),
-      text(
-        'Look at the network and try again, or name a mirror in DISTRIBUTED_LAB_MAVEN.',
-        '请检查网络后重试，或用环境变量 DISTRIBUTED_LAB_MAVEN 指定镜像仓库。',
-      ),
-      { cause: error },
-    );
-  }
 }

@@ -1,7 +1,7 @@
 /** What the person can do with labs: each command, button and message of the panel ends in one of these. */
 
 import * as vscode from 'vscode';
-import { isModule } from '../languages.ts';
+import { extensionOf, isModule } from '../languages.ts';
 import { type LabInfo, mine, type SceneInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { Lesson } from '../protocol/inspector/lessons.ts';
@@ -19,6 +19,7 @@ import type { Opening } from './opening.ts';
 import type { Panel } from './panel.ts';
 import { pickClient, pickLab, pickScene } from './pick.ts';
 import { withProgress } from './progress.ts';
+import { editorPython } from './selected-python.ts';
 import type { Choice, Session } from './session.ts';
 
 export interface Parts {
@@ -300,11 +301,16 @@ export class Actions {
   /** What is run where it is no file of the lab's. */
   async #codeOf(lab: LabInfo, client: string): Promise<{ mine?: string; program?: string }> {
     if (client === mine) return this.own(lab);
-    if (!libraryIn(lab.id, client)) return {};
+    const library = libraryIn(lab.id, client);
+    if (!library) return {};
+    await this.#parts.opening.configure();
     const program = await withProgress(
       vscode.l10n.t('Preparing the library'),
       vscode.ProgressLocation.Notification,
-      (options) => this.#parts.process.ask({ method: 'build', library: client }, options),
+      async (options) => {
+        const python = library.manifest === 'requirements.txt' ? await editorPython() : undefined;
+        return this.#parts.process.ask({ method: 'build', library: client, python }, options);
+      },
     );
     return { program: String(program) };
   }
@@ -318,10 +324,14 @@ export class Actions {
     });
     const own = { mine: file.fsPath };
     if (isModule(own.mine)) return own;
+    await this.#parts.opening.configure();
     const program = await withProgress(
       vscode.l10n.t('Preparing your code'),
       vscode.ProgressLocation.Notification,
-      (options) => this.#parts.process.ask({ method: 'compile', ...own }, options),
+      async (options) => {
+        const python = extensionOf(own.mine) === '.py' ? await editorPython(file) : undefined;
+        return this.#parts.process.ask({ method: 'compile', ...own, python }, options);
+      },
     );
     return { ...own, program: String(program) };
   }

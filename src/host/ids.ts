@@ -108,5 +108,6 @@ export const settingKeys = [
   'sandbox.servers',
   'inspector.lockKeys',
   'inspector.ignoreKeys',
+  'pythonPath',
 ] as const;
 export type SettingKey = (typeof settingKeys)[number];

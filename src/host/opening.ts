@@ -1,7 +1,7 @@
 /** Starts a lab's services by the settings of this moment, with its progress in sight. */
 import * as vscode from 'vscode';
 import type { LabInfo } from '../protocol/catalogue.ts';
-import { currentSettings } from './current-settings.ts';
+import { currentProxy, currentSettings, trustedFolder } from './current-settings.ts';
 import { section } from './ids.ts';
 import type { LabProcess } from './lab-process.ts';
 import { say } from './messages.ts';
@@ -59,7 +59,12 @@ export class Opening {
 
   /** Gives the lab process the settings as they are now. @throws HumanError 'bad-setting' */
   async configure(): Promise<void> {
-    await this.#process.ask({ method: 'configure', settings: currentSettings() });
+    await this.#process.ask({
+      method: 'configure',
+      settings: currentSettings(),
+      workspace: trustedFolder(),
+      proxy: currentProxy(),
+    });
   }
 
   #isOpen(lab: LabInfo): boolean {

@@ -18,12 +18,26 @@ export function rawSettings(
 ): Record<string, unknown> {
   const raw: Record<string, unknown> = {};
   for (const key of settingKeys) {
-    const levels = inspect(key);
-    const own = trusted ? (levels?.workspaceFolderValue ?? levels?.workspaceValue) : undefined;
-    const value = own ?? levels?.globalValue;
+    const value = effectiveValue(inspect(key), trusted);
     if (value !== undefined) put(raw, key.split('.'), value);
   }
   return raw;
+}
+
+/** VS Code's `http.proxy` and `http.noProxy`, unless `http.proxySupport` turns them off for extensions. */
+export function proxySettings(
+  inspect: (key: string) => Levels | undefined,
+  trusted: boolean,
+): { url: string; bypass: string[] } | undefined {
+  const [support, url, bypass] = ['proxySupport', 'proxy', 'noProxy'].map((key) =>
+    effectiveValue(inspect(key), trusted),
+  );
+  if (support === 'off') return undefined;
+  return { url: typeof url === 'string' ? url : '', bypass: Array.isArray(bypass) ? bypass.map(String) : [] };
+}
+
+function effectiveValue(levels: Levels | undefined, trusted: boolean): unknown {
+  return (trusted ? (levels?.workspaceFolderValue ?? levels?.workspaceValue) : undefined) ?? levels?.globalValue;
 }
 
 function put(into: Record<string, unknown>, path: string[], value: unknown): void {

@@ -1,26 +1,32 @@
 /** Serves a laboratory over Node's IPC channel until the channel closes, then ends everything that was started. */
 
+import { homedir } from 'node:os';
 import type { Lab } from '../engine/lab.ts';
 import { Laboratory } from '../engine/laboratory.ts';
 import { idOf, unknown } from '../engine/lookup.ts';
 import { newSeed } from '../engine/search/random.ts';
 import { builtLibrary } from '../libraries/build.ts';
 import { programOf } from '../libraries/own-program.ts';
+import type { PythonChoice } from '../libraries/python.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { type Answer, type Request, request } from '../protocol/host.ts';
 import { libraries } from '../protocol/libraries.ts';
 import { parseSettings, type Settings } from '../protocol/settings.ts';
+import { bypassProxyForLoopback, setEditorProxy } from '../proxy.ts';
+import { registerPasswordsIn } from '../redaction/secrets.ts';
 import { chooseRuntime } from '../runtimes/choose.ts';
 import { diagnose } from '../runtimes/doctor.ts';
 import { forgetProcess, recordProcess, releaseAll, sweep } from '../runtimes/leftovers.ts';
 import type { Progress } from '../runtimes/runtime.ts';
 import { type Handlers, sendToHost, serveRequests } from '../serve-requests.ts';
 import { serviceOf } from '../servers/servers.ts';
+import { withResolvedPaths } from '../user-path.ts';
 import { Workspace } from './workspace.ts';
 
 const send = sendToHost<Answer>;
 
 export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[]): Promise<void> {
+  bypassProxyForLoopback();
   const window = process.env['DISTRIBUTED_LAB_WINDOW'] ?? `pid-${process.ppid}`;
   const log = (line: string): void => send({ type: 'log', level: 'info', text: line });
   let settings: Settings = parseSettings({});
@@ -40,11 +46,14 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     log,
   });
   const workspace = new Workspace(laboratory, labs, catalogue);
+  const withSetting = (python?: PythonChoice): PythonChoice => ({ ...python, setting: settings.pythonPath });
 
   const methods: Handlers<Request> = {
-    configure: ({ settings: raw }) => {
-      settings = parseSettings(raw);
-      laboratory.configure(raw);
+    configure: ({ settings: raw, workspace: folder = homedir(), proxy }) => {
+      registerPasswordsIn(proxy);
+      setEditorProxy(proxy);
+      settings = withResolvedPaths(parseSettings(raw), folder);
+      laboratory.configure(settings);
     },
     open: async ({ id, lab, results }, signal) => {
       await workspace.refresh(lab);
@@ -53,11 +62,12 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       await laboratory.open(lab, signal, tell, results);
     },
     workspace: ({ folders }) => workspace.look(folders),
-    compile: ({ id, mine }, signal) => programOf(mine, (words) => send({ type: 'progress', id, text: words }), signal),
-    build: ({ id, library: wanted }, signal) => {
+    compile: ({ id, mine, python }, signal) =>
+      programOf(mine, (words) => send({ type: 'progress', id, text: words }), signal, withSetting(python)),
+    build: ({ id, library: wanted, python }, signal) => {
       const library = libraries.find((known) => known.id === wanted);
       if (!library) throw unknown('client', wanted, libraries.map(idOf));
-      return builtLibrary(library, (words) => send({ type: 'progress', id, text: words }), signal);
+      return builtLibrary(library, (words) => send({ type: 'progress', id, text: words }), signal, withSetting(python));
     },
     run: async ({ id, debug, aside, ...choice }, signal) => {
       await workspace.refresh(laboratory.current);

@@ -4,15 +4,19 @@ import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { cacheFolder } from '../cache.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { Library } from '../protocol/libraries.ts';
 import { type Text, text } from '../protocol/text.ts';
-import { type Build, builders, type Run } from './builders.ts';
+import { downloadEnvironment } from '../proxy.ts';
+import { redactOutput } from '../redaction/secrets.ts';
+import { buildError } from './build-error.ts';
+import { type Build, builders, clientJdk, type Run } from './builders.ts';
 import { filesOf, versionOf } from './library.ts';
+import { findPythonWithPip, type PythonChoice } from './python.ts';
 
 /** The file that says which one is the program. */
 const made = 'program.txt';
@@ -20,10 +24,7 @@ const made = 'program.txt';
 /** What installs a program that builds. */
 const sources: Readonly<Record<string, string>> = {
   go: 'https://go.dev/dl',
-  java: 'https://adoptium.net',
   npm: 'https://nodejs.org',
-  python: 'https://www.python.org/downloads',
-  python3: 'https://www.python.org/downloads',
 };
 
 /**
@@ -32,13 +33,17 @@ const sources: Readonly<Record<string, string>> = {
  * @param told what is done now
  * @throws HumanError 'no-builder', 'not-built', 'not-fetched'; the signal's reason
  */
-export function builtLibrary(library: Library, told: (words: Text) => void, signal: AbortSignal): Promise<string> {
+export async function builtLibrary(
+  library: Library,
+  told: (words: Text) => void,
+  signal: AbortSignal,
+  python: PythonChoice = {},
+): Promise<string> {
   const { id, manifest } = library;
-  return builtOnce(
-    { id, name: `${id} ${versionOf(library)}`, files: filesOf(library), build: builders[manifest] },
-    told,
-    signal,
-  );
+  let plan: Plan = { id, name: `${id} ${versionOf(library)}`, files: filesOf(library), build: builders[manifest] };
+  if (manifest === 'jars.json') plan = { ...plan, tool: await clientJdk(plan.name) };
+  if (manifest === 'requirements.txt') plan = { ...plan, tool: { path: await findPythonWithPip(python) } };
+  return builtOnce(plan, told, signal);
 }
 
 interface Plan {
@@ -48,29 +53,36 @@ interface Plan {
   readonly name: string;
   /** All that it is made of. */
   readonly files: ReadonlyMap<string, string>;
+  /** The Python or Java to use. A different one causes a new build. */
+  readonly tool?: { readonly path: string; readonly version?: number };
+  /** How many builds with this ID stay in the cache. */
+  readonly kept?: number;
   readonly build: Build;
 }
 
 /** The path of what these files make. @throws as {@link builtLibrary} */
 export async function builtOnce(
-  { id, name, files, build }: Plan,
+  { id, name, files, tool, kept = 10, build }: Plan,
   told: (words: Text) => void,
   signal: AbortSignal,
 ): Promise<string> {
   const digest = createHash('sha256')
-    .update(JSON.stringify([...files]))
+    .update(JSON.stringify([...files, ...(tool ? [tool] : [])]))
     .digest('hex');
   const all = join(cacheFolder(), 'libraries');
   const folder = join(all, `${id}-${digest.slice(0, 12)}`);
   if (!existsSync(folder)) {
     await mkdir(all, { recursive: true });
-    await makeRoom(all, id);
+    await makeRoom(all, id, kept);
     const site = await mkdtemp(join(all, 'new-'));
     try {
       for (const [file, content] of files) await writeFile(join(site, file), content);
       told(text(`Preparing ${name}`, `正在准备 ${name}`));
       const run = runIn(site, name, told, signal);
-      await writeFile(join(site, made), await build({ folder: site, home: folder, run, signal }));
+      await writeFile(
+        join(site, made),
+        await build({ folder: site, home: folder, tool: tool?.path ?? '', run, signal }),
+      );
       await rename(site, folder);
     } catch (error) {
       signal.throwIfAborted();
@@ -80,13 +92,12 @@ export async function builtOnce(
       await rm(site, { recursive: true, force: true });
     }
   }
+  // Marks the build as recently used, so that it is not removed while it runs. A read-only cache removes nothing.
+  await utimes(folder, new Date(), new Date()).catch(() => {});
   return join(folder, await readFile(join(folder, made), 'utf8'));
 }
 
-/** Of what is built anew at each save, so many stay. */
-const kept = 10;
-
-async function makeRoom(all: string, id: string): Promise<void> {
+async function makeRoom(all: string, id: string, kept: number): Promise<void> {
   const folders = (await readdir(all))
     .filter((name) => name.replace(/-\w+$/, '') === id)
     .map((name) => join(all, name));
@@ -101,7 +112,7 @@ async function makeRoom(all: string, id: string): Promise<void> {
 function runIn(folder: string, name: string, told: (words: Text) => void, signal: AbortSignal): Run {
   return async (program, ...args) => {
     // npm hands the folder that it was called in to what it runs, and that is not where this is to be installed.
-    const { npm_config_local_prefix: _, ...env } = process.env;
+    const { npm_config_local_prefix: _, ...env } = downloadEnvironment();
     const child = spawn(program, args, {
       cwd: folder,
       env,
@@ -111,25 +122,17 @@ function runIn(folder: string, name: string, told: (words: Text) => void, signal
     });
     const said: string[] = [];
     for (const stream of [child.stdout, child.stderr]) {
-      createInterface({ input: stream }).on('line', (line) => {
-        if (line.trim() === '') return;
-        said.push(line.trim());
-        told(text(`${name}: ${line.trim()}`, `${name}：${line.trim()}`));
+      createInterface({ input: stream }).on('line', (raw) => {
+        const line = redactOutput(raw.trim());
+        if (line === '') return;
+        said.push(line);
+        told(text(`${name}: ${line}`, `${name}：${line}`));
       });
     }
-    const [code] = await once(child, 'close').catch((error: NodeJS.ErrnoException) => {
+    const [code, killedBy] = await once(child, 'close').catch((error: NodeJS.ErrnoException) => {
       throw error.code === 'ENOENT' ? noBuilder(name, program) : error;
     });
-    if (code === 0) return;
-    const why = said.find((line) => /error|\.(go|java):\d+:/i.test(line)) ?? said.at(-1) ?? `exit code ${code}`;
-    throw new HumanError(
-      'not-built',
-      text(`${name} could not be fetched and built: ${why}`, `无法获取并构建 ${name}：${why}`),
-      text(
-        `'${program} ${args[0]}' failed. Look at the network and try again.`,
-        `'${program} ${args[0]}' 失败。请检查网络后重试。`,
-      ),
-    );
+    if (code !== 0) throw buildError(name, program, said, killedBy ?? `exit code ${code}`);
   };
 }
 

@@ -2,11 +2,12 @@
 
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join, resolve } from 'node:path';
-import { commandFile, commandOf } from '../languages.ts';
+import { commandFile } from '../languages.ts';
 import { fetchJars, type Jars } from '../maven.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { Manifest } from '../protocol/libraries.ts';
 import { text } from '../protocol/text.ts';
+import { findJdk, type Jdk } from '../servers/jdk.ts';
 
 /** Runs a program in the folder. @throws HumanError when it is not there, or fails */
 export type Run = (program: string, ...args: readonly string[]) => Promise<void>;
@@ -15,6 +16,8 @@ export interface Site {
   readonly folder: string;
   /** Where the folder will be when all is built. */
   readonly home: string;
+  /** The Python or Java that builds the program and later runs it. */
+  readonly tool: string;
   readonly run: Run;
   readonly signal: AbortSignal;
 }
@@ -25,11 +28,10 @@ export type Build = (site: Site) => Promise<string>;
 const isWindows = process.platform === 'win32';
 
 export const builders: Readonly<Record<Manifest, Build>> = {
-  'requirements.txt': async ({ run }) => {
-    const [python] = commandOf('lock.py');
-    // Beside the program, where Python looks first.
+  'requirements.txt': async ({ folder, home, run, tool: python }) => {
+    // Beside the program, where Python looks first. PEP 668 does not restrict --target.
     await run(python, '-m', 'pip', 'install', '--target', '.', '--requirement', 'requirements.txt');
-    return 'lock.py';
+    return writeCommand(folder, [python, join(home, 'lock.py')]);
   },
 
   'go.mod': async ({ run }) => {
@@ -59,18 +61,29 @@ export const builders: Readonly<Record<Manifest, Build>> = {
   },
 };
 
+/** The JDK for clients. Many also work on Java 11, so it is tried when there is no newer one. @throws HumanError 'no-builder' */
+export function clientJdk(name: string): Promise<Jdk> {
+  return findJdk(name, { code: 'no-builder', fallback: 11 });
+}
+
 /** @param jars absolute paths, or those of the site */
 export async function compileJava(
-  { folder, home, run }: Site,
+  { folder, home, run, tool: java }: Site,
   source: string,
   main: string,
   jars: readonly string[],
 ): Promise<string> {
   const options = ['-encoding', 'UTF-8', '-proc:none', '-d', '.', '-cp', jars.join(delimiter)];
-  await run('java', '-m', 'jdk.compiler/com.sun.tools.javac.Main', ...options, source);
+  // In English, because javac prints other languages in the console's code page.
+  await run(java, '-Duser.language=en', '-m', 'jdk.compiler/com.sun.tools.javac.Main', ...options, source);
   const quick = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx128m', '-Dfile.encoding=UTF-8'];
   const classPath = ['.', ...jars].map((path) => resolve(home, path)).join(delimiter);
-  await writeFile(join(folder, commandFile), JSON.stringify(['java', ...quick, '-cp', classPath, main]));
+  return writeCommand(folder, [java, ...quick, '-cp', classPath, main]);
+}
+
+/** Writes the file that stands for a command, and returns its name. */
+export async function writeCommand(folder: string, words: readonly string[]): Promise<string> {
+  await writeFile(join(folder, commandFile), JSON.stringify(words));
   return commandFile;
 }
 

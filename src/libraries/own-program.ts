@@ -1,18 +1,20 @@
 /**
- * A learner's single file in Go or Java that uses its language's usual clients of our servers. It is compiled with them, which
- * `usual/` pins, once for each text: not by each client of each run.
+ * Prepares a learner's file for running: chooses its Python or Java, and compiles Go and Java with the client libraries that
+ * `usual/` pins. Each version of a file is compiled once.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { basename, extname, join } from 'node:path';
-import { commandFile } from '../languages.ts';
+import { commandFile, extensionOf, languages } from '../languages.ts';
 import { fetchJars } from '../maven.ts';
 import { librariesFolder } from '../paths.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
-import { savedText } from '../saved-text.ts';
+import { encodingOf, guessEncoding, notUtf8, sourceText } from '../saved-text.ts';
+import { java } from '../servers/jdk.ts';
+import { readUserFile } from '../user-files.ts';
 import { builtOnce } from './build.ts';
-import { type Build, builders, compileJava } from './builders.ts';
+import { type Build, builders, clientJdk, compileJava, writeCommand } from './builders.ts';
+import { findPython, type PythonChoice } from './python.ts';
 
 type Told = (words: Text) => void;
 
@@ -23,30 +25,57 @@ let building: Promise<unknown> = Promise.resolve();
 
 /**
  * What is run in the place of a file: the file itself, where there is nothing to compile.
- * @throws HumanError 'does-not-compile', 'no-builder', 'not-built', 'not-fetched'; the signal's reason
+ * @throws HumanError 'does-not-compile', 'no-builder', 'not-built', 'not-fetched', 'not-unicode', 'bad-setting'; the signal's reason
  */
-export function programOf(file: string, told: Told, signal: AbortSignal): Promise<string> {
-  const built = building.then(() => compiled(file, told, signal));
+export function programOf(file: string, told: Told, signal: AbortSignal, python: PythonChoice = {}): Promise<string> {
+  const built = building.then(() => prepare(file, told, signal, python));
   building = built.catch(() => {});
   return built;
 }
 
-async function compiled(file: string, told: Told, signal: AbortSignal): Promise<string> {
-  const compile = { '.go': ofGo, '.java': ofJava }[extname(file).toLowerCase()];
-  if (!compile) return file;
+async function prepare(file: string, told: Told, signal: AbortSignal, python: PythonChoice): Promise<string> {
+  const extension = extensionOf(file);
+  if (!languages.includes(extension)) return file;
+  if (extension === '.jar') return programOfCommand([await java(), '-jar', file], signal);
   const name = basename(file);
-  try {
-    return (await compile(name, savedText(await readFile(file), file), told, signal)) ?? file;
-  } catch (error) {
-    // Compilers know the file by the name that it has where it is built.
-    const [, where] = (error instanceof HumanError && /\block\.(?:go|java)(:\d+:.*)/.exec(error.text.en)) || [];
-    if (where === undefined || /dial tcp|reading http/.test(where)) throw error;
+  const bytes = await readUserFile(file).catch((cause: Error) => {
+    if (cause instanceof HumanError) throw cause;
+    throw new HumanError(
+      'no-file',
+      text(`Cannot read ${file}: ${cause.message}.`, `无法读取 ${file}：${cause.message}。`),
+      text('Check that it is a readable file.', '请确认它是可读的文件。'),
+      { cause },
+    );
+  });
+  const source = sourceText(bytes);
+  if (extension === '.java') return (await ofJava(name, source, told, signal)) ?? javaLauncher(file, bytes, signal);
+  const compiled = extension === '.go' && ofGo(name, source, told, signal);
+  if (compiled) return compiled;
+
+  // The remaining files are run in place, so their interpreter has to be able to read them.
+  if (encodingOf(bytes) !== 'utf-8') throw notUtf8(name);
+  if (extension === '.go' && extname(file) !== extension) {
     throw new HumanError(
       'does-not-compile',
-      text(`The code does not compile: ${name}${where}`, `代码无法编译：${name}${where}`),
-      text('Mend that line, and run it again.', '请改正这一行，再重新运行。'),
+      text(`Go does not accept the extension of ${name}.`, `Go 不接受 ${name} 的扩展名。`),
+      text('Rename the file so that it ends in lower-case .go.', '请把扩展名改为小写的 .go。'),
     );
   }
+  if (extension !== '.py') return file;
+  const declaresEncoding = /^(?:.*\n)?[ \t]*#.*coding[:=]/.test(source);
+  if (guessEncoding(bytes) !== 'utf-8' && !declaresEncoding) throw notUtf8(name);
+  return programOfCommand([await findPython(python, file), file], signal);
+}
+
+/** Runs a file with Java's source launcher, which needs a lower-case extension and UTF-8 without a byte-order mark. */
+async function javaLauncher(file: string, bytes: Buffer, signal: AbortSignal): Promise<string> {
+  const tool = await clientJdk(basename(file));
+  const launcher = [tool.path, '-Dfile.encoding=UTF-8'];
+  const isPlain = guessEncoding(bytes) === 'utf-8' && !bytes.toString().startsWith('\ufeff');
+  if (isPlain && extname(file) === '.java') return programOfCommand([...launcher, file], signal);
+  const name = `${basename(file, extname(file))}.java`;
+  const build: Build = ({ folder, home }) => writeCommand(folder, [...launcher, join(home, name)]);
+  return builtOnce({ id: 'own', name, files: new Map([[name, sourceText(bytes)]]), tool, build }, () => {}, signal);
 }
 
 function ofGo(name: string, source: string, told: Told, signal: AbortSignal): Promise<string> | undefined {
@@ -91,7 +120,13 @@ async function ofJava(name: string, source: string, told: Told, signal: AbortSig
   ]);
   const main = [inPackage ?? [], first].flat().join('.');
   return builtOnce(
-    { id: 'own', name, files, build: (site) => compileJava(site, 'lock.java', main, classPath) },
+    {
+      id: 'own',
+      name,
+      files,
+      tool: await clientJdk(name),
+      build: (site) => compileJava(site, 'lock.java', main, classPath),
+    },
     told,
     signal,
   );
@@ -100,5 +135,9 @@ async function ofJava(name: string, source: string, told: Told, signal: AbortSig
 /** A file that stands for a command, where a client's file is asked for. */
 export function programOfCommand(words: readonly string[], signal: AbortSignal): Promise<string> {
   const files = new Map([[commandFile, JSON.stringify(words)]]);
-  return builtOnce({ id: 'command', name: words.join(' '), files, build: async () => commandFile }, () => {}, signal);
+  return builtOnce(
+    { id: 'command', name: words.join(' '), files, kept: 200, build: async () => commandFile },
+    () => {},
+    signal,
+  );
 }

@@ -20,18 +20,29 @@ const choice = {
   program: v.optional(v.string()),
 };
 
+/** The interpreter selected in the editor, and the trusted folder that may hold a virtual environment. */
+const python = v.optional(v.object({ selected: v.optional(v.string()), workspace: v.optional(v.string()) }));
+
 /** What can be asked of the lab process. Each request has one answer; `progress` messages may come before it. */
 export const request = v.variant('method', [
   /** Raw settings; answered with an error when one is wrong. Takes effect at the next `open`. */
-  v.object({ id, method: v.literal('configure'), settings: v.unknown() }),
+  v.object({
+    id,
+    method: v.literal('configure'),
+    settings: v.unknown(),
+    /** The trusted folder at which relative paths in the settings start. */
+    workspace: v.optional(v.string()),
+    /** The editor's proxy. Its URL may contain a password, so it must not be displayed or logged. */
+    proxy: v.optional(v.object({ url: v.string(), bypass: v.array(v.string()) })),
+  }),
   /** Starts the lab's services (those not running yet) and makes it the current lab. `results`: what was run in it before. */
   v.object({ id, method: v.literal('open'), lab: v.string(), results: v.optional(v.array(result)) }),
   /** The workspace's folders, absolute paths: their labs can be opened from now on. The answer is {@link workspaceLabs}; nothing of them is run. */
   v.object({ id, method: v.literal('workspace'), folders: v.array(v.string()) }),
   /** Compiles a learner's file where its language needs that; the answer is the path of what is to be run. */
-  v.object({ id, method: v.literal('compile'), mine: v.string() }),
+  v.object({ id, method: v.literal('compile'), mine: v.string(), python }),
   /** Fetches a library and builds its client, the first time; the answer is the same. */
-  v.object({ id, method: v.literal('build'), library: v.string() }),
+  v.object({ id, method: v.literal('build'), library: v.string(), python }),
   /**
    * Runs a scene to its verdict; the answer is the verdict event. `debug`: the client that waits for a debugger. `aside`: out of
    * sight, beside others that are asked for at the same time.

@@ -48,6 +48,8 @@ export const settings = v.object({
   ),
   /** Folder for history files, all kept; empty: the cache folder, the newest 100 kept. */
   historyFolder: v.optional(v.string(), ''),
+  /** The Python interpreter or virtual environment for Python programs; empty: found automatically. */
+  pythonPath: v.optional(v.string(), ''),
   sandbox: v.optional(
     v.object({
       /** The servers that the sandbox starts. */
@@ -82,6 +84,6 @@ export function parseSettings(raw: unknown): Settings {
       `The setting ${name} is ${issue.received}, expected ${issue.expected ?? issue.message}.`,
       `设置项 ${name} 的值是 ${issue.received}，应为 ${issue.expected ?? issue.message}。`,
     ),
-    text('Mend it in the settings and try again.', '请改正设置后再试。'),
+    text('Correct it in the settings and try again.', '请改正设置后再试。'),
   );
 }

@@ -7,11 +7,10 @@ import { basename, delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { cacheFolder } from '../cache.ts';
 import { fetchJars, type Jars } from '../maven.ts';
-import { HumanError } from '../protocol/errors.ts';
 import { factsOf } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
-import { firstExecutable, notInstalled, onPath, outputOf } from './find.ts';
-import { installHint, java as origin } from './install.ts';
+import { java as origin } from './install.ts';
+import { findJdk, java, oldestJava } from './jdk.ts';
 import { unlessAborted } from './limit.ts';
 import { notPrepared, prepared } from './prepared.ts';
 import type { Program } from './program.ts';
@@ -27,20 +26,7 @@ export const quickStart: readonly string[] = [
   '-Xmx256m',
 ];
 
-/** @throws HumanError 'no-server-binary' */
-export async function java(): Promise<string> {
-  const name = process.platform === 'win32' ? 'java.exe' : 'java';
-  const found = await firstExecutable([
-    process.env.JAVA_HOME && join(process.env.JAVA_HOME, 'bin', name),
-    // Before the PATH, where macOS has a java that only says there is none.
-    '/opt/homebrew/opt/openjdk/bin/java',
-    '/usr/local/opt/openjdk/bin/java',
-    ...onPath('java'),
-    '/usr/lib/jvm/*/bin/java',
-  ]);
-  if (!found) throw notInstalled('Java', origin);
-  return found;
-}
+export { java };
 
 /** Where a server is, and where the others of its group are. */
 export interface Site {
@@ -69,7 +55,6 @@ interface JarServer {
   properties(site: Site): Readonly<Record<string, string | number | boolean>>;
 }
 
-const oldestJava = 17;
 /** What it makes runs on any Java that is new enough, whichever has made it. */
 const compiler = ['com.sun.tools.javac.Main', '-proc:none', '-source', `${oldestJava}`, '-target', `${oldestJava}`];
 
@@ -131,7 +116,7 @@ export function jarServer({
       return { path: home(), version: async () => version, ...(missing().length > 0 && { toFetch: megabytes }) };
     },
     async prepare(_folder, port, _secret, signal, group) {
-      const command = await javaWithCompiler(name);
+      const { path: command } = await findJdk(name);
       const endpoint = { host: '127.0.0.1', port };
       group?.listens('peer', endpoint);
       const ways = group?.members.filter((id) => id !== group.id).map((id) => group.reach(id, 'peer'));
@@ -167,20 +152,4 @@ export function jarServer({
       return unlessAborted(signal, fetched);
     },
   };
-}
-
-/** A Java that has its compiler. @throws HumanError 'no-server-binary' */
-async function javaWithCompiler(name: string): Promise<string> {
-  const path = await java();
-  const [, version = 0] = /^jdk\.compiler@(\d+)/m.exec(await outputOf(path, ['--list-modules'], 30_000)) ?? [];
-  if (Number(version) >= oldestJava) return path;
-  const hint = installHint(origin);
-  throw new HumanError(
-    'no-server-binary',
-    text(
-      `${name} needs a JDK ${oldestJava} or later, and ${path} is none.`,
-      `${name} 需要 JDK ${oldestJava} 或更高版本，而 ${path} 不是。`,
-    ),
-    text(`Set JAVA_HOME to one. ${hint.en}`, `请把 JAVA_HOME 指向这样的 JDK。${hint['zh-cn']}`),
-  );
 }

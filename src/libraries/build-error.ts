@@ -1,0 +1,62 @@
+/** Explains a failed build from the output of its tool. */
+import { HumanError } from '../protocol/errors.ts';
+import { type Text, text } from '../protocol/text.ts';
+
+/** Signs in the output of Go, javac, npm and pip, each with its next step. The first match wins. */
+const causes: readonly (readonly [RegExp, Text])[] = [
+  [
+    /no space left|ENOSPC/i,
+    text('Free some disk space, or set DISTRIBUTED_LAB_CACHE.', '请清理磁盘空间，或设置 DISTRIBUTED_LAB_CACHE。'),
+  ],
+  [
+    /permission denied|EACCES|read-only file system/i,
+    text('Check the permissions of that file or folder.', '请检查该文件或文件夹的权限。'),
+  ],
+  [
+    /No module named pip/,
+    text(
+      'Install pip (python3-pip on Debian), or set distributedLab.pythonPath to a Python that has it.',
+      '请安装 pip（Debian 上是 python3-pip），或把 distributedLab.pythonPath 设为带有 pip 的 Python。',
+    ),
+  ],
+  [
+    /requires go >=|invalid go version|requires? a different Python|class file has wrong version/i,
+    text('Install a newer version of that language.', '请安装该语言的更新版本。'),
+  ],
+  [
+    /dial tcp|reading http|proxyconnect|x509:|ProxyError|ConnectionError|SSLError|timed out|ECONN|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|\bE40[137]\b|_CERT_/,
+    text('Check your network, proxy and package mirror, then retry.', '请检查网络、代理和软件包镜像，然后重试。'),
+  ],
+];
+
+/**
+ * @param name what was being built
+ * @param output the tool's lines, without passwords
+ * @returns HumanError 'does-not-compile' for an error in a source file, otherwise 'not-built'
+ */
+export function buildError(name: string, program: string, output: readonly string[], exit: string): HumanError {
+  const failed = (reason: string, next: Text): HumanError =>
+    new HumanError('not-built', text(`Cannot build ${name}: ${reason}`, `无法构建 ${name}：${reason}`), next);
+  // A learner's file is built under the name 'lock'. Go also reports a failed download at the line of its import.
+  const location = output
+    .map((line) => /^(?:\.[/\\])?lock\.(?:go|java)(:\d+:(?! warning).*)/.exec(line)?.[1])
+    .find((found) => found !== undefined && !/@v\d|dial tcp|reading http/.test(found));
+  if (location) {
+    return new HumanError(
+      'does-not-compile',
+      text(`The code does not compile: ${name}${location}`, `代码无法编译：${name}${location}`),
+      text('Fix that line and run it again.', '请改正这一行，再重新运行。'),
+    );
+  }
+  for (const [sign, next] of causes) {
+    const line = output.find((each) => sign.test(each));
+    if (line) return failed(line, next);
+  }
+  return failed(
+    output.slice(-4).join(' ') || exit,
+    text(
+      `${program} reported this. Check its version and configuration.`,
+      `该错误来自 ${program}，请检查它的版本和配置。`,
+    ),
+  );
+}

@@ -1,0 +1,22 @@
+import { type Text, text } from './text.ts';
+
+/** Packages that are not installed under the name of their module. */
+const packageNames: ReadonlyMap<string, string> = new Map([
+  ['psycopg', '"psycopg[binary]"'],
+  ['psycopg_pool', '"psycopg[binary,pool]"'],
+  ['psycopg2', 'psycopg2-binary'],
+  ['yaml', 'PyYAML'],
+]);
+
+/** How to install a missing Python module. Homebrew and Debian let pip install only into a virtual environment (PEP 668). */
+export function pythonInstallAdvice(module: string, platform: string): Text {
+  const [topLevel = module] = module.split('.');
+  const [system, virtual] =
+    platform === 'win32' ? ['python', '.venv\\Scripts\\python'] : ['python3', '.venv/bin/python'];
+  const create = `${system} -m venv .venv`;
+  const install = `${virtual} -m pip install ${packageNames.get(topLevel) ?? topLevel}`;
+  return text(
+    `Install it in a virtual environment: in your workspace folder, run '${create}', then '${install}'. If you have selected or activated another Python, install it there or switch to .venv.`,
+    `请把它安装到虚拟环境：在工作区文件夹中先运行 '${create}'，再运行 '${install}'。如果已选择或激活了其他 Python，请安装到那个环境，或改用 .venv。`,
+  );
+}

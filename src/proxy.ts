@@ -1,0 +1,68 @@
+/** Which HTTP proxy a download uses, and how traffic to lab servers avoids proxies. */
+import { BlockList, isIP } from 'node:net';
+
+/** VS Code's `http.proxy` and `http.noProxy`. */
+export interface EditorProxy {
+  readonly url: string;
+  readonly bypass: readonly string[];
+}
+
+const loopback = ['localhost', '127.0.0.1', '::1'];
+
+/** Kept out of `process.env`, because the URL may hold a password and learners' programs inherit the environment. */
+let editor: EditorProxy | undefined;
+
+export function setEditorProxy(proxy: EditorProxy | undefined): void {
+  editor = proxy;
+}
+
+const read = (env: NodeJS.ProcessEnv, name: string): string => (env[name] || env[name.toUpperCase()] || '').trim();
+const bothCases = (name: string, value: string): NodeJS.ProcessEnv => ({ [name]: value, [name.toUpperCase()]: value });
+const bypassList = (env: NodeJS.ProcessEnv): string[] => read(env, 'no_proxy').match(/[^\s,]+/g) ?? [];
+
+/** NO_PROXY with further hosts. Empty if no proxy is set, since Python ignores the system's proxy once NO_PROXY exists. */
+function bypassing(env: NodeJS.ProcessEnv, hosts: readonly string[]): NodeJS.ProcessEnv {
+  if (!['http_proxy', 'https_proxy', 'all_proxy'].some((name) => read(env, name))) return {};
+  const all = new Set([...bypassList(env), ...hosts]);
+  // Most clients recognize the wildcard only when it stands alone.
+  return bothCases('no_proxy', all.has('*') ? '*' : [...all].join(','));
+}
+
+/**
+ * Adds the loopback addresses to NO_PROXY for this process and its children. Python, curl and Node with NODE_USE_ENV_PROXY
+ * would otherwise send requests for lab servers to the proxy.
+ */
+export function bypassProxyForLoopback(): void {
+  Object.assign(process.env, bypassing(process.env, loopback));
+}
+
+/** The environment for downloads, including those of pip, npm and Go. The editor's proxy overrides the variables. */
+export function downloadEnvironment(): NodeJS.ProcessEnv {
+  const url = editor?.url.trim();
+  const env = { ...process.env, ...(url && { ...bothCases('http_proxy', url), ...bothCases('https_proxy', url) }) };
+  return { ...env, ...bypassing(env, [...(editor?.bypass ?? []), ...loopback]) };
+}
+
+/** The URL of the proxy for a request, or undefined for a direct connection. */
+export function proxyFor(url: URL, env: NodeJS.ProcessEnv = downloadEnvironment()): string | undefined {
+  const proxy = read(env, url.protocol === 'https:' ? 'https_proxy' : 'http_proxy');
+  if (!proxy || bypassList(env).some((entry) => matches(url, entry.toLowerCase()))) return undefined;
+  return proxy.includes('://') ? proxy : `http://${proxy}`;
+}
+
+/** As in curl and Go, a domain includes its subdomains, and an entry may be a CIDR range. */
+function matches(url: URL, entry: string): boolean {
+  const withoutBrackets = (name: string): string => name.replace(/^\[(.*)\]$/, '$1');
+  const host = withoutBrackets(url.hostname);
+  const [, network = '', bits] = /^([\da-f.:]+)\/(\d+)$/.exec(entry) ?? [];
+  if (isIP(network)) {
+    const [family, width] = isIP(network) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const);
+    const range = new BlockList();
+    range.addSubnet(network, Math.min(Number(bits), width), family);
+    return range.check(host, family);
+  }
+  const [, name = entry, port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
+  if (port !== undefined && port !== (url.port || (url.protocol === 'https:' ? '443' : '80'))) return false;
+  const domain = withoutBrackets(name).replace(/^\*?\./, '');
+  return domain === '*' || host === domain || (!isIP(host) && host.endsWith(`.${domain}`));
+}

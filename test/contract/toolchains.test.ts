@@ -1,0 +1,170 @@
+/** Which Java and Python run a learner's file, and what is reported when they cannot. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { delimiter, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { exerciseFile } from '../../src/exercises/places.ts';
+import { commandOf } from '../../src/languages.ts';
+import { builtOnce } from '../../src/libraries/build.ts';
+import { buildError } from '../../src/libraries/build-error.ts';
+import type { Build } from '../../src/libraries/builders.ts';
+import { programOf } from '../../src/libraries/own-program.ts';
+import { interpretersAt, interpretersOnPath, type PythonChoice } from '../../src/libraries/python.ts';
+import { pythonInstallAdvice } from '../../src/protocol/python-advice.ts';
+import { setEditorProxy } from '../../src/proxy.ts';
+import { findJdk } from '../../src/servers/jdk.ts';
+
+const run = promisify(execFile);
+const never = new AbortController().signal;
+const utf16 = (source: string): Buffer => Buffer.from(`\ufeff${source}`, 'utf16le');
+const gbk = (source: string): Buffer => Buffer.from(source.replaceAll('锁', '\xcb\xf8'), 'latin1');
+
+describe('toolchains', function () {
+  this.timeout(300_000);
+  const { env } = process;
+  let workspace: string;
+
+  beforeEach(async () => {
+    workspace = await realpath(await mkdtemp(join(tmpdir(), 'dlab toolchains-')));
+    process.env = { ...env, VIRTUAL_ENV: '' };
+  });
+  afterEach(async () => {
+    process.env = env;
+    setEditorProxy(undefined);
+    await rm(workspace, { recursive: true });
+  });
+
+  async function save(name: string, content: string | Buffer): Promise<string> {
+    const file = join(workspace, name);
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(file, content, { mode: 0o755 });
+    return file;
+  }
+
+  async function outputOf(file: string, python?: PythonChoice): Promise<string> {
+    const [program, ...args] = commandOf(await programOf(file, () => {}, never, { workspace, ...python }));
+    return (await run(program, args)).stdout.trim();
+  }
+
+  describe('Java', () => {
+    const source = (value: string): string =>
+      `public class Lock { public static void main(String[] args) { System.out.println(${value}); } }`;
+    /** Rejects module options, as Java 8 does. */
+    const oldJava = (): Promise<string> =>
+      save('old/bin/java', '#!/bin/sh\necho "Unrecognized option: $1" >&2\nexit 1\n');
+
+    it('uses JAVA_HOME before the PATH, and follows it when it changes', async () => {
+      const { path } = await findJdk('The test');
+      process.env.PATH = [dirname(await oldJava()), env.PATH].join(delimiter);
+      const printsHome = source('System.getProperty("home")');
+      const files = [await save('Lock.java', printsHome), await save('Jdbc.java', `import java.sql.*;\n${printsHome}`)];
+      for (const home of ['first', 'second']) {
+        const java = await save(`${home}/bin/java`, `#!/bin/sh\nexec "${path}" -Dhome=${home} "$@"\n`);
+        process.env.JAVA_HOME = join(workspace, home);
+        for (const file of files) assert.equal(await outputOf(file), home);
+        assert.equal(commandOf(await programOf(join(workspace, 'lock.JAR'), () => {}, never))[0], java);
+      }
+    });
+
+    it('skips a JAVA_HOME that is too old, and names it when there is no other Java', async () => {
+      const old = await oldJava();
+      process.env.JAVA_HOME = join(workspace, 'old');
+      assert.notEqual((await findJdk('Lock.java')).path, old);
+      await assert.rejects(findJdk('Lock.java', { locations: [old] }), {
+        message: /needs JDK 17.*old\/bin\/java.*JAVA_HOME/,
+      });
+    });
+
+    it('runs files with an upper-case extension, a byte-order mark or GBK', async () => {
+      const code = source("(int) '锁'");
+      for (const [name, content] of [
+        ['A.JAVA', code],
+        ['B.java', `\ufeff${code}`],
+        ['C.java', gbk(code)],
+      ] as const)
+        assert.equal(await outputOf(await save(name, content)), String('锁'.charCodeAt(0)), name);
+    });
+  });
+
+  describe('Python', () => {
+    const printsEnvironment = 'import os, sys\nprint(os.path.basename(sys.prefix))\n';
+    const create = (...names: string[]): Promise<unknown> =>
+      run('python3', ['-m', 'venv', '--without-pip', ...names], { cwd: workspace });
+
+    it("prefers the setting, then the editor's selection, the active environment and .venv", async () => {
+      const file = await save('.distributed-lab/lock.PY', printsEnvironment);
+      await create('.venv', 'active', 'selected', 'configured');
+      assert.equal(await outputOf(file, { selected: 'python' }), '.venv');
+      process.env.VIRTUAL_ENV = join(workspace, 'active');
+      assert.equal(await outputOf(file, { selected: join(workspace, 'deleted') }), 'active');
+      const selected = join(workspace, 'selected/bin/python');
+      assert.equal(await outputOf(file, { selected }), 'selected');
+      assert.equal(await outputOf(file, { selected, setting: 'configured' }), 'configured');
+      await assert.rejects(outputOf(file, { setting: './missing' }), { code: 'bad-setting', message: /pythonPath/ });
+    });
+
+    it('ignores a .venv above the workspace', async () => {
+      await create('.venv');
+      const file = await save('project/src/lock.py', printsEnvironment);
+      assert.equal(await outputOf(file), '.venv');
+      assert.notEqual(await outputOf(file, { workspace: join(workspace, 'project') }), '.venv');
+    });
+
+    it('knows the Windows layouts', () => {
+      assert.deepEqual(interpretersAt('C:\\env', 'win32').slice(2), [
+        'C:\\env\\Scripts\\python.exe',
+        'C:\\env\\python.exe',
+      ]);
+      assert.deepEqual(interpretersOnPath(undefined, 'C:\\WindowsApps;C:\\Windows', 'win32').slice(1, 3), [
+        'C:\\Windows\\py.exe',
+        'C:\\WindowsApps\\python.exe',
+      ]);
+      assert.match(pythonInstallAdvice('kazoo.client', 'win32').en, /'\.venv\\Scripts\\python -m pip install kazoo'/);
+    });
+
+    it('names the encoding when Python cannot read the file', async () => {
+      for (const content of [utf16('print(1)'), gbk('# 锁')])
+        await assert.rejects(outputOf(await save('lock.py', content)), { code: 'not-unicode' });
+      assert.equal(await outputOf(await save('lock.py', gbk('# coding: gbk\nprint(len("锁"))'))), '1');
+    });
+  });
+
+  it('compiles Go in UTF-16 with an upper-case extension', async () => {
+    const file = await save('lock.GO', utf16('package main\nimport "fmt"\nfunc main() { fmt.Print("锁") }\n'));
+    assert.equal(await outputOf(file), '锁');
+  });
+
+  it('finds exercises with upper-case extensions', async () => {
+    for (const extension of ['TS', 'PY', 'Java', 'GO']) {
+      const file = await save(`.distributed-lab/saga.${extension}`, '');
+      assert.equal(exerciseFile(workspace, 'saga'), file);
+      assert.equal(exerciseFile(workspace, 'saga', `.${extension.toLowerCase()}`), file);
+    }
+  });
+
+  it('blames the network only for network errors', () => {
+    const explain = (...lines: string[]): string => buildError('Mine', 'tool', lines, 'exit code 1').message;
+    assert.match(explain('lock.go:3:2: example.test/a@v1.0.0: dial tcp: i/o timeout'), /network/);
+    assert.match(explain('lock.java:1: warning: old', 'lock.java:7: error: timed out'), /does not compile: Mine:7:/);
+    for (const cause of ['Unrecognized option: -m', 'No module named pip', 'no space left on device']) {
+      const message = explain(cause, 'Error: giving up');
+      assert.ok(message.includes(cause) && !message.includes('network'), message);
+    }
+  });
+
+  it("passes the editor's proxy to build tools, and masks its password in their output", async () => {
+    setEditorProxy({ url: 'http://me:s3cret@proxy.test', bypass: [] });
+    const progress: string[] = [];
+    const build: Build = (site) =>
+      site.run(process.execPath, '-p', 'process.exitCode = 1, process.env.HTTPS_PROXY').then(() => '');
+    const building = builtOnce(
+      { id: 'test', name: 'Mine', files: new Map(), build },
+      ({ en }) => progress.push(en),
+      never,
+    );
+    await assert.rejects(building, { message: /me:\*\*\*@proxy\.test/ });
+    assert.equal(progress.at(-1), 'Mine: http://me:***@proxy.test');
+  });
+});

@@ -1,0 +1,18 @@
+/** Downloads one jar and prints 'ok' or the error. All host names resolve to this machine, where the test's servers listen. */
+import dns from 'node:dns';
+import { inspect } from 'node:util';
+import { fetchJars } from '../../src/maven.ts';
+import { bypassProxyForLoopback, setEditorProxy } from '../../src/proxy.ts';
+
+const { lookup } = dns;
+Object.assign(dns, { lookup: (_: string, ...rest: unknown[]) => Reflect.apply(lookup, dns, ['127.0.0.1', ...rest]) });
+
+const { JAR = 'a.jar', DIGEST = '', EDITOR_PROXY, LAB_SERVER } = process.env;
+const cancel = new AbortController();
+process.once('SIGINT', () => cancel.abort(new Error('cancelled')));
+if (EDITOR_PROXY) setEditorProxy({ url: EDITOR_PROXY, bypass: [] });
+if (LAB_SERVER) bypassProxyForLoopback();
+const request = LAB_SERVER
+  ? fetch(LAB_SERVER).then((response) => response.text())
+  : fetchJars({ [JAR]: DIGEST }, '.', cancel.signal);
+console.log(await request.then(() => 'ok', inspect));

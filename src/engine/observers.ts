@@ -74,12 +74,11 @@ export class Observers {
 
   /**
    * A restarted server accepts clients only after its new observer has started, so that no write goes unrecorded.
-   * ZooKeeper is exempt: the delay could expire its sessions, and the lock checker allows for znodes that were never seen.
+   * A server with client sessions is exempt: the delay could expire them, and the lock checker allows for unseen nodes.
    */
   admitsClients(id: string): boolean {
-    return (
-      !this.#stopped.has(id) || this.#isEnsembleMember(id) || this.#options.services.get(id)?.node.kind === 'zookeeper'
-    );
+    const hasSessions = this.#options.lab.services.some((each) => each.id === id && each.sessionTimeout !== undefined);
+    return !this.#stopped.has(id) || hasSessions || this.#isEnsembleMember(id);
   }
 
   /** Records the current state of every server that no fault keeps from responding. */

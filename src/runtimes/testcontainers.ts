@@ -48,7 +48,9 @@ async function load(engine: Engine, host: string): Promise<typeof import('testco
   for (const name of choosing) delete process.env[name];
   Object.assign(process.env, during, { DOCKER_HOST: 'tcp://engine' });
   try {
-    await module.getContainerRuntimeClient();
+    const { container: client } = await module.getContainerRuntimeClient();
+    const inspect = client.inspect.bind(client);
+    client.inspect = async (container) => withoutUnpublishedPorts(await inspect(container));
     return module;
   } finally {
     // It has read what it needs; our children should not.
@@ -57,6 +59,12 @@ async function load(engine: Engine, host: string): Promise<typeof import('testco
       else process.env[name] = before[name];
     }
   }
+}
+
+/** Podman lists ports that an image only exposes as null bindings, and Testcontainers would wait for them to be published. */
+export function withoutUnpublishedPorts<T extends { HostConfig: { PortBindings?: object | null } }>(details: T): T {
+  const published = Object.entries(details.HostConfig.PortBindings ?? {}).filter(([, bindings]) => bindings !== null);
+  return { ...details, HostConfig: { ...details.HostConfig, PortBindings: Object.fromEntries(published) } };
 }
 
 /**

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { killContainer } from '../../../src/runtimes/container-body.ts';
 import { Engine, engineName } from '../../../src/runtimes/engine.ts';
 import { canPull } from '../../../src/runtimes/image.ts';
+import { withoutUnpublishedPorts } from '../../../src/runtimes/testcontainers.ts';
 import { type FakeEngine, fakeEngine } from '../../contract/support/fake-engine.ts';
 
 describe('Podman', () => {
@@ -41,6 +42,12 @@ describe('Podman', () => {
   it('can be asked to kill a container that has already exited', async () => {
     assert.equal(await killContainer(engine, 'exited'), false);
     await assert.rejects(killContainer(engine, 'broken'), /permission denied/);
+  });
+
+  it('is not expected to publish ports that an image only exposes', () => {
+    const published = { '8500/tcp': [{ HostIp: '127.0.0.1', HostPort: '40401' }] };
+    const details = withoutUnpublishedPorts({ HostConfig: { PortBindings: { '8300/tcp': null, ...published } } });
+    assert.deepEqual(details.HostConfig.PortBindings, published);
   });
 
   it('is reported by its name', async () => {

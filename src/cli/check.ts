@@ -4,6 +4,7 @@ import type { Judgement } from '../checkers/judgement.ts';
 import { isExpected, type Scene } from '../engine/lab.ts';
 import { findScene } from '../engine/lookup.ts';
 import { scheduledScene } from '../engine/search/scheduled-scene.ts';
+import { checkStored } from '../history/damaged.ts';
 import { readHistory } from '../history/read.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent, Verdict } from '../protocol/history.ts';
@@ -37,7 +38,7 @@ async function checkFile(file: string): Promise<Result> {
   const searched = sceneId === brokenScene && lab.search;
   const scene = searched ? scheduledScene(searched, { seed: 0, faults: [] }) : findScene(lab, sceneId);
   const recorded = history.events.findLast((event) => event.type === 'verdict');
-  const judgement = judged(scene, history.events, recorded);
+  const judgement = checkStored(file, () => judged(scene, history.events, recorded));
   const expected = isExpected(scene, history.header, judgement.outcome);
   const name = `${sceneId} · ${client}`;
   const message = judgement.sentence[language];
@@ -58,9 +59,9 @@ async function checkFile(file: string): Promise<Result> {
   };
 }
 
-/** A run that did not come to its end says nothing by what is missing. */
+/** Missing events prove nothing, so an aborted or size-limited history keeps its recorded verdict. */
 function judged(scene: Scene, events: readonly HistoryEvent[], recorded: Verdict | undefined): Judgement | Verdict {
-  if (recorded?.outcome === 'aborted') return recorded;
+  if (recorded?.outcome === 'aborted' || recorded?.omittedEvents) return recorded;
   const judgement = scene.judge(events);
   return recorded ? judgement : judgeBrokenOff(judgement);
 }

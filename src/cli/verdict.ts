@@ -14,6 +14,7 @@ export function verdictJson(verdict: Verdict | Judgement): object {
     cause: verdict.cause?.[language],
     reason: 'reason' in verdict ? verdict.reason : undefined,
     line: verdict.line,
+    omittedEvents: 'omittedEvents' in verdict ? verdict.omittedEvents : undefined,
   };
 }
 

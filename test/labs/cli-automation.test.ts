@@ -137,7 +137,7 @@ describe('dlab in scripts and CI', function () {
     assert.deepEqual([code, await statuses()], [0, ['passed', 'passed']], out);
   });
 
-  it('passes the seed to the searches of verify, and fails unfinished ones on request', async () => {
+  itInProof('passes the seed to the searches of verify, and fails unfinished ones on request', async () => {
     await writeLab(folder, 'my-lock', await fixtureFile());
     const { code, out } = await dlab(`verify my-lock --seconds 1 --seed 7 --require-complete --json ${reported}`);
     const claims = records(out);

@@ -42,12 +42,3 @@ export function wrap(line: string, columns: number): string[] {
   }
   return [...rows, row];
 }
-
-/** Hides arguments that look like URLs with credentials wherever an error message quotes them. */
-export function withoutCredentials(message: string, args: readonly string[]): string {
-  return args
-    .map((arg) => arg.replace(/^--[\w-]+=/, ''))
-    .filter((arg) => /:(\/\/.*|[^\\]*)@|password=/is.test(arg))
-    .flatMap((arg) => [arg, printable(arg)])
-    .reduce((safe, arg) => safe.replaceAll(arg, '<url>'), message);
-}

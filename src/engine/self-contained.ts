@@ -1,7 +1,7 @@
 /** Whether a learner's file can be loaded a second time in its process as if that were new. */
-import { readFile } from 'node:fs/promises';
 import { isModule } from '../languages.ts';
 import { sourceText } from '../saved-text.ts';
+import { readUserFile } from '../user-files.ts';
 
 /** Modules of Node that remember nothing of who has used them. */
 const stateless = /^(node:)?(assert(\/strict)?|crypto|events|os|perf_hooks|timers(\/promises)?|util)$/;
@@ -27,7 +27,7 @@ export function isSelfContained(source: string): boolean {
 /** The same of a file; a program is not, nor is what cannot be read: its run says why. */
 export async function isSelfContainedFile(file: string): Promise<boolean> {
   if (!isModule(file)) return false;
-  return readFile(file)
+  return readUserFile(file)
     .then((saved) => isSelfContained(sourceText(saved)))
     .catch(() => false);
 }

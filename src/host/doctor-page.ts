@@ -14,7 +14,7 @@ const marks: Readonly<Record<Finding['status'], string>> = { ok: '✓', missing:
  * can start, nothing has to be mended.
  */
 export function doctorPage(findings: readonly Finding[], language: Language): string {
-  const say = (words: Text): string => words[language];
+  const say = (words: Text): string => words[language].replace(/[*<]/g, '\\$&');
   const start = findings.find(({ id }) => id === 'chosen');
   const canStart = start !== undefined && start.status !== 'broken';
   const others = findings.filter((finding) => finding !== start);

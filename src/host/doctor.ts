@@ -17,7 +17,7 @@ export async function runDoctor({ opening, process, code }: Parts): Promise<void
     const found = readFindings(await process.ask({ method: 'doctor' }, options));
     return [...wrong, ...found];
   });
-  await code.showMade('Doctor.md', doctorPage(processRedactor().json(findings, ['id', 'command']), languageNow()));
+  await code.showMade('Doctor.md', doctorPage(processRedactor().json(findings, ['id', 'mend']), languageNow()));
 }
 
 async function wrongSetting(opening: Opening): Promise<Finding[]> {

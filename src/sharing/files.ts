@@ -1,5 +1,5 @@
 /** The code that a run has to do with, as it goes with it. */
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import { documentPath, readDocument } from '../documents/documents.ts';
 import { isReadable } from '../languages.ts';
@@ -7,6 +7,7 @@ import type { History, SourceLine } from '../protocol/history.ts';
 import type { SharedFile } from '../protocol/shared-run.ts';
 import { text } from '../protocol/text.ts';
 import { sourceText } from '../saved-text.ts';
+import { readUserFile } from '../user-files.ts';
 
 /** Where code is found. */
 export interface Shelves {
@@ -45,7 +46,7 @@ async function readShared(file: string, startedAt: number, shelves: Shelves): Pr
     }
     // Whoever wrote the history may have named a file with passwords.
     if (!isReadable(file) || !shelves.isOwn(file)) return undefined;
-    const [code, { mtimeMs }] = await Promise.all([readFile(file).then(sourceText), stat(file)]);
+    const [code, { mtimeMs }] = await Promise.all([readUserFile(file).then(sourceText), stat(file)]);
     return { file, code: text(code, code), isNewer: mtimeMs > startedAt };
   } catch {
     // Moved or deleted since: the run is shown without it.

@@ -11,7 +11,7 @@ import { filesNamed, readFiles, type Shelves } from './files.ts';
 import { redactRun, type WholeRun } from './redact-run.ts';
 
 /** What stands before the `SharedRun` in a page. */
-export const beginOfRun = `<script type="application/json" id="${sharedIds.run}">`;
+const beginOfRun = `<script type="application/json" id="${sharedIds.run}">`;
 
 export interface Sharing extends Shelves {
   readonly lab: LabInfo;

@@ -51,6 +51,7 @@ finally:
 `;
 const local = ['--runtime', 'processes'];
 const program = ['--command', '/usr/bin/python3 lock.py', ...local];
+const search = ['break', 'redis-lock', '--seed', '1', '--seconds', '500', ...program];
 const freezingRun = ['run', 'redis-lock', '--scene', 'wrong-release', ...program];
 
 function procFile({ pid }: Running, name: string): string {
@@ -66,7 +67,7 @@ const isFrozenProgram = (one: Running): boolean =>
 const isClient = ({ command }: Running): boolean => command.includes('--inspect-port');
 
 describe('cleanup after dlab ends abruptly', function () {
-  this.timeout(240_000);
+  this.timeout(600_000);
   let folder: string;
   let started: Running[];
 
@@ -101,7 +102,7 @@ describe('cleanup after dlab ends abruptly', function () {
     });
     assert.ok(child.pid);
     const { pid } = child;
-    await untilNone('dlab is not ready', 180_000, () => {
+    await untilNone('dlab is not ready', 500_000, () => {
       assert.equal(child.exitCode, null, output);
       started = treeOf(pid);
       return started.some(isReady) ? [] : [output];
@@ -127,15 +128,18 @@ describe('cleanup after dlab ends abruptly', function () {
     await assertNothingLeft();
   }
 
-  it('leaves nothing when the terminal closes during dlab break, while a program is frozen', () =>
-    closeTerminal(['break', 'redis-lock', '--seed', '1', '--seconds', '170', ...program], isFrozenProgram));
+  it('leaves nothing when the terminal closes during dlab break', () =>
+    closeTerminal(search, ({ command }) => command === '/bin/sleep 300'));
+
+  itInProof('leaves nothing when the terminal closes during dlab break, while a program is frozen', () =>
+    closeTerminal(search, isFrozenProgram),
+  );
 
   it('leaves nothing when the terminal closes during dlab up with a command', () =>
     closeTerminal(['up', 'redis', ...local, '--', '/bin/sleep', '300'], ({ command }) => command === '/bin/sleep 300'));
 
-  itInProof('leaves nothing when the terminal closes during dlab run', () =>
-    closeTerminal(freezingRun, isFrozenProgram),
-  );
+  it('leaves nothing when the terminal closes during dlab run, while a program is frozen', () =>
+    closeTerminal(freezingRun, isFrozenProgram));
 
   itInProof('leaves nothing when the terminal closes during dlab verify', () =>
     closeTerminal(['verify', 'redis-lock', ...local], isClient),

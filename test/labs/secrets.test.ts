@@ -26,6 +26,7 @@ for line in sys.stdin:
         client.delete(request["key"])
     print(json.dumps({"id": request["id"], "ok": True}), flush=True)
 `;
+const controlText = String.raw`'\x1b[31mRED\x1b]0;title\x07\x9b\r\n✓ holds '`;
 const throwingLock = String.raw`
 // 中文注释 Mirror/pass7
 export default () => ({
@@ -36,7 +37,7 @@ export default () => ({
     await new Promise((resolve) => setTimeout(resolve, 20));
     process.stdout.write(secret.slice(5) + '\n');
     await new Promise((resolve) => setTimeout(resolve, 20));
-    throw new Error('\x1b[31mRED\x1b]0;title\x07\x9b\r\n✓ holds ' + secret + ' ' + import.meta.url);
+    throw new Error(${controlText} + secret + ' ' + import.meta.url);
   },
   async release() {},
 });
@@ -124,11 +125,12 @@ describe('secrets and untrusted text', function () {
   });
 
   it('escapes control characters in dlab run, check and break', async () => {
+    await writeFile(join(home, 'unloadable.ts'), `throw new Error(${controlText});`);
     const code = ['--client', 'lock.ts', '--runtime', 'processes'];
     for (const args of [
       [...run, ...code],
       ['check', 'page.html'],
-      ['break', 'redis-lock', ...code, '--seed', '1'],
+      ['break', 'redis-lock', '--client', 'unloadable.ts', '--runtime', 'processes'],
     ]) {
       const { stdout, stderr } = await dlab(...args);
       assert.ok((stdout + stderr).includes('\\u001b[31mRED'), JSON.stringify(stdout + stderr));

@@ -83,8 +83,8 @@ const cases: readonly Case[] = [
     },
     twins: {
       'that zips them': [
-        'for (const answer of await within(limit, ask(some))) found.set(String(answer.id), answer);',
-        '(await within(limit, ask(some))).forEach((answer, i) => found.set(some[i] ?? 0, answer));',
+        'for (const answer of answers) found.set(String(answer.id), answer);',
+        'answers.forEach((answer, i) => found.set(String(some[i] ?? 0), answer));',
       ],
     },
   },

@@ -73,7 +73,10 @@ interface Case {
 const cases: readonly Case[] = [
   {
     name: 'does what was tried when it is confirmed, and gives it back when it is cancelled',
-    bugs: [[['await confirm(session, tried.request);', '']], [['if (cancelled.tried) await', 'if (!cancelled) await']]],
+    bugs: [
+      [['await confirm.call(this.#resource, session, tried.request);', '']],
+      [['if (cancelled.tried) await', 'if (!cancelled) await']],
+    ],
     async run(pattern) {
       const service = accounts(pattern);
       assert.equal(await state(service.try({ branch: 'a', request })), 'tried');
@@ -257,7 +260,14 @@ const cases: readonly Case[] = [
   },
   {
     name: 'confirms what was tried, whatever has become of the account since',
-    bugs: [[['await confirm(', 'await this.#resource.reserve(session, tried.request);\n      await confirm(']]],
+    bugs: [
+      [
+        [
+          'await confirm.call(this.#resource, ',
+          'await this.#resource.reserve(session, tried.request);\n      await confirm.call(this.#resource, ',
+        ],
+      ],
+    ],
     async run(pattern) {
       const service = accounts(pattern);
       await service.try({ branch: 'a', request });
@@ -279,7 +289,7 @@ const cases: readonly Case[] = [
       ],
       [
         [
-          'await confirm(session, tried.request);',
+          'await confirm.call(this.#resource, session, tried.request);',
           'await this.#database.transaction((own) => this.#resource.confirm(own, tried.request));',
         ],
       ],

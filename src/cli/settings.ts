@@ -89,6 +89,8 @@ async function readOwnSettings(file: string): Promise<Tree> {
   let advice: Text | undefined;
   try {
     const json = savedText(await readUserFile(file), file);
+    // VS Code accepts an empty settings.json.
+    if (json.trim() === '') return {};
     checkNesting(json, file);
     // JSON5 silently drops a backslash that starts no escape sequence, so "data\history" would name another folder.
     const literal = json.replace(backslashes, (found) => (found === '\\' ? '\\\\' : found));

@@ -54,6 +54,10 @@ describe('limits on user files', function () {
     );
   });
 
+  it('reads an empty settings file as the defaults', async () => {
+    assert.deepEqual(await settingsFrom('\r\n'), await readSettings(undefined, undefined));
+  });
+
   it('does not let settings change Object.prototype', async () => {
     await settingsFrom('{"__proto__.polluted":1,"__proto__":{"polluted":1}}');
     assert.equal('polluted' in {}, false);

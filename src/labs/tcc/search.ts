@@ -2,8 +2,9 @@
 
 import { lastStates } from '../../checkers/changes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
-import { type Operation, operationsOf } from '../../checkers/operations.ts';
+import { operationsOf, type Operation as RecordedOperation } from '../../checkers/operations.ts';
 import type { Where } from '../../engine/crash-point.ts';
+import type { Operation } from '../../engine/operation.ts';
 import type { FaultRange } from '../../engine/search/schedule.ts';
 import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
@@ -213,7 +214,7 @@ function judge(events: readonly HistoryEvent[]): Judgement {
 }
 
 /** The last confirm or cancel call to the account service, by order. */
-function lastEndings(events: readonly HistoryEvent[]): ReadonlyMap<string | undefined, Operation> {
+function lastEndings(events: readonly HistoryEvent[]): ReadonlyMap<string | undefined, RecordedOperation> {
   const calls = [...operationsOf(events).values()].filter(
     ({ invoke }) => invoke.service === 'account-service' && /^call (confirm|cancel)$/.test(invoke.operation),
   );

@@ -111,7 +111,7 @@ const cases: readonly Case[] = [
         instances.flatMap((instance) =>
           Array.from({ length: 10 }, () => keysOf(pattern, instance).answer('k', payment)),
         ),
-      );
+      ).catch((error: Error) => assert.fail(error.message));
       assert.equal(await charges(), 1);
       assert.equal(new Set(all.filter(({ status }) => status !== 409).map((one) => JSON.stringify(one))).size, 1);
     },

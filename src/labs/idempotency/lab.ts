@@ -35,7 +35,7 @@ const processes = [
 
 const paymentScene = {
   processes,
-  watch: ['account', 'charge', 'idempotency_key', 'waiting/', 'key-'],
+  watch: ['account', 'charge', 'idempotency_key', 'waiting/', 'key-', 'idempotency:'],
   judge,
 } as const;
 

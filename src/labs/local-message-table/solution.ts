@@ -88,6 +88,6 @@ export const stockService = ({ database, broker, pause }: ServiceTools & BrokerT
 };
 
 function messageOf(fields: readonly string[]): Message {
-  const field = (name: string): string => fields[fields.indexOf(name) + 1] ?? '';
+  const field = (name: string): string => fields.find((_, i) => i % 2 === 1 && fields[i - 1] === name) ?? '';
   return { key: field('key'), number: Number(field('number')), payload: field('payload') };
 }

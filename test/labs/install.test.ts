@@ -66,7 +66,18 @@ describe('the package that npm installs', function () {
   async function use(folder: string): Promise<void> {
     const wanted = ['--scene', 'one-at-a-time', '--client', 'reference', '--runtime', 'processes', '--json'];
     const result = JSON.parse(
-      await inFolder(folder, 'npx', 'dlab', 'run', 'redis-lock', ...wanted, '--html', 'run.html'),
+      await inFolder(
+        folder,
+        'npx',
+        '--offline',
+        '--yes=false',
+        'dlab',
+        'run',
+        'redis-lock',
+        ...wanted,
+        '--html',
+        'run.html',
+      ),
     );
     assert.ok(existsSync(join(folder, 'run.html')));
     assert.equal(result.verdict, 'holds');

@@ -5,52 +5,69 @@ import { dirname, join, relative, sep } from 'node:path';
 
 const root = join(import.meta.dirname, '..', '..');
 
+/** What a part needs to read users' files and to write output safely. */
+const userData = ['src/redaction', 'src/user-files.ts', 'src/user-path.ts', 'src/writable-folders.ts'];
+
 /** The parts of the project, each with those it may import, or the one file. Files that lie in src/ itself are parts of their own. */
 const mayImport: Record<string, readonly string[]> = {
-  'src/cache.ts': [],
+  'src/cache.ts': ['src/user-path.ts'],
+  'src/download.ts': ['src/protocol', 'src/proxy.ts'],
   'src/languages.ts': [],
-  'src/maven.ts': ['src/protocol'],
+  'src/maven.ts': ['src/download.ts', 'src/protocol'],
   'src/older-node.ts': [],
   'src/older-node-globals.ts': ['src/older-node.ts'],
   'src/paths.ts': ['src/unpacked.ts'],
+  'src/proxy.ts': [],
   'src/saved-text.ts': ['src/protocol'],
-  'src/serve-requests.ts': ['src/protocol'],
+  'src/serve-requests.ts': [...userData, 'src/protocol'],
   'src/source-line.ts': ['src/protocol'],
   'src/turns.ts': [],
   'src/unpacked.ts': ['src/cache.ts'],
+  'src/user-files.ts': ['src/protocol'],
+  'src/user-path.ts': ['src/protocol'],
   'src/watch.ts': ['src/protocol'],
+  'src/writable-folders.ts': ['src/protocol', 'src/cache.ts', 'src/user-path.ts'],
   'src/zookeeper-addon.ts': ['src/cache.ts'],
   'src/protocol': [],
   'src/patterns': [],
+  'src/redaction': ['src/protocol'],
   'src/network': ['src/protocol'],
   'src/checkers': ['src/protocol'],
-  'src/history': ['src/protocol', 'src/saved-text.ts'],
+  'src/history': [...userData, 'src/protocol', 'src/saved-text.ts'],
   'src/servers': [
+    ...userData,
     ...['src/protocol', 'src/network', 'src/cache.ts', 'src/runtimes/leftovers.ts', 'src/runtimes/ports.ts'],
     'src/maven.ts',
   ],
-  'src/runtimes': ['src/protocol', 'src/servers', 'src/network', 'src/cache.ts', 'src/zookeeper-addon.ts'],
+  'src/runtimes': [...userData, 'src/protocol', 'src/servers', 'src/network', 'src/cache.ts', 'src/zookeeper-addon.ts'],
   'src/clients': [
     ...['src/protocol', 'src/paths.ts', 'src/saved-text.ts', 'src/source-line.ts', 'src/turns.ts'],
     ...['src/languages.ts', 'src/watch.ts', 'src/zookeeper-addon.ts'],
   ],
   'src/engine': [
+    ...userData,
+    'src/proxy.ts',
     ...['src/protocol', 'src/servers', 'src/runtimes', 'src/network', 'src/checkers', 'src/history'],
     ...['src/paths.ts', 'src/cache.ts', 'src/saved-text.ts', 'src/source-line.ts', 'src/turns.ts', 'src/watch.ts'],
     'src/languages.ts',
   ],
   'src/hooks': ['src/protocol'],
   'src/inspector': [
+    ...userData,
     ...['src/protocol', 'src/servers', 'src/runtimes', 'src/network', 'src/clients', 'src/hooks'],
     ...['src/cache.ts', 'src/paths.ts', 'src/engine/services.ts'],
   ],
   'src/inspector-process': ['src/protocol', 'src/inspector', 'src/runtimes', 'src/serve-requests.ts'],
   'src/authoring': [
+    ...userData,
     ...['src/protocol', 'src/engine', 'src/checkers', 'src/history', 'src/paths.ts'],
     ...['src/labs/lock-search.ts', 'src/saved-text.ts'],
   ],
   'src/labs': ['src/protocol', 'src/engine', 'src/patterns', 'src/checkers', 'src/clients', 'src/paths.ts'],
   'src/libraries': [
+    ...userData,
+    'src/proxy.ts',
+    ...['src/servers/jdk.ts', 'src/servers/find.ts', 'src/exercises/places.ts'],
     'src/protocol',
     'src/cache.ts',
     'src/paths.ts',
@@ -59,18 +76,30 @@ const mayImport: Record<string, readonly string[]> = {
     'src/saved-text.ts',
   ],
   'src/lab-process': [
+    ...userData,
+    'src/proxy.ts',
     ...['src/protocol', 'src/engine', 'src/labs', 'src/authoring', 'src/servers', 'src/runtimes'],
     ...['src/paths.ts', 'src/libraries', 'src/serve-requests.ts'],
   ],
   'src/cli': [
+    ...userData,
+    'src/proxy.ts',
     ...['src/protocol', 'src/engine', 'src/labs', 'src/servers', 'src/runtimes', 'src/history', 'src/checkers'],
     ...['src/paths.ts', 'src/cache.ts', 'src/exercises', 'src/authoring', 'src/sharing', 'src/saved-text.ts'],
     ...['src/libraries', 'src/inspector'],
   ],
   'src/documents': ['src/protocol'],
-  'src/exercises': ['src/protocol', 'src/saved-text.ts', 'src/languages.ts'],
-  'src/host': ['src/protocol', 'src/history', 'src/exercises', 'src/documents', 'src/sharing', 'src/languages.ts'],
-  'src/sharing': ['src/protocol', 'src/history', 'src/documents', 'src/languages.ts'],
+  'src/exercises': [...userData, 'src/protocol', 'src/saved-text.ts', 'src/languages.ts'],
+  'src/host': [
+    ...userData,
+    'src/protocol',
+    'src/history',
+    'src/exercises',
+    'src/documents',
+    'src/sharing',
+    'src/languages.ts',
+  ],
+  'src/sharing': [...userData, 'src/saved-text.ts', 'src/protocol', 'src/history', 'src/documents', 'src/languages.ts'],
   'src/extension.ts': ['src/protocol', 'src/host'],
   webview: ['src/protocol'],
 };
@@ -85,7 +114,7 @@ const packages: Record<string, readonly string[]> = {
   pg: ['src/servers', 'src/clients'],
   mysql2: ['src/servers', 'src/clients'],
   'node-zookeeper-client': ['src/servers', 'src/clients'],
-  sucrase: ['src/clients'],
+  amaro: ['src/clients'],
 };
 
 interface Import {

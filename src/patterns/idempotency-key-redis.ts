@@ -5,14 +5,15 @@
  * Source: `SET` with NX, https://redis.io/docs/latest/commands/set/; the statuses are those of "The Idempotency-Key HTTP
  * Header Field", https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/
  *
- * What it promises: one effect a key, at whichever instances the request comes, and the first answer to all who ask again.
+ * Guarantees: each key takes effect at most once, whichever instances receive the request, and retries get the first response.
+ * An effect that throws may still have happened, as after a lost COMMIT, so retries are refused until `resolve` is called.
  *
- * Under which conditions: Redis keeps the key, no instance dies, and none is frozen or disconnected from Redis until its lease
- * expires. A slow effect is safe: its claim is renewed while it runs.
+ * Requirements: Redis keeps the key, no instance dies, and none is frozen or disconnected from Redis until its lease expires.
+ * A slow effect is safe: its claim is renewed while it runs. Retries arrive within `keep`.
  *
- * Where it is not enough: the key and the effect are in two systems. If an instance dies after the effect, or the effect throws
- * with an unknown outcome (a lost COMMIT), a retry after the lease runs the effect again. So does a retry after Redis has lost the
- * key in a restart, an eviction or a failover. Where that matters, use a unique key in the database: `idempotency-key.ts`.
+ * Limits: the key and the effect are in two systems. If an instance dies after the effect, a retry after the lease runs the
+ * effect again. So does a retry after Redis has lost the key in a restart, an eviction or a failover. Where that matters, use a
+ * unique key in the database: `idempotency-key.ts`.
  *
  * Upgrades: an early version (70e1d91) stored entries under the request's raw key. See the option `legacyKeys`.
  */
@@ -47,6 +48,11 @@ export interface RedisIdempotencyKeyOptions {
    * - 'ignore' saves one command. Use it in a new service, or `keep` ms after the last early instance has stopped.
    */
   readonly legacyKeys?: 'read' | 'write' | 'ignore';
+  /**
+   * Returns true if an error from the effect proves that nothing changed, which frees the key for a retry. A timeout or a lost
+   * connection does not prove that. By default, every error leaves the outcome unknown.
+   */
+  readonly hadNoEffect?: (error: unknown) => boolean | Promise<boolean>;
 }
 
 export interface AnswerOptions {
@@ -67,6 +73,8 @@ interface Entry {
 const longest = 255;
 
 const defaultPrefix = 'idempotency:';
+
+const unknownCode = 'outcome-unknown';
 
 /** Renews our claim or replaces it with the answer, unless another request has the key. Safe to send twice. */
 const replaceClaim = `
@@ -92,7 +100,7 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** Does what a request asks for, and answers it. A claim whose effect has thrown stays until its lease is over. */
+/** Processes a request and returns its response. If it throws, retries are refused unless `hadNoEffect` accepts the error. */
 export type Effect<Request> = (request: Request) => Promise<Answer>;
 
 /** The effect finished after another request had taken over its expired claim. */
@@ -114,11 +122,18 @@ export class RedisIdempotencyKeys<Request> {
   readonly #keep: number;
   readonly #prefix: string;
   readonly #legacyKeys: RedisIdempotencyKeyOptions['legacyKeys'];
+  readonly #hadNoEffect: (error: unknown) => Promise<boolean>;
 
   constructor(
     redis: RedisCommands,
     effect: Effect<Request>,
-    { lease = 30_000, keep = 86_400_000, prefix = defaultPrefix, legacyKeys = 'read' }: RedisIdempotencyKeyOptions = {},
+    {
+      lease = 30_000,
+      keep = 86_400_000,
+      prefix = defaultPrefix,
+      legacyKeys = 'read',
+      hadNoEffect,
+    }: RedisIdempotencyKeyOptions = {},
   ) {
     refuseNodeRedis(redis);
     this.#redis = redis;
@@ -127,13 +142,13 @@ export class RedisIdempotencyKeys<Request> {
     this.#keep = keep;
     this.#prefix = prefix;
     this.#legacyKeys = prefix === defaultPrefix ? legacyKeys : 'ignore';
+    this.#hadNoEffect = async (error) => (await hadNoEffect?.(error)) === true;
   }
 
   /**
-   * Answers a request: with the effect's answer, now or from the first time. 400: it has no key. 409: another has claimed the
-   * key; ask again later. 422: the key was another request's.
-   * @throws what the effect throws, the error of Redis, the signal's reason: whether the request had its effect is then
-   *   unknown, and it may come again
+   * Returns the effect's response, from this call or the first one. 400: the key is missing. 409: the request is in progress;
+   * retry later. 422: the key belongs to another request. 500 with `code: 'outcome-unknown'`: the effect threw; see `resolve`.
+   * @throws the effect's error, a Redis error or the signal's reason; the request may be retried with the same key
    * @throws ClaimLost
    */
   async answer(
@@ -145,10 +160,47 @@ export class RedisIdempotencyKeys<Request> {
       return refusal(400, `The request needs an idempotency key of 1 to ${longest} characters.`);
     }
     signal?.throwIfAborted();
-    // The two are told apart whatever stands in them.
-    const name = `${this.#prefix}${JSON.stringify([account, key])}`;
+    const { name, raw } = this.#namesOf(key, account);
+    return unlessAborted(signal, this.#answer(name, raw, request, signal));
+  }
+
+  /**
+   * Records the real outcome of a request whose effect threw.
+   * @param outcome the response for retries, or 'no-effect' to let a retry run the effect. Before passing 'no-effect', make
+   *   sure that the failed attempt has ended: a COMMIT can still be running after its connection is lost
+   * @returns false if the key has no unknown outcome. Running and completed requests are never changed
+   */
+  async resolve(
+    key: string,
+    outcome: Answer | 'no-effect',
+    { account = '', signal }: AnswerOptions = {},
+  ): Promise<boolean> {
+    if (outcome !== 'no-effect' && typeof outcome?.status !== 'number') {
+      throw new TypeError("The outcome must be a response or 'no-effect'.");
+    }
+    signal?.throwIfAborted();
+    const { name, raw } = this.#namesOf(key, account);
+    return unlessAborted(signal, this.#resolve(name, raw, outcome));
+  }
+
+  #namesOf(key: string, account: string): { name: string; raw: string | undefined } {
     const hasLegacy = this.#legacyKeys !== 'ignore' && account === '' && !key.includes(`${defaultPrefix}["`);
-    return unlessAborted(signal, this.#answer(name, hasLegacy ? key : undefined, request, signal));
+    // JSON keeps the account and the key apart, whatever characters they contain.
+    return { name: `${this.#prefix}${JSON.stringify([account, key])}`, raw: hasLegacy ? key : undefined };
+  }
+
+  async #resolve(name: string, raw: string | undefined, outcome: Answer | 'no-effect'): Promise<boolean> {
+    const stored = await this.#redis.get(name);
+    if (stored === null) return false;
+    const { fingerprint, answer } = JSON.parse(stored) as Entry;
+    if ((answer?.body as { code?: unknown } | undefined)?.code !== unknownCode) return false;
+    const settle = async (one: string): Promise<boolean> =>
+      outcome === 'no-effect'
+        ? Number(await this.#redis.eval(takeBack, 1, one, stored)) === 1
+        : this.#replace([one], stored, JSON.stringify({ fingerprint, answer: outcome }), this.#keep);
+    // The copy under the raw key goes first, so that an interrupted call can be repeated.
+    if (raw && JSON.stringify(await this.#legacyEntry(raw, fingerprint)) === stored) await settle(raw);
+    return settle(name);
   }
 
   async #answer(name: string, raw: string | undefined, request: Request, signal?: AbortSignal): Promise<Answer> {
@@ -180,26 +232,42 @@ export class RedisIdempotencyKeys<Request> {
       void release();
       throw error;
     }
-    const answer = await this.#runEffect(request, names, claim);
-    const entry = JSON.stringify({ fingerprint, answer } satisfies Entry);
-    if (!(await this.#replace(names, claim, entry, this.#keep))) throw new ClaimLost(answer);
+    const store = (answer: Answer): Promise<boolean> =>
+      this.#store(names, claim, JSON.stringify({ fingerprint, answer } satisfies Entry));
+    const stopRenewing = this.#repeat(() => this.#replace(names, claim, claim, this.#lease));
+    let answer: Answer | undefined;
+    let storing: Promise<boolean>;
+    try {
+      answer = await this.#effect(request);
+      // Throws synchronously if JSON cannot represent the response.
+      storing = store(answer);
+    } catch (error) {
+      const retryable = !answer && (await this.#hadNoEffect(error).catch(() => false));
+      stopRenewing();
+      await (retryable ? release() : store(unknownOutcome(id))).catch(() => {});
+      throw error;
+    }
+    stopRenewing();
+    if (!(await storing)) throw new ClaimLost(answer);
     return answer;
   }
 
-  /** Runs the effect, and renews the claim after each third of the lease. */
-  async #runEffect(request: Request, names: readonly string[], claim: string): Promise<Answer> {
+  /** Replaces the claim with a response. After an error it keeps trying, because an expired claim allows a second effect. */
+  #store(names: readonly string[], claim: string, entry: string): Promise<boolean> {
+    const write = (): Promise<boolean> => this.#replace(names, claim, entry, this.#keep);
+    return write().catch((error) => {
+      const stop: () => void = this.#repeat(() => write().then(stop));
+      throw error;
+    });
+  }
+
+  /** Calls `send` after each third of the lease, for at most `keep` ms, ignoring errors. @returns a function that stops it */
+  #repeat(send: () => Promise<unknown>): () => void {
     const deadline = performance.now() + this.#keep;
-    const renew = (): void => {
-      if (performance.now() >= deadline) clearInterval(timer);
-      // The next renewal retries a failed one.
-      else this.#replace(names, claim, claim, this.#lease).catch(() => {});
-    };
-    const timer = setInterval(renew, Math.min(this.#lease / 3, 2 ** 31 - 1)).unref();
-    try {
-      return await this.#effect(request);
-    } finally {
-      clearInterval(timer);
-    }
+    const stop = (): void => clearInterval(timer);
+    const tick = (): unknown => (performance.now() < deadline ? send().catch(() => {}) : stop());
+    const timer = setInterval(tick, Math.min(this.#lease / 3, 2 ** 31 - 1)).unref();
+    return stop;
   }
 
   /** @returns false if another request has one of the names */
@@ -258,6 +326,13 @@ function parseLegacy(value: unknown): Entry | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** An ordinary response, so earlier versions replay it too. `attempt` keeps a delayed `resolve` from matching a later failure. */
+function unknownOutcome(attempt: string): Answer {
+  const error =
+    'An earlier request with this idempotency key failed and may have taken effect. Check its outcome before using a new key.';
+  return { status: 500, body: { error, code: unknownCode, attempt } };
 }
 
 function refusal(status: number, error: string): Answer {

@@ -1,5 +1,6 @@
 /** Redis idempotency keys with slow effects, failing effects, aborts and lost commits. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import {
   type Answer,
   type RedisCommands,
@@ -13,6 +14,12 @@ import { until } from './support/until.ts';
 
 const name = 'idempotency:["","k"]';
 const receipt = (charge: number): Answer => ({ status: 201, body: charge });
+const failure = new Error('The payment failed.');
+const failing = (): Promise<Answer> => Promise.reject(failure);
+
+function assertUnknown({ status, body }: Answer): void {
+  assert.deepEqual([status, (body as { code?: string }).code], [500, 'outcome-unknown']);
+}
 
 describe('Redis idempotency keys under production conditions', () => {
   const { connect } = sharedRedis();
@@ -83,23 +90,91 @@ describe('Redis idempotency keys under production conditions', () => {
     assert.equal(charges, 1);
   });
 
-  it('rethrows any value unchanged, and allows a retry only after the claim expires', async () => {
+  it('rethrows any value unchanged, and refuses retries for as long as responses are kept', async () => {
     const redis = connect();
-    const retry = async (key: string): Promise<number> =>
-      (await new RedisIdempotencyKeys(redis, pay).answer(key, {})).status;
-    const cases = thrownValues.map(async ({ name: key, value, fail }) => {
-      const { signal } = new AbortController();
-      await assert.rejects(
-        new RedisIdempotencyKeys(redis, fail).answer(key, {}, { signal }),
-        (error) => error === value,
-      );
-      assert.equal(await retry(key), 409, key);
-      const short = new RedisIdempotencyKeys(redis, fail, { lease: 300 });
-      await assert.rejects(short.answer(`short ${key}`, {}), (error) => error === value);
-      await until('the retry succeeds', async () => (await retry(`short ${key}`)) === 201);
+    const retries = new RedisIdempotencyKeys(redis, pay);
+    for (const { value, fail } of thrownValues) {
+      await redis.del(name);
+      await assert.rejects(new RedisIdempotencyKeys(redis, fail).answer('k', {}), (error) => error === value);
+      assertUnknown(await retries.answer('k', {}));
+      assert.ok((await redis.pttl(name)) > 80_000_000);
+    }
+    assert.equal((await retries.answer('k', { other: true })).status, 422);
+    assert.equal(charges, 0);
+  });
+
+  it('allows a retry after a failure that had no effect', async () => {
+    const keys = new RedisIdempotencyKeys(connect(), failing, { hadNoEffect: (error) => error === failure });
+    await assert.rejects(keys.answer('k', {}), failure);
+    assert.deepEqual(await secondWorker(), receipt(1));
+  });
+
+  for (const [what, hadNoEffect] of Object.entries({
+    'returns false': () => false,
+    'resolves to false': async () => false,
+    throws: () => assert.fail(),
+  })) {
+    it(`refuses retries when hadNoEffect ${what}`, async () => {
+      await assert.rejects(new RedisIdempotencyKeys(connect(), failing, { hadNoEffect }).answer('k', {}), failure);
+      assertUnknown(await secondWorker());
     });
-    await Promise.all(cases);
-    assert.equal(charges, thrownValues.length);
+  }
+
+  it('refuses retries when the response cannot be stored as JSON', async () => {
+    const keys = new RedisIdempotencyKeys(connect(), async () => ({ status: 201, body: 1n }), {
+      hadNoEffect: () => true,
+    });
+    await assert.rejects(keys.answer('k', {}), /BigInt/);
+    assertUnknown(await secondWorker());
+  });
+
+  for (const [effect, thrown, status] of [
+    [failing, failure, 500],
+    [pay, /Connection is closed/, 201],
+  ] as const) {
+    it(`stores the ${status} response once Redis is reachable again`, async () => {
+      const redis = connect();
+      const disconnect = (): Promise<unknown> => Promise.all([once(redis, 'end'), redis.quit()]);
+      const keys = new RedisIdempotencyKeys(redis, () => disconnect().then(effect), { lease: 300 });
+      await assert.rejects(keys.answer('k', {}), thrown);
+      await redis.connect();
+      await until('the response is stored', async () => (await redis.pttl(name)) > 300);
+      assert.equal((await secondWorker()).status, status);
+    });
+  }
+
+  it('resolves only an unknown outcome of the same account', async () => {
+    const redis = connect();
+    const keys = new RedisIdempotencyKeys(redis, failing);
+    const ann = { account: 'ann' };
+    await assert.rejects(keys.answer('k', {}, ann), failure);
+    assert.equal(await keys.resolve('k', receipt(7)), false);
+    await assert.rejects(keys.resolve('k', undefined as never, ann), /a response or 'no-effect'/);
+    assert.equal(await keys.resolve('k', receipt(7), ann), true);
+    assert.equal(await keys.resolve('k', 'no-effect', ann), false);
+    assert.deepEqual(await keys.answer('k', {}, ann), receipt(7));
+    await new RedisIdempotencyKeys(redis, async () => {
+      assert.equal(await keys.resolve('k', 'no-effect'), false);
+      return pay();
+    }).answer('k', {});
+  });
+
+  it('does not apply a delayed resolution to a later failure', async () => {
+    const redis = connect();
+    const keys = new RedisIdempotencyKeys(redis, failing);
+    await assert.rejects(keys.answer('k', {}), failure);
+    const delayed: RedisCommands = {
+      set: (...args) => redis.set(...args),
+      eval: (...args) => redis.eval(...args),
+      async get(key) {
+        const reply = await redis.get(key);
+        await keys.resolve('k', 'no-effect');
+        await assert.rejects(keys.answer('k', {}), failure);
+        return reply;
+      },
+    };
+    assert.equal(await new RedisIdempotencyKeys(delayed, pay).resolve('k', 'no-effect'), false);
+    assertUnknown(await secondWorker());
   });
 
   for (const legacyKeys of ['read', 'write', 'ignore'] as const) {
@@ -121,24 +196,25 @@ describe('Redis idempotency keys under production conditions', () => {
   describe('with an effect in Postgres', () => {
     const postgres = sharedPostgres();
 
-    it("refuses retries after the effect's COMMIT is lost, but only until the claim expires", async () => {
-      await postgres.connect().query('CREATE TABLE charge (amount int)');
-      const lost = await LostCommit.arm(postgres.endpoint, 'charge');
-      try {
-        const [redis, sql] = [connect(), postgres.connect(lost.endpoint)];
-        const keys = new RedisIdempotencyKeys(redis, () => sql.query('INSERT INTO charge VALUES (5)').then(pay));
-        const first = assert.rejects(keys.answer('k', {}), /ECONNRESET|terminated/);
-        await lost.sever();
-        await first;
-        assert.equal((await keys.answer('k', {})).status, 409);
-        await lost.finish('commit');
-        // The documented limit: Redis cannot know the outcome of a transaction in another system.
-        await redis.pexpire(name, 0);
-        await keys.answer('k', {});
-        assert.equal((await sql.query('SELECT FROM charge')).rowCount, 2);
-      } finally {
-        await lost.close();
-      }
-    });
+    for (const outcome of ['commit', 'rollback'] as const) {
+      it(`refuses retries after a lost COMMIT, and charges once when it is resolved as a ${outcome}`, async () => {
+        await postgres.connect().query('CREATE TABLE charge (amount int)');
+        const lost = await LostCommit.arm(postgres.endpoint, 'charge');
+        try {
+          const sql = postgres.connect(lost.endpoint);
+          const keys = new RedisIdempotencyKeys(connect(), () => sql.query('INSERT INTO charge VALUES (5)').then(pay));
+          const first = assert.rejects(keys.answer('k', {}), /ECONNRESET|terminated/);
+          await lost.sever();
+          await first;
+          assertUnknown(await keys.answer('k', {}));
+          await lost.finish(outcome);
+          assert.equal(await keys.resolve('k', outcome === 'commit' ? receipt(1) : 'no-effect'), true);
+          assert.deepEqual(await keys.answer('k', {}), receipt(1));
+          assert.equal((await sql.query('SELECT FROM charge')).rowCount, 1);
+        } finally {
+          await lost.close();
+        }
+      });
+    }
   });
 });

@@ -70,6 +70,22 @@ describe('upgrading idempotency keys in Redis', () => {
     }
   }
 
+  for (const outcome of ['no-effect', receipt(7)] as const) {
+    it(`all versions refuse an unknown outcome until it is resolved as ${JSON.stringify(outcome)}`, async () => {
+      const redis = cluster.connect();
+      const { RedisIdempotencyKeys } = await patternOf<typeof Pattern>('current', 'idempotency-key-redis');
+      const writer = new RedisIdempotencyKeys(redis, () => Promise.reject(new Error('lost')), { legacyKeys: 'write' });
+      await assert.rejects(writer.answer('k1', payment), /lost/);
+      const rolling = await service('current', redis, { legacyKeys: 'write' });
+      const all = [rolling, ...(await Promise.all(releases.map((release) => service(release, redis))))];
+      for (const one of all) assert.equal((await one.answer('k1', payment)).status, 500);
+      assert.equal(await (await service('current', redis)).resolve('k1', outcome), true);
+      for (const one of all) {
+        assert.deepEqual(await one.answer('k1', payment), outcome === 'no-effect' ? receipt(1) : outcome);
+      }
+    });
+  }
+
   it('charges once when all versions race in write mode', async () => {
     for (const old of releases) {
       const options = { legacyKeys: 'write' } as const;

@@ -3,6 +3,7 @@ import type { Link } from '../network/link.ts';
 import { canStrike, clockError, type FaultKind, type FaultOn, linkDelay, type Victim } from '../protocol/faults.ts';
 import type { ServerNode } from '../runtimes/runtime.ts';
 import type { ClientProcess } from './client-process.ts';
+import type { Observers } from './observers.ts';
 
 /** Whom a fault can strike, by name: 'A', 'redis', 'A>redis'. */
 export interface Targets {
@@ -13,12 +14,9 @@ export interface Targets {
   readonly promotions: ReadonlyMap<string, Effect>;
   /** Starts a client again that was killed; of those with whom that makes sense. */
   readonly revivals: ReadonlyMap<string, () => Promise<void>>;
-  /** Called before a server is killed or restarted. */
-  stopping(service: string): void;
+  readonly observers: Pick<Observers, 'duringKill' | 'duringRestart'>;
   /** Resolves when the server's observer is connected and up to date. */
   catchUp(service: string): Promise<void>;
-  /** Called when a server runs again after it was ended. */
-  restarted(service: string): Promise<void>;
 }
 
 export interface Effect {
@@ -54,7 +52,7 @@ const onClient: Effects<'client', ClientProcess> = {
 const onServer: Effects<'server', ServerNode> = {
   freeze: (node) => ({ strike: () => node.pause(), heal: () => node.resume() }),
   kill: (node, name, all) => ({
-    strike: () => kill(node, name, all),
+    strike: () => all.observers.duringKill(name, () => node.kill()),
     heal: () => restart(node, name, all),
     ends: ['freeze'],
   }),
@@ -94,13 +92,6 @@ async function changeNetwork(change: () => Promise<void>, name: string, targets:
   await targets.catchUp(name);
 }
 
-async function kill(node: ServerNode, name: string, targets: Targets): Promise<void> {
-  targets.stopping(name);
-  await node.kill();
-}
-
-async function restart(node: ServerNode, name: string, targets: Targets, empty = false): Promise<void> {
-  targets.stopping(name);
-  await node.restart({ empty });
-  await targets.restarted(name);
+function restart(node: ServerNode, name: string, { observers }: Targets, empty = false): Promise<void> {
+  return observers.duringRestart(name, () => node.restart({ empty }));
 }

@@ -43,12 +43,13 @@ export class Faults {
     const [victim, effect] = effectOf(fault, target, this.#targets);
     if (!effect) throw noSuchFault(fault, target);
     const active = { fault, target, by, id: this.#ids++, effect };
+    // A fault injected during a restart takes effect after it, so the restart does not end it.
+    const over = [...this.#active].filter((other) => other.target === target && effect.ends?.includes(other.fault));
     this.#active.add(active);
     // A freeze is on record from when it holds, all else from before it strikes.
     if (fault === 'freeze') await effect.strike();
     this.#record(active, 'begin');
     if (fault !== 'freeze') await this.#recorder.excusing(effect.strike());
-    const over = [...this.#active].filter((other) => other.target === target && effect.ends?.includes(other.fault));
     for (const other of over) this.#end(other);
     if (faults[fault][victim]?.course === 'instant') this.#end(active);
   }

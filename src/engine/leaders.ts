@@ -43,10 +43,7 @@ export class Leaders {
    * The promotion of each follower: it leads, and connections to the one before it break. It is undone by a new start,
    * from which it follows again, without what it had.
    */
-  promotions(
-    links: ReadonlyMap<string, Link>,
-    { stopping, restarted }: Pick<Targets, 'stopping' | 'restarted'>,
-  ): Map<string, Effect> {
+  promotions(links: ReadonlyMap<string, Link>, observers: Targets['observers']): Map<string, Effect> {
     const effects = [...this.#firsts].map(([id, first]): [string, Effect] => {
       const strike = async (): Promise<void> => {
         const running = this.#services.get(id);
@@ -56,9 +53,7 @@ export class Leaders {
       };
       const heal = async (): Promise<void> => {
         this.#promoted.delete(first);
-        stopping(id);
-        await this.#services.get(id)?.node.restart({ empty: true });
-        await restarted(id);
+        await observers.duringRestart(id, async () => this.#services.get(id)?.node.restart({ empty: true }));
       };
       return [id, { strike, heal }];
     });

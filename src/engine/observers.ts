@@ -24,8 +24,8 @@ export class Observers {
   readonly #keys = new Map<string, Set<string>>();
   /** By server, the time up to which every change is known to be recorded. */
   readonly #caughtUp = new Map<string, number>();
-  /** Servers that a fault has stopped and that have no new observer yet. */
-  readonly #stopped = new Set<string>();
+  /** Servers that a fault has stopped and that have no new observer yet, each with its latest stop. */
+  readonly #stopped = new Map<string, symbol>();
   readonly #gaps: Gap[] = [];
   #sceneEnded = false;
 
@@ -39,11 +39,14 @@ export class Observers {
   async start(id: string): Promise<void> {
     const running = this.#options.services.get(id);
     if (!running) return;
+    const stop = this.#stopped.get(id);
+    const stoppedAgain = (): boolean => this.#stopped.get(id) !== stop;
     await this.#close(id);
-    const before = this.#keys.get(id) ?? [];
-    const keys = new Set<string>();
+    const keys = this.#keys.get(id) ?? new Set();
+    const missing = new Set(keys);
     this.#keys.set(id, keys);
     const saw = (seen: Seen): void => {
+      missing.delete(seen.key);
       if (seen.value === null) keys.delete(seen.key);
       else keys.add(seen.key);
       this.#recorder.record(stateOf(id, seen, this.#recorder.now(), this.#owners));
@@ -53,23 +56,28 @@ export class Observers {
     const observation = await service
       .observe(node.endpoint, this.#options.scene.watch, saw, onConnection)
       .catch((error: unknown) => {
+        if (stoppedAgain()) return undefined;
         // A restart that the user requested does not end the run when it fails.
         if (this.#stopped.delete(id)) this.#lost(id);
         throw error;
       });
-    for (const key of before) if (!keys.has(key)) saw({ key, value: null, left: null, cause: 'seen' });
-    // Two overlapping restarts must not leave an observer behind that reconnects forever.
-    void this.#close(id);
+    if (!observation || stoppedAgain()) return observation?.close();
+    for (const key of missing) saw({ key, value: null, left: null, cause: 'seen' });
     this.#observations.set(id, observation);
     this.#stopped.delete(id);
     // The user may heal a fault just as the run ends.
     if (this.#sceneEnded) await this.#close(id);
   }
 
-  /** Announces that a fault is about to stop a server. Its observer is not reconnected until {@link start}. */
-  expectStop(id: string): void {
-    this.#stopped.add(id);
-    this.#endGap(id);
+  /** Runs an action that kills a server. Losing the connection to it does not count as a gap. */
+  async duringKill(id: string, kill: () => Promise<void>): Promise<void> {
+    await this.#stop(id, kill);
+  }
+
+  /** Runs an action that restarts a server, then observes it unless another fault has stopped it in the meantime. */
+  async duringRestart(id: string, restart: () => Promise<void>): Promise<void> {
+    const stop = await this.#stop(id, restart);
+    if (this.#stopped.get(id) === stop) await this.start(id);
   }
 
   /**
@@ -112,6 +120,20 @@ export class Observers {
   missedEvents(events: readonly HistoryEvent[]): HumanError | undefined {
     const gap = this.#gaps.find((each) => mayHaveMissedEvents(each, this.#options.lab.services, events));
     return gap && disconnectionError(gap);
+  }
+
+  async #stop(id: string, action: () => Promise<void>): Promise<symbol> {
+    const stop = Symbol(id);
+    this.#stopped.set(id, stop);
+    try {
+      await action();
+    } catch (error) {
+      // An external server refuses the fault and keeps running.
+      if (this.#observations.has(id) && this.#stopped.get(id) === stop) this.#stopped.delete(id);
+      throw error;
+    }
+    this.#endGap(id);
+    return stop;
   }
 
   async #look(id: string): Promise<void> {

@@ -104,17 +104,14 @@ export class Run {
         await observers.start(id);
       }
       const nodes = new Map([...services].map(([id, { node }]) => [id, node]));
-      const restarted = (id: string): Promise<void> => observers.start(id);
-      const stopping = (id: string): void => observers.expectStop(id);
       this.#faults = new Faults(
         {
           clients: cast.clients,
           nodes,
           links,
-          promotions: this.#leaders.promotions(links, { stopping, restarted }),
+          promotions: this.#leaders.promotions(links, observers),
           revivals: new Map(Object.keys(partsOf(scene.processes)).map((name) => [name, () => cast.restart(name)])),
-          stopping,
-          restarted,
+          observers,
           catchUp: async (id) => (this.#faults?.isActive('freeze', id) ? undefined : observers.catchUp(id)),
         },
         recorder,

@@ -1,5 +1,6 @@
 /** Verdicts of runs in which an observer loses its connection. The observers connect through links that the tests reset. */
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { catalogueOf } from '../../src/engine/catalogue.ts';
 import type { Lab, Scene } from '../../src/engine/lab.ts';
 import { Laboratory } from '../../src/engine/laboratory.ts';
@@ -92,11 +93,44 @@ function unobservedTurn(id: string, server: string, reconnects: boolean): Scene 
   return { ...(redisFailover.scenes[0] as Scene), id, play };
 }
 
+/** A scene in which correct code reconnects and takes its turn after faults on the primary. */
+function turnAfter(id: string, inject: (stage: Stage) => Promise<unknown>): Scene {
+  const play = async (stage: Stage): Promise<void> => {
+    await inject(stage);
+    await takeTurn(stage);
+  };
+  return { ...(redisFailover.scenes[0] as Scene), id, play };
+}
+
+/** External servers refuse restarts, and a search then continues without the fault. */
+const refusedRestart = turnAfter('refused-restart', async (stage) => {
+  const { node } = observed.get('primary') ?? assert.fail();
+  mock.method(node, 'restart', () => Promise.reject(new Error('refused')), { times: 1 });
+  await assert.rejects(stage.fault('restart', 'primary'), /refused/);
+  await Promise.all([stage.client('A').connects('primary'), stage.fault('sever', 'A>primary')]);
+});
+
+const killDuringRestart = turnAfter('kill-during-restart', async (stage) => {
+  await Promise.all([stage.fault('restart', 'primary'), stage.fault('kill', 'primary')]);
+  await Promise.all([stage.client('A').connects('primary'), stage.heal('kill', 'primary')]);
+});
+
+const overlappingRestarts = turnAfter('overlapping-restarts', (stage) =>
+  Promise.allSettled([
+    stage.client('A').connects('primary'),
+    stage.fault('restart', 'primary'),
+    stage.fault('restart-empty', 'primary'),
+  ]),
+);
+
 const lab: Lab = {
   ...redisFailover,
   scenes: [
     ...redisFailover.scenes,
     slowObserver,
+    refusedRestart,
+    killDuringRestart,
+    overlappingRestarts,
     unobservedTurn('missed-lock', 'primary', true),
     unobservedTurn('missed-write', 'postgres', true),
     unobservedTurn('never-reconnects', 'primary', false),
@@ -143,6 +177,13 @@ describe('a run whose observer loses its connection', function () {
     const { outcome, sentence } = await play('slow-observer', 'reference');
     assert.equal(outcome, 'holds', sentence.en);
   });
+
+  for (const { id } of [refusedRestart, overlappingRestarts, killDuringRestart]) {
+    it(`passes correct code after a restart that is refused or interrupted: ${id}`, async () => {
+      const { outcome, sentence } = await play(id, 'reference');
+      assert.equal(outcome, 'holds', sentence.en);
+    });
+  }
 
   for (const [test, scene, server] of [
     [it, 'missed-lock', 'primary'],

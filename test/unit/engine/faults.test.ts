@@ -9,6 +9,7 @@ import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 
 const nothing = (): Promise<void> => Promise.resolve();
+const unobserved = (_id: string, action: () => Promise<void>): Promise<void> => action();
 
 /** A server that does nothing but what it is given. */
 function server(id: string, more: Partial<ServerNode>): ServerNode {
@@ -26,9 +27,8 @@ function faultsOn(nodes: readonly ServerNode[]): { faults: Faults; recorder: Rec
     links: new Map(),
     promotions: new Map(),
     revivals: new Map(),
-    stopping: () => {},
+    observers: { duringKill: unobserved, duringRestart: unobserved },
     catchUp: async () => {},
-    restarted: nothing,
   };
   return {
     faults: new Faults({ ...targets, nodes: new Map(nodes.map((node) => [node.id, node])) }, recorder),

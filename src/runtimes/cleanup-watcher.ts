@@ -19,7 +19,8 @@ export function startCleanupWatcher(record: string): () => Promise<void> {
     cwd: '/',
     // Signals for the terminal or the process group must not reach it.
     detached: true,
-    env: { ...process.env, NODE_OPTIONS: undefined, ELECTRON_RUN_AS_NODE: '1' },
+    // Where sh is Bash, TMOUT would end the wait early, and SHELLOPTS could make the shell exit after it.
+    env: { ...process.env, TMOUT: undefined, SHELLOPTS: undefined, NODE_OPTIONS: undefined, ELECTRON_RUN_AS_NODE: '1' },
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   // If it cannot start, the next start of Distributed Lab removes the leftovers.

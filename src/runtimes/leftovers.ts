@@ -96,7 +96,7 @@ export function forgetProcess(pid: number): void {
 
 /** A new folder for temporary files, noted; mode 0700. */
 export async function temporaryFolder(name: string): Promise<string> {
-  const path = await mkdtemp(join(tmpdir(), `${folderPrefix}${name}-`));
+  const path = await mkdtemp(resolve(tmpdir(), `${folderPrefix}${name}-`));
   held.folders.add(path);
   write({ note: 'folder', path });
   return path;

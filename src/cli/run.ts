@@ -1,7 +1,9 @@
 import { dirname, resolve, sep } from 'node:path';
+import type { Lab } from '../engine/lab.ts';
 import type { Whose } from '../engine/laboratory.ts';
 import { idOf, noSearch } from '../engine/lookup.ts';
 import type { Judged } from '../engine/player.ts';
+import { maskableWords } from '../engine/stored-run.ts';
 import { readHistory } from '../history/read.ts';
 import { labsFolder, pageFolder } from '../paths.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
@@ -50,7 +52,7 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
       let holds = true;
       for await (const [{ scene, client, mine: file }, judged] of runScenes(bench, planned)) {
         holds &&= judged.verdict.outcome === 'holds';
-        if (page) await writePage(judged.file, page, info, file);
+        if (page) await writePage(judged.file, page, lab, info, file);
         report(
           formatScene(
             { lab: id, scene, client: client === mine ? label : client, runtime: bench.runtime(), page },
@@ -105,10 +107,17 @@ async function* runScenes(
 }
 
 /** @param own the learner's file */
-async function writePage(history: string, page: string, lab: LabInfo, own: string | undefined): Promise<void> {
+async function writePage(
+  history: string,
+  page: string,
+  lab: Lab,
+  info: LabInfo,
+  own: string | undefined,
+): Promise<void> {
   const folders = [process.cwd(), ...(own === undefined ? [] : [dirname(own)])];
   await sharePage((await readHistory(history)).history, page, {
-    lab,
+    lab: info,
+    maskable: (words) => maskableWords(lab, history, words),
     mine: own,
     isOwn: (file) => folders.some((folder) => resolve(file).startsWith(folder + sep)),
     package: dirname(labsFolder),

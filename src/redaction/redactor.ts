@@ -6,8 +6,8 @@ import { PasswordMask } from './passwords.ts';
 
 /** More than the runs that execute in parallel use. */
 const maxTemporaryPasswords = 128;
-/** A longer value would exceed the size limit of a regular expression. */
-const maxPasswordLength = 1024;
+/** Longer passwords are matched in pieces, because the size of a regular expression is limited. */
+const maxPieceLength = 128;
 /** Deeper values are omitted, so that they cannot overflow the stack. */
 const maxDepth = 500;
 const passwordField = new RegExp(`${passwordName}$`, 'i');
@@ -49,8 +49,10 @@ export class Redactor {
 
   addPassword(password: string | undefined): void {
     if (!password || this.#passwords.has(password)) return;
-    for (let at = 0; at < password.length; at += maxPasswordLength) {
-      this.#passwords.add(password.slice(at, at + maxPasswordLength));
+    const characters = [...password];
+    // The pieces have equal lengths, because a short remainder would pass for ordinary text.
+    for (let pieces = Math.ceil(characters.length / maxPieceLength); pieces > 0; pieces--) {
+      this.#passwords.add(characters.splice(0, Math.ceil(characters.length / pieces)).join(''));
     }
     this.#compiled = undefined;
   }
@@ -87,6 +89,11 @@ export class Redactor {
   /** For the output and source code of a program. Also masks passwords that look like ordinary words. */
   output(text: string): string {
     return this.#mask.asWords(this.text(text));
+  }
+
+  /** The passwords in `text` that only {@link output} masks. */
+  wordsIn(text: string): string[] {
+    return this.#mask.wordsIn(text);
   }
 
   /** Redacts the strings of a JSON value, except those in `keptFields`. */

@@ -1,6 +1,5 @@
 /** An inspection as one HTML file that opens offline. */
 import { join } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inspectionElement } from '../history/page.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import type { SharedInspection } from '../protocol/inspector/shared.ts';
@@ -8,6 +7,7 @@ import type { Inspection } from '../protocol/inspector/state.ts';
 import { type Language, text } from '../protocol/text.ts';
 import { processRedactor } from '../redaction/secrets.ts';
 import { offlinePage } from './document.ts';
+import { mapInTurns } from './map-in-turns.ts';
 import { inspectionRedactor } from './redact-inspection.ts';
 import { ValueFilter } from './value-filter.ts';
 
@@ -43,18 +43,10 @@ export async function sharedInspection({
   const values = new ValueFilter();
   const redacted = inspectionRedactor(folders, processRedactor());
   const events: HistoryEvent[] = [];
-  if (!includeValues) await forEachEvent(inspection, (event) => values.learn(event));
-  await forEachEvent(inspection, (event) => {
+  if (!includeValues) await mapInTurns(inspection.events, (event) => values.learn(event));
+  await mapInTurns(inspection.events, (event) => {
     const kept = includeValues ? event : values.filter(event);
     if (kept) events.push(redacted(kept));
   });
   return { inspection: { ...inspection, events }, includesValues: includeValues };
-}
-
-/** Yields regularly, because this runs in the extension host. */
-async function forEachEvent({ events }: Inspection, visit: (event: HistoryEvent) => void): Promise<void> {
-  for (const [i, event] of events.entries()) {
-    if (i % 250 === 0) await nextTurn();
-    visit(event);
-  }
 }

@@ -8,7 +8,7 @@ import { sharedIds } from '../protocol/shared-run.ts';
 import type { Language } from '../protocol/text.ts';
 import { offlinePage, writePage } from './document.ts';
 import { filesNamed, readFiles, type Shelves } from './files.ts';
-import { redactRun, type WholeRun } from './redact-run.ts';
+import { type MaskableWords, redactRun, type WholeRun } from './redact-run.ts';
 
 /** What stands before the `SharedRun` in a page. */
 const beginOfRun = `<script type="application/json" id="${sharedIds.run}">`;
@@ -21,6 +21,8 @@ export interface Sharing extends Shelves {
   readonly assets: string;
   /** Of the page's title. */
   readonly language: Language;
+  /** By default, every password is masked. */
+  readonly maskable?: MaskableWords;
 }
 
 /**
@@ -43,7 +45,7 @@ async function withFiles(history: History, sharing: Sharing): Promise<WholeRun> 
   const scenes = lab.scenes.filter(({ id }) => id === scene);
   const whole: WholeRun = { history, shared: { lab: { ...lab, scenes, exercise: { ...exercise, hints: [] } }, files } };
   const own = folder === undefined ? named : [...named, folder];
-  return redactRun(whole, own);
+  return redactRun(whole, own, sharing.maskable);
 }
 
 function pageOf({ history, shared }: WholeRun, { assets, language }: Sharing): Promise<string> {

@@ -5,17 +5,24 @@ import { redactEvent } from '../redaction/events.ts';
 import { mapStrings, type Redactor } from '../redaction/redactor.ts';
 import { withRealPath } from '../redaction/secrets.ts';
 
+/** Fields with application data. In other fields, a word that equals a password may be a name or a state. */
+const dataFields = ['token', 'error', 'sql', 'detail'];
+
 /** Paths in the workspace's `folders` become relative, and other source files keep only their name. */
 export function inspectionRedactor(folders: readonly string[], base: Redactor): (event: HistoryEvent) => HistoryEvent {
   const redactor = base.withFolders(folders.flatMap((path) => withRealPath({ path, label: '.' })));
 
-  function inText(text: string, field?: string): string {
-    const short = redactor.text(text);
+  function inText(text: string, field = ''): string {
+    const short = dataFields.includes(field) ? redactor.output(text) : redactor.text(text);
     return field === 'file' && (/^[~<]/.test(short) || win32.isAbsolute(short)) ? win32.basename(short) : short;
   }
 
   return (event) => {
-    if (event.type !== 'state') return mapStrings(redactEvent(event, redactor), inText);
+    if (event.type !== 'state') {
+      const redacted = mapStrings(redactEvent(event, redactor), inText);
+      if ('value' in redacted) redacted.value = mapStrings(redacted.value, (text) => redactor.output(text));
+      return redacted;
+    }
     return {
       ...event,
       key: event.key.replace(/(?<=\/).*/s, (id) => inText(id)),

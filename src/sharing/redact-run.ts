@@ -1,20 +1,24 @@
 /** Removes passwords and folder names from a run. Its history may come from an earlier version or another machine. */
 import { win32 } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { History, HistoryEvent } from '../protocol/history.ts';
 import type { SharedFile, SharedRun } from '../protocol/shared-run.ts';
 import { urlsWithPasswords } from '../redaction/credentials.ts';
 import { redactEvent } from '../redaction/events.ts';
 import { mapStrings, type Redactor } from '../redaction/redactor.ts';
 import { processRedactor, withRealPath } from '../redaction/secrets.ts';
+import { mapData, wordMasker } from '../redaction/words.ts';
+import { mapInTurns } from './map-in-turns.ts';
 
 export interface WholeRun {
   readonly history: History;
   readonly shared: SharedRun;
 }
 
+/** Returns those of `words` that can be masked without changing the run's verdict. */
+export type MaskableWords = (words: string[]) => Promise<readonly string[]>;
+
 /** These bound the work that a crafted history can cause. URLs beyond the limit are still masked in place. */
-const limits = { urls: 200, paths: 100, pathLength: 1024 };
+const limits = { urls: 200, urlBytes: 16_384, paths: 100, pathBytes: 1024 };
 
 /** The folders of file URLs, and of paths in Node and Python stack frames. */
 const frameFolder =
@@ -23,12 +27,12 @@ const anyHome = /(?<![\w~.])(?:\/home\/|(?:[A-Za-z]:)?[\\/]{1,2}Users[\\/]{1,2})
 
 /** A password that appears in a URL may also appear alone. */
 async function learnPasswords(parts: readonly unknown[], redactor: Redactor): Promise<void> {
-  const urls = new Set<string>();
-  for (const [i, part] of parts.entries()) {
-    if (i % 1000 === 0) await nextTurn();
-    for (const url of urlsWithPasswords(JSON.stringify(part))) urls.add(url);
+  const urls = new Set((await mapInTurns(parts, (part) => urlsWithPasswords(JSON.stringify(part)))).flat());
+  let bytes = 0;
+  for (const url of [...urls].slice(0, limits.urls)) {
+    bytes += Buffer.byteLength(url);
+    if (bytes <= limits.urlBytes) redactor.addAddress(url);
   }
-  for (const url of [...urls].slice(0, limits.urls)) redactor.addAddress(url);
 }
 
 function withoutFolders(text: string, field: string): string {
@@ -37,19 +41,45 @@ function withoutFolders(text: string, field: string): string {
   return ['text', 'error', 'en', 'zh-cn'].includes(field) ? text.replace(frameFolder, '').replace(anyHome, '~') : text;
 }
 
+/** Masks passwords that look like ordinary words, which the recorder leaves in keys and values. */
+async function withoutWords(
+  events: HistoryEvent[],
+  redactor: Redactor,
+  maskable: MaskableWords,
+): Promise<HistoryEvent[]> {
+  const found = new Set<string>();
+  const collect = (text: string): string => {
+    for (const word of redactor.wordsIn(text)) found.add(word);
+    return text;
+  };
+  // A word that occurs only in the verdict is part of its wording, where a mask would reveal the password.
+  await mapInTurns(
+    events.filter(({ type }) => type !== 'verdict'),
+    (event) => mapData(event, collect),
+  );
+  if (found.size === 0) return events;
+  // If the checker is unavailable, privacy comes first. The page still shows the recorded verdict.
+  const mask = wordMasker(await maskable([...found]).catch(() => [...found]));
+  return mapInTurns(events, (event) => mapData(event, mask));
+}
+
 /** @param paths the files and folders of the run; absolute ones are reduced to their names */
-export async function redactRun({ history, shared }: WholeRun, paths: readonly string[]): Promise<WholeRun> {
-  const own = paths.filter((path) => win32.isAbsolute(path) && path.length <= limits.pathLength).slice(0, limits.paths);
+export async function redactRun(
+  { history, shared }: WholeRun,
+  paths: readonly string[],
+  maskable: MaskableWords = async (words) => words,
+): Promise<WholeRun> {
+  const own = paths
+    .filter((path) => win32.isAbsolute(path) && Buffer.byteLength(path) <= limits.pathBytes)
+    .slice(0, limits.paths);
   const redactor = processRedactor().withFolders(
     own.flatMap((path) => withRealPath({ path, label: win32.basename(path) })),
   );
   await learnPasswords([...shared.files, ...history.events], redactor);
-  const events: HistoryEvent[] = [];
-  for (const [i, event] of history.events.entries()) {
-    // This runs in the extension host.
-    if (i % 250 === 0) await nextTurn();
-    events.push(mapStrings(redactEvent(event, redactor), withoutFolders));
-  }
+  const redacted = await mapInTurns(history.events, (event) =>
+    mapStrings(redactEvent(event, redactor), withoutFolders),
+  );
+  const events = await withoutWords(redacted, redactor, maskable);
   const files = shared.files.map(({ file, code, isNewer }): SharedFile => {
     if (!win32.isAbsolute(file)) return { file, code, isNewer };
     return { file: win32.basename(file), code: mapStrings(code, (source) => redactor.output(source)), isNewer };

@@ -86,6 +86,14 @@ describe('password redaction', () => {
     }
   });
 
+  it('masks very long passwords, and many of them', () => {
+    const long = ['密'.repeat(1024), '"/'.repeat(2048), Array.from({ length: 205 }, (_, i) => `x${1000 + i}`).join('')];
+    const many = Array.from({ length: 200 }, (_, i) => `${i}${'#!'.repeat(20)}`);
+    const redactor = new Redactor();
+    for (const password of [...long, ...many]) redactor.addPassword(password);
+    for (const password of [...long, ...many.slice(-3)]) assert.match(redactor.output(`(${password})`), /^\(\*+\)$/);
+  });
+
   it('leaves the recorded runs unchanged when passwords are words that labs use', () => {
     const words = ['postgres', 'redis', 'a', 'A', '1', '0', 'OK', 'acquire', 'order-42', 'balance', '0000000001', '"'];
     const redactor = new Redactor([], words);

@@ -287,9 +287,9 @@ function errorText(error: unknown): string {
   return (typeof message === 'string' ? message : inspect(error)).replaceAll('\0', '\\0');
 }
 
-/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
 function report(failed: (error: unknown) => void, error: unknown): void {
-  try {
-    failed(error);
-  } catch {}
+  new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
+    process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),
+  );
 }

@@ -9,7 +9,7 @@
  *
  * Guarantees: each message takes effect once, in the order of its key's numbers, despite duplicates, reordering and a connection
  * that breaks during COMMIT. A transaction commits only if the partition's epoch and the key's number are unchanged, so a paused
- * worker cannot write after a takeover. A handler may outlast the lease, up to `timeout`.
+ * worker cannot write after a takeover. A handler may outlast the lease.
  *
  * Requirements: Redis keeps every entry after `position`; earlier entries may be trimmed. Each queue has its own tables. Drain
  * the queue before you change the number of partitions. On Redis Cluster, give the stream a hash tag ('{queue}'), because one
@@ -20,6 +20,7 @@
  * leases looks like a frozen worker, and Postgres ends its transaction.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 /** One session at a Postgres: one query at a time. */
 export interface Session {
@@ -74,7 +75,7 @@ export interface WorkerOptions extends QueueOptions {
   readonly lease?: number;
   /** Pause before a message that failed is tried again, ms (default: 100). Those of its key wait. */
   readonly retry?: number;
-  /** A transaction that takes longer than this is rolled back and retried, ms (default: 300,000). */
+  /** A transaction that takes longer than this is rolled back and retried with twice the limit, ms (default: 300,000). */
   readonly timeout?: number;
   /** Told of what fails; the worker goes on after it. */
   readonly failed?: (error: unknown) => void;
@@ -165,31 +166,33 @@ const pollInterval = 50;
 /** How long running transactions may continue after an abort, ms. */
 const gracePeriod = 1000;
 
-/** What is in hand of one key, by number. */
+/** The unapplied messages of one key, sorted by number. */
 interface Lane {
   readonly key: string;
   entries: Entry[];
-  /** When it is tried next, on the clock of `performance.now()`, ms. One that waits for an earlier message: when that comes. */
+  /** The highest number that is known to be committed. */
+  applied: number;
+  /** When to try next, on the clock of `performance.now()`, ms. Infinite while the next message is missing. */
   due: number;
   running: boolean;
   /** Drops to 1 after a failure and doubles after a commit, so that a failing message cannot hold back its predecessors. */
   batchSize: number;
-  /** Entries that did not fit in memory: the stream ID to read again from, and their lowest number. */
-  missed?: { readonly after: string; readonly number: number } | undefined;
+  /** Timeouts since the last commit. */
+  timeouts: number;
+  /** Entries that did not fit in memory: the stream ID to read again from, and the range of their numbers. */
+  missed?: { readonly after: string; readonly lowest: number; readonly highest: number } | undefined;
 }
 
-/** A partition that is ours, as far as we know. */
+/** A partition that this worker has claimed. */
 interface Owned {
   readonly partition: number;
   readonly epoch: string;
-  /** Id of the last entry that was read. */
+  /** ID of the last entry that was read. */
   cursor: string;
   /** The position in the database. All entries up to it are done. */
   saved: string;
-  /** When it is to be renewed, on the clock of `performance.now()`, ms. */
+  /** When to renew the lease, on the clock of `performance.now()`, ms. */
   renew: number;
-  /** What is not done yet, by id. */
-  readonly entries: Map<string, Entry>;
   readonly lanes: Map<string, Lane>;
 }
 
@@ -312,25 +315,13 @@ export class KeyedQueueWorker {
     const { name, home, partitions, lease } = this.#options;
     const wanted = now < this.#standIn ? home : Array.from({ length: partitions }, (_, i) => i);
     const free = wanted.filter((partition) => !this.#owned.has(partition));
-    const asked = [free, name, lease];
-    const claimed =
-      free.length > 0 &&
-      (await this.#database.query<{ partition: number; epoch: string | null; position: string }>(claim, asked));
+    type Claim = { partition: number; epoch: string | null; position: string };
+    const claims = free.length > 0 ? (await this.#database.query<Claim>(claim, [free, name, lease])).rows : [];
+    const renew = now + lease / 2;
     this.#claimDue = now + lease / 4;
-    for (const { partition, epoch, position } of claimed ? claimed.rows : []) {
-      if (epoch === null) {
-        this.#claimDue = Math.min(this.#claimDue, now + pollInterval);
-        continue;
-      }
-      this.#owned.set(partition, {
-        partition,
-        epoch,
-        cursor: position,
-        saved: position,
-        renew: now + lease / 2,
-        entries: new Map(),
-        lanes: new Map(),
-      });
+    for (const { partition, epoch, position } of claims) {
+      if (epoch === null) this.#claimDue = Math.min(this.#claimDue, now + pollInterval);
+      else this.#owned.set(partition, { partition, epoch, cursor: position, saved: position, renew, lanes: new Map() });
     }
   }
 
@@ -361,7 +352,7 @@ export class KeyedQueueWorker {
       if (of.cursor !== cursors[index]) continue;
       for (const [id, fields] of entries) {
         const message = messageOf(fields);
-        if (message) line(of, { id, after: of.cursor, message });
+        if (message) addEntry(of, { id, after: of.cursor, message });
         else report(this.#options.failed, new Error(`Skipped stream entry ${id}: it lacks a key, number or payload.`));
         of.cursor = id;
       }
@@ -370,10 +361,12 @@ export class KeyedQueueWorker {
 
   /** Runs one transaction for a key, and schedules the next one. It never rejects. */
   async #process(owned: Owned, lane: Lane, cancel: AbortController, stop: AbortSignal | undefined): Promise<void> {
-    const { lease, retry, timeout, failed } = this.#options;
-    const expire = (): void =>
+    const { lease, retry, failed } = this.#options;
+    const timeout = Math.min(this.#options.timeout * 2 ** lane.timeouts, 2 ** 31 - 1);
+    const timer = setTimeout(() => {
+      lane.timeouts += 1;
       cancel.abort(new Error(`The transaction for key '${lane.key}' exceeded the timeout of ${timeout} ms.`));
-    const timer = setTimeout(expire, Math.min(timeout, 2 ** 31 - 1)).unref();
+    }, timeout).unref();
     lane.running = true;
     try {
       const committing = this.#database.transaction((session) =>
@@ -381,12 +374,13 @@ export class KeyedQueueWorker {
       );
       const last = await unlessAborted(cancel.signal, committing);
       lane.batchSize = Math.min(most, 2 * lane.batchSize);
+      lane.timeouts = 0;
       this.#completed += advance(owned, lane, last);
     } catch (error) {
       lane.due = performance.now() + retry;
       lane.batchSize = 1;
       if (error instanceof Moved) this.#lose(owned);
-      if (!stop?.aborted) report(failed, error);
+      if (!stop?.aborted || error !== stop.reason) report(failed, error);
     } finally {
       clearTimeout(timer);
       lane.running = false;
@@ -439,45 +433,48 @@ export class KeyedQueueWorker {
   }
 }
 
-/** Puts an entry into the lane of its key, unless it is there: it may have been read again. */
-function line(owned: Owned, entry: Entry): void {
+function newLane(key: string): Lane {
+  return { key, entries: [], applied: 0, due: 0, running: false, batchSize: most, timeouts: 0 };
+}
+
+/** Adds an entry to its key's lane, unless it is applied or already there. A full lane drops its highest number. */
+function addEntry({ lanes }: Owned, entry: Entry): void {
   const { key, number } = entry.message;
-  if (owned.entries.has(entry.id)) return;
-  owned.entries.set(entry.id, entry);
-  const lane = owned.lanes.get(key) ?? { key, entries: [], due: 0, running: false, batchSize: most };
-  owned.lanes.set(key, lane);
-  const after = lane.entries.findIndex(({ message }) => message.number > number);
-  lane.entries.splice(after === -1 ? lane.entries.length : after, 0, entry);
-  // One that failed keeps its pause.
+  const lane = lanes.get(key) ?? newLane(key);
+  if (number <= lane.applied || lane.entries.some(({ id }) => id === entry.id)) return;
+  lanes.set(key, lane);
+  const before = lane.entries.filter(({ message }) => message.number <= number);
+  lane.entries.splice(before.length, 0, entry);
+  // A lane that failed keeps its retry delay.
   if (lane.due === Number.POSITIVE_INFINITY) lane.due = 0;
   if (lane.entries.length <= most) return;
-  // The last of its numbers: whatever the key waits for is before that.
-  const last = lane.entries.pop() as Entry;
-  owned.entries.delete(last.id);
+  const { after, message } = lane.entries.pop() as Entry;
   lane.missed = {
-    after: earliest([lane.missed?.after ?? last.after, last.after]),
-    number: Math.min(lane.missed?.number ?? last.message.number, last.message.number),
+    after: earliest([lane.missed?.after ?? after, after]),
+    lowest: Math.min(lane.missed?.lowest ?? message.number, message.number),
+    highest: Math.max(lane.missed?.highest ?? 0, message.number),
   };
 }
 
 /** Removes a key's entries up to the committed number `last`. @returns how many it removed */
 function advance(owned: Owned, lane: Lane, last: number): number {
-  const done = lane.entries.filter(({ message }) => message.number <= last);
-  for (const { id } of done) owned.entries.delete(id);
-  lane.entries = lane.entries.slice(done.length);
-  const next = lane.entries[0]?.message.number;
-  lane.due = next === last + 1 ? 0 : Number.POSITIVE_INFINITY;
-  if (lane.missed && (next === undefined || lane.missed.number <= last + 1)) {
+  const before = lane.entries.length;
+  lane.applied = last;
+  lane.entries = lane.entries.filter(({ message }) => message.number > last);
+  lane.due = lane.entries[0]?.message.number === last + 1 ? 0 : Number.POSITIVE_INFINITY;
+  if (lane.missed && lane.missed.highest <= last) lane.missed = undefined;
+  if (!lane.missed && lane.entries.length === 0) owned.lanes.delete(lane.key);
+  // Rewind only for the next message, and keep the lane: otherwise applied messages could displace it again, forever.
+  if (lane.missed && lane.missed.lowest <= last + 1) {
     owned.cursor = earliest([owned.cursor, lane.missed.after]);
     lane.missed = undefined;
   }
-  if (next === undefined) owned.lanes.delete(lane.key);
-  return done.length;
+  return before - lane.entries.length;
 }
 
-/** Up to which id all is done: what was read, but for what is in hand or had no place there. */
-function doneUpTo({ cursor, entries, lanes }: Owned): string {
-  const open = Array.from(entries.values(), ({ after }) => after);
+/** The stream ID up to which all messages are applied. */
+function doneUpTo({ cursor, lanes }: Owned): string {
+  const open = [...lanes.values()].flatMap(({ entries }) => entries.map(({ after }) => after));
   for (const { missed } of lanes.values()) if (missed) open.push(missed.after);
   return earliest([cursor, ...open]);
 }
@@ -556,11 +553,11 @@ function waitAtMost(ms: number, tasks: Iterable<Promise<unknown>>): Promise<void
   });
 }
 
-/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
 function report(failed: (error: unknown) => void, error: unknown): void {
-  try {
-    failed(error);
-  } catch {}
+  new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
+    process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),
+  );
 }
 
 /** node-redis has methods with similar names, but different arguments and replies. */

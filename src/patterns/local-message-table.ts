@@ -19,6 +19,7 @@
  * reply. The receiver detects duplicates by key and number.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 /** One session at a Postgres (14 or later): one query at a time. */
 export interface Session {
@@ -96,10 +97,18 @@ const channel = 'outbox';
 /** The advisory lock of whoever publishes: 'dlob' in ASCII. */
 const claimLock = 0x646c6f62;
 
-// A mark that a server crash undoes only causes a duplicate, so COMMIT need not wait for the disk.
+// Takes the claim and reads the first batch. The snapshot is older than the claim, so FOR UPDATE is needed to skip rows that the
+// previous holder has just marked. A mark that a server crash undoes only causes a duplicate, so COMMIT need not wait for the disk.
 const claimStatement = `
-SELECT pg_try_advisory_xact_lock($2) AS claimed,
-  set_config('idle_in_transaction_session_timeout', $1, true), set_config('synchronous_commit', 'off', true)`;
+WITH claim AS MATERIALIZED (
+  SELECT pg_try_advisory_xact_lock($2) AS claimed,
+    set_config('idle_in_transaction_session_timeout', $1, true), set_config('synchronous_commit', 'off', true)
+)
+SELECT claimed, unsent.* FROM claim LEFT JOIN LATERAL (
+  SELECT id, key, number, payload FROM outbox WHERE claimed AND sent_at IS NULL ORDER BY id LIMIT $3 FOR UPDATE
+) AS unsent ON true ORDER BY id`;
+
+const defaultBatch = 1000;
 
 /** Keeps transactions short during a backlog, and limits how many marks a crash can undo. */
 const batchesPerTransaction = 10;
@@ -153,7 +162,8 @@ export function announcer(database: Session, most = 25): () => void {
 export async function publishUnsent(session: Session, streams: Streams, options: PublishOptions): Promise<number> {
   refuseNodeRedis(streams);
   let published = 0;
-  await publishBatches(session, streams, options, Number.POSITIVE_INFINITY, (rows) => {
+  const first = await readUnsent(session, options.batch ?? defaultBatch, []);
+  await publishBatches(session, streams, options, first, Number.POSITIVE_INFINITY, (rows) => {
     published += rows.length;
   });
   return published;
@@ -161,17 +171,18 @@ export async function publishUnsent(session: Session, streams: Streams, options:
 
 type PublishOptions = Pick<RelayOptions, 'stream' | 'batch'> & { readonly signal?: AbortSignal };
 
-/** Publishes and marks up to `limit` batches. @returns whether more rows may be waiting */
+/** Publishes and marks up to `limit` batches, starting with `first`. @returns whether more rows may be waiting */
 async function publishBatches(
   session: Session,
   streams: Streams,
-  { stream, batch = 1000, signal }: PublishOptions,
+  { stream, batch = defaultBatch, signal }: PublishOptions,
+  first: readonly Row[],
   limit: number,
   onPublished: (rows: readonly Row[]) => void,
 ): Promise<boolean> {
   let batches = 0;
   let before: readonly Row[] = [];
-  let rows = await readUnsent(session, batch, []);
+  let rows = first;
   while (rows.length > 0) {
     batches += 1;
     const last = rows.length < batch || batches === limit || signal?.aborted;
@@ -285,13 +296,18 @@ async function publishWithClaim(
   options: RelayOptions,
   unmarked: (readonly Row[])[],
 ): Promise<Pass> {
-  const { look = 5000, silence = Math.max(1000, 3 * look) } = options;
+  const { look = 5000, silence = Math.max(1000, 3 * look), batch = defaultBatch } = options;
   try {
     await session.query('BEGIN');
-    const { rows } = await session.query<{ claimed: boolean }>(claimStatement, [String(silence), claimLock]);
+    const { rows } = await session.query<Row & { claimed: boolean }>(claimStatement, [
+      String(silence),
+      claimLock,
+      batch,
+    ]);
     let pass: Pass = 'standby';
     if (rows[0]?.claimed === true) {
-      const more = await publishBatches(session, streams, options, batchesPerTransaction, (sent) =>
+      const first = rows.filter(({ id }) => id !== null);
+      const more = await publishBatches(session, streams, options, first, batchesPerTransaction, (sent) =>
         unmarked.push(sent),
       );
       pass = more ? 'more' : 'drained';
@@ -352,11 +368,11 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
   });
 }
 
-/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
 function report(failed: (error: unknown) => void, error: unknown): void {
-  try {
-    failed(error);
-  } catch {}
+  new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
+    process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),
+  );
 }
 
 /** node-redis has methods with similar names, but different arguments and replies. */

@@ -18,7 +18,8 @@
  * PgBouncer's transaction mode is supported.
  *
  * Limits: a rollback does not undo what a handler does elsewhere, such as sending mail. Messages behind a missing number stay
- * pending in the stream. So does a failing message with a NUL byte in its key or payload, which Postgres cannot store.
+ * pending in the stream. So does a message whose key is too long for a Postgres index (about 2,700 bytes). A key or payload
+ * with a NUL byte is stored as JSON behind `jsonPrefix`; handlers and the functions here use the original text.
  */
 import { inspect } from 'node:util';
 
@@ -179,7 +180,7 @@ export async function handleOnce(session: Session, message: Message, handle: Han
 /** Writes the rows of the messages whose turn it is. @returns their places in the list */
 async function receive(session: Session, messages: readonly Omit<Message, 'payload'>[]): Promise<ReadonlySet<number>> {
   const { rows } = await session.query<{ place: number }>('SELECT inbox_receive($1, $2) AS place', [
-    messages.map(({ key }) => key),
+    messages.map(({ key }) => encode(key)),
     messages.map(({ number }) => number),
   ]);
   return new Set(rows.map(({ place }) => place));
@@ -196,15 +197,15 @@ async function handleReceived(
   const { key, number, payload } = message;
   if (received) {
     await handle(session, message);
-    if (noted) await session.query(forgetTries, [key, number]);
+    if (noted) await session.query(forgetTries, [encode(key), number]);
     return 'handled';
   }
   if (await wasHandled(session, key, number)) {
     // A try may have been counted while another transaction was committing this message.
-    if (noted) await session.query(`${forgetTries} AND NOT parked`, [key, number]);
+    if (noted) await session.query(`${forgetTries} AND NOT parked`, [encode(key), number]);
     return 'again';
   }
-  return (await session.query(parkBehind, [key, number, payload])).rowCount === 1 ? 'parked' : 'early';
+  return (await session.query(parkBehind, [encode(key), number, encode(payload)])).rowCount === 1 ? 'parked' : 'early';
 }
 
 /**
@@ -216,16 +217,16 @@ export function resumeParked(database: Database, key: string, handle: Handle): P
   return database.transaction(async (session) => {
     const { rows } = await session.query<{ number: string; payload: string }>(
       'SELECT number, payload FROM inbox_trouble WHERE key = $1 AND parked ORDER BY number FOR UPDATE',
-      [key],
+      [encode(key)],
     );
     const done: number[] = [];
     for (const { number: count, payload } of rows) {
       const number = Number(count);
       // One before it is still to come.
       if (number > 1 && !(await wasHandled(session, key, number - 1))) break;
-      await session.query(unpark, [key, number]);
+      await session.query(unpark, [encode(key), number]);
       const received = await receive(session, [{ key, number }]);
-      if (received.has(0)) await handle(session, { key, number, payload });
+      if (received.has(0)) await handle(session, { key, number, payload: decode(payload) });
       done.push(number);
     }
     return done;
@@ -239,14 +240,14 @@ export function resumeParked(database: Database, key: string, handle: Handle): P
  */
 export async function skipParked(database: Database, key: string, number: number): Promise<void> {
   await database.transaction(async (session) => {
-    const { rowCount } = await session.query(unpark, [key, number]);
+    const { rowCount } = await session.query(unpark, [encode(key), number]);
     if (rowCount === 1 && (await receive(session, [{ key, number }])).has(0)) return;
     throw new Error(`Nothing waits for number ${number} of ${key}.`);
   });
 }
 
 async function wasHandled(session: Session, key: string, number: number): Promise<boolean> {
-  const { rowCount } = await session.query('SELECT FROM inbox WHERE key = $1 AND number = $2', [key, number]);
+  const { rowCount } = await session.query('SELECT FROM inbox WHERE key = $1 AND number = $2', [encode(key), number]);
   return rowCount === 1;
 }
 
@@ -273,12 +274,14 @@ export class Inbox {
     if (deliveries.length > 1 && deliveries.some(({ tried }) => tried === 'perhaps')) return this.#oneByOne(deliveries);
     let at = -1;
     let last: Try | undefined;
+    let caughtError = false;
     const handle: Handle = async (session, message) => {
       const now: Try = { errors: [], state: 'running' };
       last = now;
       try {
         await this.#handle(remembering(session, now.errors), message);
         now.state = 'returned';
+        caughtError ||= now.errors.length > 0;
       } catch (error) {
         now.state = 'threw';
         throw error;
@@ -302,6 +305,8 @@ export class Inbox {
       });
     } catch (error) {
       this.#failed(error);
+      // An SQL error that one handler caught makes the next handler fail.
+      if (caughtError && deliveries.length > 1) return this.#oneByOne(deliveries);
       // Where it is the COMMIT that failed, each is to blame or none.
       const guilty = deliveries.length === 1 ? deliveries[0] : deliveries[at];
       const outcome = guilty && (countsAsFailure(last, error) ? await this.#note(guilty, error) : 'failed');
@@ -330,7 +335,7 @@ export class Inbox {
   async #countedOut(delivery: Delivery | undefined): Promise<boolean> {
     if (delivery?.tried !== 'perhaps') return false;
     const { key, number, payload } = delivery.message;
-    const { rows } = await this.#database.query<{ tries: number }>(countTry, [key, number, payload]);
+    const { rows } = await this.#database.query<{ tries: number }>(countTry, [encode(key), number, encode(payload)]);
     // The first redelivery is always tried: the previous consumer may never have called the handler.
     return (rows[0]?.tries ?? 0) > Math.max(2, this.#tries) && this.#park(delivery.message);
   }
@@ -339,7 +344,7 @@ export class Inbox {
   async #note({ message, tried }: Delivery, error: unknown): Promise<Outcome> {
     const { key, number, payload } = message;
     try {
-      const values = [key, number, payload, errorText(error), tried === 'perhaps' ? 0 : 1];
+      const values = [encode(key), number, encode(payload), errorText(error), tried === 'perhaps' ? 0 : 1];
       const { rows } = await this.#database.query<{ tries: number }>(noteFailure, values);
       return (rows[0]?.tries ?? 0) >= this.#tries && (await this.#park(message)) ? 'done' : 'failed';
     } catch (noteError) {
@@ -355,7 +360,7 @@ export class Inbox {
   #park(message: Message): Promise<boolean> {
     return this.#database.transaction(async (session) => {
       if (!(await receive(session, [message])).has(0)) return false;
-      return (await session.query(park, [message.key, message.number])).rowCount === 1;
+      return (await session.query(park, [encode(message.key), message.number])).rowCount === 1;
     });
   }
 }
@@ -374,15 +379,28 @@ function remembering(session: Session, errors: unknown[]): Session {
   };
 }
 
+const jsonPrefix = '\x01json:';
+
+/** Postgres cannot store NUL bytes in text. Other text stays as it is, unless it looks encoded. */
+function encode(text: string): string {
+  // JavaScript callers may pass a numeric key.
+  const needsEncoding = typeof text === 'string' && (text.includes('\0') || text.startsWith(jsonPrefix));
+  return needsEncoding ? jsonPrefix + JSON.stringify(text) : text;
+}
+
+function decode(stored: string): string {
+  return stored.startsWith(jsonPrefix) ? JSON.parse(stored.slice(jsonPrefix.length)) : stored;
+}
+
 /** Converts any thrown value to text that Postgres can store, which excludes NUL bytes. */
 function errorText(error: unknown): string {
   const message = (error as { message?: unknown } | null)?.message ?? error;
   return (typeof message === 'string' ? message : inspect(error)).replaceAll('\0', '\\0');
 }
 
-/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
 function report(failed: (error: unknown) => void, error: unknown): void {
-  try {
-    failed(error);
-  } catch {}
+  new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
+    process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),
+  );
 }

@@ -25,6 +25,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 /** One session at a Postgres: one query at a time. */
 export interface Session {
@@ -413,11 +414,11 @@ function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promis
   });
 }
 
-/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
 function report(failed: (error: unknown) => void, error: unknown): void {
-  try {
-    failed(error);
-  } catch {}
+  new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
+    process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),
+  );
 }
 
 /** node-redis has methods with similar names, but different arguments and replies. */

@@ -16,6 +16,7 @@
  * blocked, as they are during a database outage.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 /**
  * The commands of Redis that a consumer needs; a connection of ioredis has them. It is the consumer's alone, since everything
@@ -96,7 +97,7 @@ export interface ConsumerOptions {
   readonly parallel?: number;
   /** Reading pauses while this many messages are in memory, not counting stuck calls of `take` (default: 100). */
   readonly most?: number;
-  /** Receives the errors of Redis and of `take`. The consumer continues afterwards. */
+  /** Receives the errors of Redis and of `take`, except the one that `turn` throws. The consumer continues afterwards. */
   readonly failed?: (error: unknown) => void;
 }
 
@@ -163,7 +164,7 @@ export class StreamConsumer {
       try {
         await untilAfter(signal, patience, this.open());
         while (!signal.aborted) {
-          await this.#startWork(1000, signal);
+          await this.#startWork(1000, signal, this.#options.failed);
           // Slow calls keep running while the next round serves other keys.
           await waitAtMost(pollInterval, this.#running);
           await this.#acknowledge(signal);
@@ -191,16 +192,23 @@ export class StreamConsumer {
    * Receives what there is, or comes within `wait` ms, takes what is due, and acknowledges what is done.
    * @param signal ends the wait for Redis and for `take` after one more second
    * @returns how many messages it is done with
-   * @throws the error of Redis, the signal's reason
+   * @throws the error of Redis, the signal's reason, or the first error of `take` once the other messages are acknowledged
    */
   async turn(wait: number, signal?: AbortSignal): Promise<number> {
-    await this.#startWork(wait, signal);
-    await untilAfter(signal, patience, Promise.all(this.#running));
-    return this.#acknowledge(signal);
+    const errors: unknown[] = [];
+    try {
+      await this.#startWork(wait, signal, (error) => errors.push(error));
+      await untilAfter(signal, patience, Promise.all(this.#running));
+      const count = await this.#acknowledge(signal);
+      if (errors.length > 0) throw errors.shift();
+      return count;
+    } finally {
+      for (const error of errors) report(this.#options.failed, error);
+    }
   }
 
   /** Reads messages, and distributes the keys that are due over the free calls of `take`. */
-  async #startWork(wait: number, signal: AbortSignal | undefined): Promise<void> {
+  async #startWork(wait: number, signal: AbortSignal | undefined, failed: (error: unknown) => void): Promise<void> {
     const { stream, group, parallel } = this.#options;
     const gone = performance.now() >= this.#claimDue ? await untilAfter(signal, patience, this.#claim()) : [];
     const ms = Math.max(0, Math.ceil(Math.min(wait, this.#nextDue() - performance.now())));
@@ -216,7 +224,7 @@ export class StreamConsumer {
     const calls = Math.min(parallel - this.#running.size, due.length);
     for (let call = 0; call < calls; call += 1) {
       const lanes = due.filter((_, i) => i % calls === call);
-      const task = this.#goThrough(lanes).finally(() => this.#running.delete(task));
+      const task = this.#goThrough(lanes, failed).finally(() => this.#running.delete(task));
       this.#running.add(task);
     }
   }
@@ -307,7 +315,7 @@ export class StreamConsumer {
   }
 
   /** Passes the messages of some lanes to `take`, and schedules the unfinished ones. It never rejects. */
-  async #goThrough(lanes: readonly Lane[]): Promise<void> {
+  async #goThrough(lanes: readonly Lane[], failed: (error: unknown) => void): Promise<void> {
     for (const lane of lanes) lane.active = [...lane.entries];
     const entries = lanes.flatMap((lane) => lane.active);
     let fateOf: ReadonlyMap<Entry, string | undefined>;
@@ -315,11 +323,11 @@ export class StreamConsumer {
       const fates = await this.#take(entries);
       fateOf = new Map(entries.map((entry, i) => [entry, fates[i]]));
     } catch (error) {
-      report(this.#options.failed, error);
+      report(failed, error);
       for (const entry of entries) if (entry.tried === 'never') entry.tried = 'perhaps';
       if (lanes.length > 1) {
         // Retry each key alone, so that one bad message does not fail the others.
-        for (const lane of lanes) await this.#goThrough([lane]);
+        for (const lane of lanes) await this.#goThrough([lane], failed);
         return;
       }
       fateOf = new Map(entries.map((entry) => [entry, 'failed']));
@@ -328,6 +336,8 @@ export class StreamConsumer {
       const left = lane.entries.filter((entry) => fateOf.get(entry) !== 'done');
       if (left.length < lane.entries.length) {
         this.#rewind ||= lane.evicted;
+        // Later messages would only take up the room that the evicted ones need. The rewind reads them again too.
+        if (lane.evicted) for (const { id } of left.splice(1)) this.#inHand.delete(id);
         Object.assign(lane, newLane(lane.key));
       }
       lane.entries = left;
@@ -390,11 +400,11 @@ function waitAtMost(ms: number, tasks: Iterable<Promise<unknown>>): Promise<void
   });
 }
 
-/** Calls the error callback. An error in the callback itself is ignored, so that it cannot interrupt recovery. */
+/** Calls the error callback. If it throws or rejects, that becomes a process warning and does not interrupt recovery. */
 function report(failed: (error: unknown) => void, error: unknown): void {
-  try {
-    failed(error);
-  } catch {}
+  new Promise((resolve) => resolve(failed(error))).catch((thrown: unknown) =>
+    process.emitWarning(`The 'failed' callback threw ${inspect(thrown)}`),
+  );
 }
 
 /** node-redis has methods with similar names, but different arguments and replies. */

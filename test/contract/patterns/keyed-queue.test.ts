@@ -248,12 +248,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'tries a message again that failed; its key waits, and others go on',
-    bug: [
-      [
-        'lane.due = performance.now() + retry;',
-        'for (const { id } of lane.entries.splice(0)) owned.entries.delete(id);',
-      ],
-    ],
+    bug: [['lane.due = performance.now() + retry;', 'lane.entries = [];']],
     async run(pattern) {
       await send(pattern, 'a/1', 'a/2', 'b/1');
       let left = 3;

@@ -231,7 +231,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'takes the claim from a relay that freezes, which then publishes nothing out of order',
-    bug: [['ORDER BY id LIMIT', 'ORDER BY id DESC LIMIT']],
+    bug: [['ORDER BY id', 'ORDER BY id DESC']],
     run: frozenRelay,
   },
   {

@@ -320,10 +320,7 @@ const cases: readonly Case[] = [
     name: 'parks the later messages of the key behind it, in the database and not in the stream',
     bug: [
       'message-inbox',
-      [
-        "return (await session.query(parkBehind, [key, number, payload])).rowCount === 1 ? 'parked' : 'early';",
-        "return 'early';",
-      ],
+      ['(await session.query(parkBehind, [encode(key), number, encode(payload)])).rowCount === 1', 'false'],
     ],
     run: poison,
   },

@@ -201,6 +201,39 @@ describe('keyed queue under production conditions', () => {
     assert.deepEqual((await fixture.effects()).sort(), names);
   });
 
+  it('reads past a message that arrives hundreds of numbers early', async () => {
+    await publish('a/251', ...numbered('a', 1, 250), 'b/1');
+    const worker = new KeyedQueueWorker(fixture.redis, fixture.database, apply, { ...defaults, lease: 600_000 });
+    await worker.open();
+    for (let turn = 0; turn < 12; turn += 1) await worker.turn(1);
+    assert.deepEqual(await fixture.effects('b'), ['b/1']);
+    assert.deepEqual(await fixture.effects('a'), numbered('a', 1, 251));
+  });
+
+  it('eventually commits a handler that always needs longer than the timeout', async () => {
+    await publish('a/1');
+    start((session, message) => sleep(150).then(() => apply(session, message)), { timeout: 50 });
+    await fixture.untilApplied('a/1');
+    assert.deepEqual(await fixture.effects(), ['a/1']);
+  });
+
+  it('reports a handler that fails during shutdown', async () => {
+    const [entered, release] = [fixture.gate(), fixture.gate()];
+    const errors: unknown[] = [];
+    await publish('a/1');
+    const handle: Handle = () => {
+      entered.resolve();
+      return release.promise.then(() => Promise.reject('out of stock'));
+    };
+    // Without a ROLLBACK to wait for, the error always arrives within the grace period.
+    const database: Database = { ...fixture.database, transaction: (work) => work(fixture.database) };
+    const stop = start(handle, { failed: (error) => errors.push(error) }, database);
+    await entered.promise;
+    release.resolve();
+    await stop();
+    assert.deepEqual(errors, ['out of stock']);
+  });
+
   it('refuses node-redis', async () => {
     const redis = createClient() as never;
     assert.throws(() => new KeyedQueueWorker(redis, fixture.database, apply, defaults), /node-redis/);

@@ -160,6 +160,25 @@ describe('local message table under production conditions', () => {
     assert.deepEqual(await published(), numbered('a', 1, 30));
   });
 
+  it('polls with one statement, and publishes a batch with four more', async () => {
+    const passes: number[] = [];
+    const counting: Database = {
+      session: (use) =>
+        fixture.database.session((session) => {
+          let statements = 0;
+          const query: typeof session.query = (statement, values) => {
+            statements += 1;
+            return session.query(statement, values);
+          };
+          return use({ query }).finally(() => passes.push(statements));
+        }),
+    };
+    await commit(numbered('a', 1, 3));
+    start(counting);
+    await until('the relay has polled twice', () => passes.length >= 2);
+    assert.deepEqual(passes.slice(0, 2), [5, 1]);
+  });
+
   it('refuses node-redis', async () => {
     const redis = createClient() as never;
     await assert.rejects(publishUnsent(fixture.database, redis, defaults), /node-redis/);

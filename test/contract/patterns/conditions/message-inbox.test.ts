@@ -134,7 +134,7 @@ describe('inbox and stream consumer under production conditions', () => {
     const errors: unknown[] = [];
     const consumer = new StreamConsumer(fixture.redis, take, { ...defaults, failed: (error) => errors.push(error) });
     await consumer.open();
-    assert.equal(await consumer.turn(1), 1);
+    await consumer.turn(1).catch((error: unknown) => errors.push(error));
     assert.equal(await pending(), thrownValues.length);
     for (const { name, value } of thrownValues) assert.ok(errors.includes(value), name);
   });
@@ -181,6 +181,61 @@ describe('inbox and stream consumer under production conditions', () => {
     await untilAcknowledged();
     assert.deepEqual(await resumeParked(database, 'bad', apply), [1, 2]);
     assert.deepEqual(await fixture.effects(), ['a/1', 'a/2', 'bad/1', 'bad/2']);
+  });
+
+  it('rejects `turn` with the error of `take`', async () => {
+    await publish('a/1');
+    const consumer = new StreamConsumer(fixture.redis, () => Promise.reject(new Error('Out of stock.')), defaults);
+    await consumer.open();
+    await assert.rejects(consumer.turn(1), /Out of stock/);
+    assert.equal(await pending(), 1);
+  });
+
+  it('warns if an asynchronous error callback rejects', async () => {
+    const failed = (): Promise<void> => Promise.reject(new Error('The logger is down.'));
+    const { take } = new Inbox(fixture.database, () => Promise.reject(null), { failed });
+    assert.deepEqual(await take(delivery('a/1', 'never')), ['failed']);
+    assert.match(fixture.warnings.join(), /The logger is down/);
+  });
+
+  it('parks and resumes messages with NUL bytes unchanged', async () => {
+    const { take } = new Inbox(fixture.database, () => Promise.reject(null), { tries: 1 });
+    for (const key of ['a', 'a\0']) {
+      const messages = ['\0', '\\0\0"', '\x01json:"x"'].map((payload, i) => ({ key, number: i + 1, payload }));
+      for (const message of messages) assert.deepEqual(await take([{ message, tried: 'perhaps' }]), ['done']);
+      const resumed: unknown[] = [];
+      await resumeParked(fixture.database, key, async (_, message) => void resumed.push(message));
+      assert.deepEqual(resumed, messages);
+    }
+    assert.deepEqual(await troubled(), []);
+  });
+
+  it('does not blame the next message of a batch for an SQL error that a handler caught', async () => {
+    const handle: Handle = async (session, message) => {
+      await (message.key === 'bad' ? session.query('SELECT 1 / 0').catch(() => {}) : apply(session, message));
+    };
+    const { take } = new Inbox(fixture.database, handle, { tries: 1 });
+    await take([...delivery('bad/1', 'never'), ...delivery('good/1', 'never')]);
+    assert.deepEqual(await parked(), ['bad/1']);
+    assert.deepEqual(await fixture.effects(), ['good/1']);
+  });
+
+  it('drains the backlog of an unblocked key in full batches', async () => {
+    let next = 0;
+    const take: Take = async (deliveries) =>
+      deliveries.map(({ message }) => {
+        if (message.number !== next) return 'early';
+        next += 1;
+        return 'done';
+      });
+    // The last read leaves the consumer almost full of messages from the end of the backlog.
+    await publish(...numbered('a', 1, 99));
+    const consumer = new StreamConsumer(fixture.redis, take, { ...defaults, most: 10, retry: 0 });
+    await consumer.open();
+    await until('the backlog is read', () => consumer.turn(1).then(async () => (await pending()) === 99));
+    next = 1;
+    for (let turn = 0; turn < 20; turn += 1) await consumer.turn(1);
+    assert.equal(await pending(), 0);
   });
 
   it('refuses node-redis', () => {

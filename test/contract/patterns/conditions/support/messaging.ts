@@ -30,6 +30,8 @@ export class MessagingFixture {
   /** The test's own connections, which no fault affects. */
   database!: Database;
   redis!: Redis;
+  /** Messages of the process warnings that error callbacks caused during this test. They are not printed. */
+  warnings: string[] = [];
   #postgres!: Endpoint;
   #redis!: Endpoint;
   readonly #cleanups: (() => unknown)[] = [];
@@ -46,6 +48,7 @@ export class MessagingFixture {
       this.database = databaseOfPool(pool);
     });
     beforeEach(async () => {
+      this.#captureWarnings();
       this.redis = this.openRedis();
       await this.redis.flushall();
       await pool?.query(`DROP SCHEMA public CASCADE; CREATE SCHEMA public;
@@ -57,6 +60,19 @@ export class MessagingFixture {
     after(async () => {
       await pool?.end();
       await place.close();
+    });
+  }
+
+  #captureWarnings(): void {
+    const listeners = process.listeners('warning');
+    this.warnings = [];
+    process.removeAllListeners('warning').on('warning', (warning) => {
+      if (warning.message.includes("'failed' callback")) this.warnings.push(warning.message);
+      else for (const listener of listeners) listener(warning);
+    });
+    this.#cleanups.push(() => {
+      process.removeAllListeners('warning');
+      for (const listener of listeners) process.on('warning', listener);
     });
   }
 

@@ -25,11 +25,11 @@ interface Told {
 /** All waits that servers told of, in the order of their beginning. */
 export function waitsOf(events: readonly HistoryEvent[]): Wait[] {
   const waits: Wait[] = [];
-  const open = new Map<string, Wait>();
+  const open = new Map<string, Omit<Wait, 'behind'> & { readonly behind: Set<string> }>();
   const end = (id: string, to: number, over: boolean): void => {
     const wait = open.get(id);
     open.delete(id);
-    if (wait) waits.push({ ...wait, to, over });
+    if (wait) waits.push({ ...wait, behind: [...wait.behind], to, over });
   };
   for (const event of events) {
     if (event.type !== 'state' || !event.key.startsWith('waiting/')) continue;
@@ -42,14 +42,15 @@ export function waitsOf(events: readonly HistoryEvent[]): Wait[] {
     for (const { pid, for: target, blockedBy } of told) {
       const id = `${prefix}${pid} ${target}`;
       const before = open.get(id);
-      const behind = blockedBy.flatMap(({ name, prepared }) => prepared ?? name ?? []);
+      const behind = before?.behind ?? new Set<string>();
+      for (const blocker of blockedBy.flatMap(({ name, prepared }) => prepared ?? name ?? [])) behind.add(blocker);
       // The server tells since when the longest of a process's waits is.
       const from = before?.from ?? (told.length === 1 ? (event.since ?? time) : time);
       open.set(id, {
         process,
         service,
         target,
-        behind: [...new Set([...(before?.behind ?? []), ...behind])],
+        behind,
         from,
         to: from,
         over: false,

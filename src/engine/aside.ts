@@ -46,7 +46,7 @@ export class Aside {
     signal.throwIfAborted();
     const { verdict, duration, events } = ended;
     if (!verdict.expected) unexpected(ended);
-    return { verdict, duration, file: await this.#player.keep(ended), output: events.filter(isOutput) };
+    return { ...(await this.#player.keep(ended)), duration, output: events.filter(isOutput) };
   }
 
   /** Searches for what breaks a client's code, and plays it back in sight. @throws as {@link breakCode} */
@@ -83,9 +83,9 @@ export class Aside {
         if (!keeps(judged.verdict)) await rm(judged.file, { force: true });
         return judged;
       },
-      keep: (evidence) => {
+      keep: async (evidence) => {
         this.#player.show(evidence);
-        return this.#player.keep(evidence);
+        return (await this.#player.keep(evidence)).file;
       },
     });
   }

@@ -127,14 +127,14 @@ export class Player {
     return { verdict, header, events, ...run.ended };
   }
 
-  /** Writes down a run that nobody has watched, and takes note of its result. Resolves with the path of its history. */
-  async keep({ header, events, verdict }: Evidence): Promise<string> {
+  /** Writes down a run that nobody has watched, and takes note of its result. Resolves with the file and the verdict as stored. */
+  async keep({ header, events, verdict }: Evidence): Promise<Pick<Judged, 'file' | 'verdict'>> {
     const file = await newHistoryFile(this.#options.historyFolder(), header.run);
     const writer = await HistoryWriter.create(file, header);
     for (const event of events) writer.append(event);
     await writer.close();
     this.#publisher.standing({ results: this.#results(header.scene, header.client, verdict, file) });
-    return file;
+    return { file, verdict: writer.budget.annotate(verdict) };
   }
 
   /** Shows a run that nobody has watched. */

@@ -3,6 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newHistoryFile } from '../../../src/engine/history-folder.ts';
+import { Player } from '../../../src/engine/player.ts';
+import { Publisher } from '../../../src/engine/publisher.ts';
 import { maxRunBytes } from '../../../src/history/budget.ts';
 import { readHistory } from '../../../src/history/read.ts';
 import { HistoryWriter } from '../../../src/history/write.ts';
@@ -34,6 +36,19 @@ describe('stored histories', function () {
     assert.match(stdout, /^✗ .*both held/s);
     assert.ok(stdout.includes(`omits the last ${run.events.length} events, because the run exceeded 32 MiB`), stdout);
     assert.equal(status, 0);
+  });
+
+  it('report the cap in the result of the run, with the outcome unchanged', async () => {
+    const ignore = (): void => {};
+    const options = { historyFolder: () => path(''), log: ignore, processes: { begun: ignore, ended: ignore } };
+    const verdict = run.events.find((event) => event.type === 'verdict') ?? assert.fail('no verdict');
+    const log = { type: 'log', index: 0, time: 0, of: 'A', text: 'x'.repeat(maxRunBytes) } as const;
+    const kept = await new Player(new Publisher(() => 0, ignore), options).keep({
+      ...run,
+      events: [log, verdict],
+      verdict,
+    });
+    assert.deepEqual([kept.verdict.outcome, kept.verdict.omittedEvents], ['violated', 1]);
   });
 
   it('never contain a value that the reader would refuse', async () => {

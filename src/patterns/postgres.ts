@@ -130,6 +130,8 @@ async function runSession<T>(
 ): Promise<T> {
   signal?.throwIfAborted();
   let broken = false;
+  /** `pg` reports an error before it updates the status, so after a failed 'BEGIN; …' the client may still appear idle. */
+  let mayHaveBegun = false;
   /** Statements are sent one at a time. Resolves with whether the latest one succeeded. */
   let last = Promise.resolve(true);
   const query = <Row>(statement: string, values?: readonly unknown[]): Promise<Result<Row>> => {
@@ -141,6 +143,7 @@ async function runSession<T>(
       () => true,
       (error) => {
         broken ||= !isAnswer(error);
+        mayHaveBegun ||= /\b(BEGIN|TRANSACTION)\b/i.test(statement);
         return false;
       },
     );
@@ -148,7 +151,7 @@ async function runSession<T>(
   };
   const rollBack = async (): Promise<void> => {
     await last;
-    if (broken || client.getTransactionStatus?.() === 'I') return;
+    if (broken || (!mayHaveBegun && client.getTransactionStatus?.() === 'I')) return;
     await query('ROLLBACK').catch(() => {
       broken = true;
     });
@@ -168,11 +171,13 @@ async function runSession<T>(
       throw error;
     }
   };
-  signal?.addEventListener('abort', abandon);
+  // If a listener returns a promise that rejects, Node raises an uncaught exception.
+  const onAbort = (): void => void abandon();
+  signal?.addEventListener('abort', onAbort);
   try {
     return await unlessAborted(signal, run());
   } finally {
-    signal?.removeEventListener('abort', abandon);
+    signal?.removeEventListener('abort', onAbort);
     if (broken && !signal?.aborted) abandon();
   }
 }

@@ -167,6 +167,32 @@ describe('the Postgres adapters', () => {
     assert.deepEqual(await sql.effects(), ['later']);
   });
 
+  it('rolls back when one query both begins a transaction and fails', async () => {
+    const client = await sql.client();
+    // The error and the new transaction status are separate messages. Deliver them as if they came in separate packets.
+    const emit = client.connection.emit.bind(client.connection);
+    client.connection.emit = (event: string, ...args: unknown[]) =>
+      event === 'readyForQuery' ? Boolean(setImmediate(() => emit(event, ...args))) : emit(event, ...args);
+    const database = databaseOfClient(client);
+    await assert.rejects(
+      database.session((session) => session.query('BEGIN; SELECT 1/0; COMMIT')),
+      /by zero/,
+    );
+    await effect(database, 'later');
+    assert.deepEqual(await sql.effects(), ['later']);
+  });
+
+  it('raises no uncaught exception when the ROLLBACK after an abort fails', async () => {
+    const [client, caller] = [await sql.client(), new AbortController()];
+    const transaction = databaseOfClient(client, caller.signal).transaction(async () => {
+      await client.end();
+      caller.abort();
+    });
+    await assert.rejects(transaction, { name: 'AbortError' });
+    await assert.rejects(effect(databaseOfClient(client), 'later'), /closed/);
+    assert.deepEqual(await sql.effects(), []);
+  });
+
   it("runs a single query inside the caller's own transaction on a client", async () => {
     const client = await sql.client();
     await client.query('BEGIN');

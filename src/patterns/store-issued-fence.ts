@@ -27,7 +27,7 @@ export interface RedisCommands {
   get(key: string): Promise<string | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
   /** Not used. Declared so that adapters written for earlier versions still compile. */
-  set?(key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX'): Promise<'OK' | null>;
+  set?: ((key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX') => Promise<'OK' | null>) | object;
 }
 
 /** A connection to Postgres. */

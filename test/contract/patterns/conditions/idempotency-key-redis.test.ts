@@ -110,8 +110,8 @@ describe('Redis idempotency keys under production conditions', () => {
   });
 
   for (const [what, hadNoEffect] of Object.entries({
-    'returns false': () => false,
-    'resolves to false': async () => false,
+    'returns false': (): boolean => false,
+    'resolves to false': async (): Promise<boolean> => false,
     throws: () => assert.fail(),
   })) {
     it(`refuses retries when hadNoEffect ${what}`, async () => {

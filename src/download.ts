@@ -1,6 +1,7 @@
 /** HTTP downloads that honor proxies on every supported Node version. Node 20's own `fetch` cannot use a proxy. */
 import type { Agent, IncomingMessage } from 'node:http';
 import { unescape as percentDecode } from 'node:querystring';
+import { Duplex } from 'node:stream';
 import { HumanError } from './protocol/errors.ts';
 import { type Text, text } from './protocol/text.ts';
 import { proxyFor } from './proxy.ts';
@@ -69,7 +70,7 @@ function proxyUrl(target: URL): URL | undefined {
 }
 
 async function get(url: URL, proxy: URL | undefined, headers: object, signal: AbortSignal): Promise<IncomingMessage> {
-  const agent = proxy ? await proxyAgent(url, proxy, signal) : false;
+  const agent = proxy ? withPlainStreams(await proxyAgent(url, proxy, signal)) : false;
   const http = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http');
   signal.throwIfAborted();
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
@@ -87,6 +88,19 @@ async function proxyAgent(url: URL, proxy: URL, signal: AbortSignal): Promise<Ag
   if (proxy.protocol.startsWith('socks')) return new (await import('socks-proxy-agent')).default.SocksProxyAgent(proxy);
   if (url.protocol === 'http:') return new (await import('http-proxy-agent')).default.HttpProxyAgent(proxy, { signal });
   return new (await import('https-proxy-agent')).default.HttpsProxyAgent(proxy, { signal });
+}
+
+/**
+ * Node 26 drops a connected socket that has unread bytes when a request takes it over. In a new tunnel to a nearby server,
+ * those are just the TLS handshake, so the request gets the decrypted stream instead of the socket.
+ */
+function withPlainStreams(agent: Agent): Agent {
+  const createConnection = agent.createConnection.bind(agent);
+  agent.createConnection = (...args) => {
+    const socket = createConnection(...args);
+    return socket && 'encrypted' in socket ? Duplex.from({ readable: socket, writable: socket }) : socket;
+  };
+  return agent;
 }
 
 async function readBody(response: IncomingMessage): Promise<Buffer> {

@@ -9,13 +9,14 @@ import * as https from 'node:https';
 import * as net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Duplex, pipeline } from 'node:stream';
+import type { Duplex } from 'node:stream';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { root } from '../../scripts/setup/places.ts';
 import { nodeExecutable, nodeVersions } from '../support/node-versions.ts';
 
 const run = promisify(execFile);
+const jar = Buffer.alloc(3_000_000, 'classes');
 const basic = (credentials: string): string => `Basic ${Buffer.from(credentials).toString('base64')}`;
 const portOf = (server: net.Server): number => (server.address() as net.AddressInfo).port;
 
@@ -30,12 +31,15 @@ describe('downloads', function () {
     if (url.endsWith('moved.jar')) response.writeHead(302, { location: `http://cdn.test:${portOf(plain)}/a.jar` });
     if (url.endsWith('loop.jar')) response.writeHead(302, { location: 'loop.jar' });
     if (url.endsWith('denied.jar')) response.writeHead(401);
-    response.end('classes');
+    response.end(jar);
   };
   const plain = http.createServer(serve);
   const secure = https.createServer(serve);
-  const tunnel = (socket: Duplex): unknown =>
-    pipeline(socket, net.connect(portOf(secure), '127.0.0.1'), socket, () => {});
+  const tunnel = (socket: Duplex): void => {
+    const upstream = net.connect(portOf(secure), '127.0.0.1').on('error', () => socket.end());
+    socket.on('error', () => upstream.destroy());
+    socket.pipe(upstream).pipe(socket);
+  };
   const proxy = http.createServer((request, response) => {
     proxied.push('GET');
     serve(request, response);
@@ -91,7 +95,7 @@ describe('downloads', function () {
     describe(`on Node ${version}`, () => {
       async function download(variables: NodeJS.ProcessEnv, cancelAfter?: Promise<unknown>): Promise<string> {
         const env = {
-          DIGEST: createHash('sha256').update('classes').digest('hex'),
+          DIGEST: createHash('sha256').update(jar).digest('hex'),
           DISTRIBUTED_LAB_MAVEN: `https://user:s3cret%2F2@repo.mirror.test:${portOf(secure)}/maven`,
           NODE_EXTRA_CA_CERTS: join(cwd, 'cert.pem'),
           ...variables,
@@ -110,7 +114,7 @@ describe('downloads', function () {
           { https_proxy: `socks5h://127.0.0.1:${portOf(socks)}` },
           { https_proxy: proxyUrl('wrong'), EDITOR_PROXY: proxyUrl() },
         ])
-          assert.equal(await download(env), 'ok');
+          assert.equal(await download(env), 'ok', proxied.join());
         assert.deepEqual(proxied, ['CONNECT', 'GET', 'SOCKS', 'CONNECT']);
       });
 
@@ -130,9 +134,9 @@ describe('downloads', function () {
       it('name the cause of a failure without a password', async () => {
         for (const [env, cause] of [
           [{ JAR: 'denied.jar' }, /401.*credentials/],
-          [{ JAR: 'loop.jar' }, /10 redirects/],
+          [{ JAR: 'loop.jar', HTTPS_PROXY: proxyUrl() }, /10 redirects/],
           [{ DIGEST: 'other' }, /Checksum mismatch/],
-          [{ NODE_EXTRA_CA_CERTS: undefined }, /certificate.*NODE_EXTRA_CA_CERTS/],
+          [{ NODE_EXTRA_CA_CERTS: undefined, HTTPS_PROXY: proxyUrl() }, /certificate.*NODE_EXTRA_CA_CERTS/],
           [{ HTTPS_PROXY: proxyUrl('s3cret') }, /through the proxy.*407/],
           [{ HTTPS_PROXY: proxyUrl('s3cret#') }, /HTTPS_PROXY.* not valid/],
           [{ DISTRIBUTED_LAB_MAVEN: `http://user:${portOf(plain)}/s3cret@mirror.test` }, /MAVEN is not valid/],

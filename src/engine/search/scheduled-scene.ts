@@ -7,6 +7,7 @@ import type { Scene } from '../lab.ts';
 import { isCompletion } from '../operation.ts';
 import { namesOf } from '../participants.ts';
 import type { Stage } from '../stage.ts';
+import { failIfAlwaysThrows } from './always-throws.ts';
 import { placeOf, watchFor } from './moment.ts';
 import { playInOrder } from './ordering.ts';
 import { boundaryOf, isCommandOf } from './place.ts';
@@ -29,7 +30,8 @@ export function scheduledScene(workload: Workload, schedule: Schedule): Scene {
       if (workload.race && schedule.order) return playInOrder(stage, workload.race, schedule.order);
       const placing = await Placing.begin(stage, schedule.faults, workload.supervised);
       try {
-        await workload.play(stage, randomFrom(schedule.seed), schedule.faults);
+        const play = (): Promise<void> => workload.play(stage, randomFrom(schedule.seed), schedule.faults);
+        await (schedule.faults.length === 0 ? failIfAlwaysThrows(stage, play) : play());
       } finally {
         await placing.end();
       }

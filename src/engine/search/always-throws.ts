@@ -1,0 +1,47 @@
+/** Workloads tolerate errors, because faults cause them. An operation that never works without faults is a bug. */
+import type { Completion, Unrecorded } from '../../protocol/history.ts';
+import type { Stage } from '../stage.ts';
+import { isStuck } from '../stuck.ts';
+import { type TroubleError, troubleError } from '../trouble.ts';
+
+/**
+ * Runs a workload. A fault, or a command without a response, excuses all errors in it.
+ * @throws TroubleError 'threw' if an operation was called several times and threw every time
+ */
+export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, play: () => Promise<void>): Promise<void> {
+  const calls: string[] = [];
+  const errors: Unrecorded<Completion>[] = [];
+  let excused = false;
+  const unlisten = stage.listen((event) => {
+    if (event.type === 'fault') excused = true;
+    if (event.type !== 'invoke' && event.type !== 'info') return;
+    const isCommand = event.parent !== undefined || event.service !== undefined;
+    if (isCommand) excused ||= event.type === 'info';
+    else if (event.type === 'invoke') calls.push(event.operation);
+    else errors.push(event);
+  });
+  const failure = (): TroubleError | undefined => (excused ? undefined : persistentError(calls, errors));
+  try {
+    await play();
+  } catch (error) {
+    // The workload may be waiting for an effect of the operation that threw.
+    throw (isStuck(error) && failure()) || error;
+  } finally {
+    unlisten();
+  }
+  const error = failure();
+  if (error) throw error;
+}
+
+function persistentError(
+  calls: readonly string[],
+  errors: readonly Unrecorded<Completion>[],
+): TroubleError | undefined {
+  for (const { process, operation, error = '', line } of errors) {
+    const thrown = errors.filter((each) => each.operation === operation).length;
+    if (thrown > 1 && thrown === calls.filter((name) => name === operation).length) {
+      return troubleError({ kind: 'threw', process, operation, error, stack: '', line });
+    }
+  }
+  return undefined;
+}

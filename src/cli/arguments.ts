@@ -96,6 +96,9 @@ function readOptions(
     const { name, value, inlineValue, index } = token;
     const option = Object.hasOwn(options, name) ? options[name] : undefined;
     if (!option) {
+      if (!command && commandNames.some((each) => Object.hasOwn(commands[each].options, name))) {
+        throw wrongUse(text(`--${name} must come after the command.`, `--${name} 必须写在命令之后。`));
+      }
       const [typed = ''] = (args[index] ?? '').split('=');
       const known = Object.keys(options).map((each) => `--${each}`);
       throw wrongUse(

@@ -2,13 +2,11 @@ import { resolve } from 'node:path';
 import { judgeBrokenOff } from '../checkers/broken-off.ts';
 import type { Judgement } from '../checkers/judgement.ts';
 import { isExpected, type Scene } from '../engine/lab.ts';
-import { findScene } from '../engine/lookup.ts';
-import { scheduledScene } from '../engine/search/scheduled-scene.ts';
+import { storedScene } from '../engine/stored-run.ts';
 import { checkStored } from '../history/damaged.ts';
 import { readHistory } from '../history/read.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent, Verdict } from '../protocol/history.ts';
-import { brokenScene } from '../protocol/search.ts';
 import { text } from '../protocol/text.ts';
 import { userPath } from '../user-path.ts';
 import type { Arguments } from './commands.ts';
@@ -34,9 +32,7 @@ async function checkFile(file: string): Promise<Result> {
       text('A lab of a workspace is found only in its folder.', '工作区里的实验只有在它所在的目录里才能找到。'),
     );
   }
-  // What a search has played is judged as the search does; its schedule is not needed for that.
-  const searched = sceneId === brokenScene && lab.search;
-  const scene = searched ? scheduledScene(searched, { seed: 0, faults: [] }) : findScene(lab, sceneId);
+  const scene = storedScene(lab, sceneId);
   const recorded = history.events.findLast((event) => event.type === 'verdict');
   const judgement = checkStored(file, () => judged(scene, history.events, recorded));
   const expected = isExpected(scene, history.header, judgement.outcome);

@@ -1,6 +1,6 @@
 /** Resolves `--client` and `--command` to the code under test. */
 import { existsSync } from 'node:fs';
-import { realpath } from 'node:fs/promises';
+import { realpath, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Lab } from '../engine/lab.ts';
 import type { Whose } from '../engine/laboratory.ts';
@@ -59,14 +59,18 @@ function findExercise(lab: string, folder: string = process.cwd()): string {
   );
 }
 
-function existingFile(path: string): Promise<string> {
-  return realpath(path).catch(() => {
-    throw new HumanError(
-      'no-file',
-      text(`There is no file ${path}.`, `没有文件 ${path}。`),
-      text('Check the path, or use --client mine for your exercise.', '请检查路径，或用 --client mine 运行你的练习。'),
-    );
+async function existingFile(path: string): Promise<string> {
+  const next = text(
+    'Check the path, or use --client mine for your exercise.',
+    '请检查路径，或用 --client mine 运行你的练习。',
+  );
+  const file = await realpath(path).catch(() => {
+    throw new HumanError('no-file', text(`There is no file ${path}.`, `没有文件 ${path}。`), next);
   });
+  if ((await stat(file)).isDirectory()) {
+    throw new HumanError('not-a-file', text(`${path} is a folder, not a file.`, `${path} 是文件夹，不是文件。`), next);
+  }
+  return file;
 }
 
 /** Spaces part words, but for those in quotes. No shell reads it: all else is taken as it stands. @throws HumanError 'wrong-use' */

@@ -1,3 +1,4 @@
+import { mkdir } from 'node:fs/promises';
 import { dirname, resolve, sep } from 'node:path';
 import type { Lab } from '../engine/lab.ts';
 import type { Whose } from '../engine/laboratory.ts';
@@ -52,17 +53,19 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
       let holds = true;
       for await (const [{ scene, client, mine: file }, judged] of runScenes(bench, planned)) {
         holds &&= judged.verdict.outcome === 'holds';
-        if (page) await writePage(judged.file, page, lab, info, file);
-        report(
-          formatScene(
-            { lab: id, scene, client: client === mine ? label : client, runtime: bench.runtime(), page },
-            judged,
-          ),
-        );
+        const subject = { lab: id, scene, client: client === mine ? label : client, runtime: bench.runtime() };
+        try {
+          if (page) await writePage(judged.file, page, lab, info, file);
+        } catch (error) {
+          report(formatScene({ ...subject, page: undefined }, judged));
+          throw error;
+        }
+        report(formatScene({ ...subject, page }, judged));
       }
       if (!values.places || !code) return;
       if (holds) {
-        const extent = values.seconds === undefined ? 'whole' : undefined;
+        const unlimited = values['require-complete'] ? 'complete' : 'whole';
+        const extent = values.seconds === undefined ? unlimited : undefined;
         return search(
           bench,
           { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds, extent },
@@ -114,6 +117,8 @@ async function writePage(
   info: LabInfo,
   own: string | undefined,
 ): Promise<void> {
+  // If the folder cannot be created, writing the page reports the error.
+  await mkdir(dirname(page), { recursive: true }).catch(() => {});
   const folders = [process.cwd(), ...(own === undefined ? [] : [dirname(own)])];
   await sharePage((await readHistory(history)).history, page, {
     lab: info,

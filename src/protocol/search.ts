@@ -16,9 +16,10 @@ export const searchSeconds = { most: 3600, usual: 60 } as const;
 
 /**
  * How far a search goes, where that is not as far as its time does. whole: it takes more time if that is needed to try every place.
+ * complete: like whole, and it also takes the time to run every interleaving.
  * brief: it ends with the first run that breaks the code, which is kept as it is, and leaves nothing to chance.
  */
-export const searchExtents = ['whole', 'brief'] as const;
+export const searchExtents = ['whole', 'complete', 'brief'] as const;
 export type SearchExtent = (typeof searchExtents)[number];
 
 const common = {
@@ -86,9 +87,14 @@ export function searchSummary(result: SearchResult): Text {
   const zh = shrunk.length === 0 ? '不加任何故障就会出错。' : `只需：${join(shrunk, 'zh-cn')}`;
   const seen = seenAgain(playbacks);
   return text(
-    [verdict.sentence.en, `Found after ${schedulesOf(tries)}.`, en, seen.en].filter(Boolean).join(' '),
-    [verdict.sentence['zh-cn'], `试了 ${tries} 种故障组合后找到。`, zh, seen['zh-cn']].join(''),
+    [terminated(verdict.sentence.en, '.'), `Found after ${schedulesOf(tries)}.`, en, seen.en].filter(Boolean).join(' '),
+    [terminated(verdict.sentence['zh-cn'], '。'), `试了 ${tries} 种故障组合后找到。`, zh, seen['zh-cn']].join(''),
   );
+}
+
+/** A verdict can end with an error message that has no final punctuation. */
+function terminated(sentence: string, period: string): string {
+  return /[.!?。！？]$/.test(sentence) ? sentence : sentence + period;
 }
 
 function schedulesOf(tries: number): string {

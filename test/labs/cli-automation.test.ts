@@ -29,7 +29,11 @@ describe('dlab in scripts and CI', function () {
   /** Once the output matches `interruptAt`, signals the whole process group, as Ctrl+C does. */
   async function dlab(
     line: string,
-    { interruptAt, cwd = folder }: { interruptAt?: RegExp; cwd?: string } = {},
+    {
+      interruptAt,
+      signal = 'SIGINT',
+      cwd = folder,
+    }: { interruptAt?: RegExp; signal?: NodeJS.Signals; cwd?: string } = {},
   ): Promise<{ code: number | null; out: string; err: string }> {
     const child = spawn(process.execPath, [entry, ...line.split(' ')], {
       cwd,
@@ -43,7 +47,7 @@ describe('dlab in scripts and CI', function () {
       child[`std${name}`].setEncoding('utf8').on('data', (chunk) => {
         output[name] += chunk;
         if (!interrupted && child.pid && interruptAt?.test(output[name]))
-          interrupted = process.kill(-child.pid, 'SIGINT');
+          interrupted = process.kill(-child.pid, signal);
       });
     }
     const [code] = await once(child, 'close');
@@ -95,6 +99,11 @@ describe('dlab in scripts and CI', function () {
     assert.equal(await readFile(join(folder, 'forge.ts'), 'utf8'), forgingLock);
   });
 
+  it('refuses a folder as the client', async () => {
+    const { code, err } = await dlab(`run redis-lock --client ./ --json ${reported}`);
+    assert.deepEqual([code, JSON.parse(err).code], [2, 'not-a-file']);
+  });
+
   it('runs the exercise as --client mine from a subfolder, and checks its history', async () => {
     assert.match((await dlab(`run redis-lock --client mine ${reported}`)).err, /dlab exercise redis-lock/);
     const { file } = JSON.parse((await dlab('exercise redis-lock --json')).out);
@@ -110,13 +119,41 @@ describe('dlab in scripts and CI', function () {
     assert.deepEqual([checked.code, await statuses()], [1, ['failure']]);
   });
 
+  it('does not pass a history that was cut off before its verdict', async () => {
+    const { out } = await dlab(`run redis-lock --client reference --scene one-at-a-time --json ${reported}`);
+    const history = await readFile(JSON.parse(out).history, 'utf8');
+    const lastLine = history.trimEnd().lastIndexOf('\n') + 1;
+    for (const truncated of [true, false]) {
+      await writeFile(join(folder, 'cut.jsonl'), history.slice(0, lastLine + (truncated ? 10 : 0)));
+      const checked = await dlab('check cut.jsonl --json --junit reports/junit.xml');
+      assert.partialDeepStrictEqual(JSON.parse(checked.out), { verdict: 'unknown', name: 'broken-off', truncated });
+      assert.deepEqual([checked.code, await statuses()], [1, ['failure']]);
+    }
+  });
+
+  it('fails the search of a lock whose acquire always throws, and names the line', async () => {
+    const { code, out } = await dlab(`break redis-lock --client forge.ts --seconds 1 --json ${reported}`);
+    const line = { file: join(folder, 'forge.ts'), line: 2 };
+    assert.partialDeepStrictEqual(JSON.parse(out), { found: true, reason: 'threw', faults: [], line });
+    assert.deepEqual([code, await statuses()], [1, ['failure']]);
+  });
+
   it('does not let an error message forge a verdict or reveal a password', async () => {
-    const ran = await dlab(`run redis-lock --client forge.ts --scene one-at-a-time --html run.html ${reported}`);
-    for (const { out, err } of [ran, await dlab('check run.html')]) {
+    const ran = await dlab(`run redis-lock --client forge.ts --scene one-at-a-time --html pages/run.html ${reported}`);
+    for (const { out, err } of [ran, await dlab('check pages/run.html')]) {
       assert.match(out, /RED/);
       assert.doesNotMatch(out + err, /^\s*✓|(?!\n)\p{Cc}|madeup123/mu);
     }
     assert.deepEqual(await statuses(), ['error']);
+  });
+
+  it('reports the verdict although its page cannot be written', async () => {
+    const { code, out, err } = await dlab(
+      `run redis-lock --client forge.ts --scene one-at-a-time --html forge.ts/run.html --json ${reported}`,
+    );
+    const { reason, page } = JSON.parse(out);
+    assert.deepEqual([code, reason, page], [1, 'threw', undefined]);
+    assert.match(JSON.parse(err).message, /run\.html/);
   });
 
   it('marks an unfinished search as skipped, and fails it with --require-complete', async () => {
@@ -131,8 +168,9 @@ describe('dlab in scripts and CI', function () {
   });
 
   itInProof('passes a finished search with --require-complete', async () => {
+    await writeFile(join(folder, 'short.json'), JSON.stringify({ 'distributedLab.search.seconds': 5 }));
     const { code, out } = await dlab(
-      `run redis-lock --client reference --scene one-at-a-time --places --require-complete ${reported}`,
+      `run redis-lock --client reference --scene one-at-a-time --places --require-complete --settings short.json ${reported}`,
     );
     assert.deepEqual([code, await statuses()], [0, ['passed', 'passed']], out);
   });
@@ -165,6 +203,23 @@ describe('dlab in scripts and CI', function () {
     assert.deepEqual([code, found, interrupted, await statuses()], [130, true, true, ['failure', 'error']]);
     assert.match(await readFile(history, 'utf8'), /"outcome":"violated"/);
   });
+
+  for (const [test, signal, exitCode, interruptAt] of [
+    [it, 'SIGTERM', 143, /"scene":/],
+    [itInProof, 'SIGINT', 130, /schedules? tried/],
+  ] as const) {
+    test(`stops verify on ${signal} without reporting unfinished checks as failures`, async () => {
+      await writeLab(folder, 'my-lock', await fixtureFile());
+      const { code, out, err } = await dlab(`verify my-lock --seed 7 --json --progress ${reported}`, {
+        interruptAt,
+        signal,
+      });
+      assert.equal(code, exitCode, err);
+      assert.partialDeepStrictEqual(records(err).at(-1), { type: 'error', code: 'cancelled', exitCode });
+      assert.match((await statuses()).join(), /^(passed,)+error$/, out);
+      if (signal === 'SIGINT') assert.match(err, /--seed 7/);
+    });
+  }
 
   it('reports only the finished scenes after Ctrl+C', async () => {
     const { code, out, err } = await dlab(`run redis-lock --quiet ${reported}`, { interruptAt: /^✓/ });

@@ -96,8 +96,11 @@ async function* breaking(tries: Tries, options: SearchOptions): AsyncGenerator<B
   const schedules = schedulesOf(seed, faults);
   const calm = schedules.next().value;
   let planned: readonly Schedule[] = [calm];
-  const later = (function* (): Generator<Schedule, void> {
+  const interleavings = (function* (): Generator<Schedule, void> {
     yield* orders?.() ?? [];
+  })();
+  const later = (function* (): Generator<Schedule, void> {
+    yield* interleavings;
     if (brief) return;
     // Pairs are made of the first round.
     while (planned.includes(calm)) yield schedules.next().value;
@@ -116,7 +119,7 @@ async function* breaking(tries: Tries, options: SearchOptions): AsyncGenerator<B
   }
   for (const next of [...rounds, () => []]) {
     // All of a round before any is looked at, since each tells something of the code; then they go first, as the simplest.
-    for await (const one of tries.breaking(filled(), planned, extent === 'whole')) {
+    for await (const one of tries.breaking(filled(), planned, extent === 'whole' || extent === 'complete')) {
       if (brief || one.schedule === calm) yield one;
       else broke.push(one);
     }
@@ -127,6 +130,7 @@ async function* breaking(tries: Tries, options: SearchOptions): AsyncGenerator<B
     planned = next();
   }
   yield* broke;
+  if (extent === 'complete') yield* tries.breaking(interleavings, undefined, true);
   yield* tries.breaking(later);
 }
 

@@ -13,6 +13,13 @@ function read(line: string | string[]): object {
 }
 
 describe('the command line', () => {
+  it("explains that a command's option belongs after the command", () => {
+    assert.throws(
+      () => requestOf(['--runtime', 'processes', 'run', 'redis-lock']),
+      /--runtime must come after the command/,
+    );
+  });
+
   it('converts values, and accepts global options before the command', () => {
     assert.deepEqual(read('--json break x --client=mine --seed 0 -q'), {
       values: { json: true, client: 'mine', seed: 0, quiet: true },

@@ -62,6 +62,19 @@ describe('a search', () => {
     assert.equal(found.found && found.schedule, places[2]);
   });
 
+  it('runs every interleaving after the time limit only if it has to be complete', async () => {
+    const orders = (): Schedule[] => [
+      { seed: 1, faults: [], order: [0, 1] },
+      { seed: 1, faults: [], order: [1, 0] },
+    ];
+    for (const [extent, tries] of [
+      ['whole', 1],
+      ['complete', 3],
+    ] as const) {
+      assert.equal((await search(options(() => verdict('holds'), { budget: 0, orders, extent }))).tries, tries);
+    }
+  });
+
   describe('in rounds', () => {
     const from = { when: 'start', process: 'A', nth: 1 } as const;
     const round = (...targets: string[]): Schedule[] =>
@@ -94,9 +107,10 @@ describe('a search', () => {
       assert.match(await played({ extent: 'brief' }, 'A'), /^-AB? true$/);
     });
 
-    it('goes on past its time only where it is to be whole', async () => {
+    it('goes on past its time only if its extent is whole or complete', async () => {
       assert.equal(await played({ budget: 0 }), '-| false');
       assert.equal(await played({ budget: 0, extent: 'whole' }), '-ABC|DE false');
+      assert.equal(await played({ budget: 0, extent: 'complete' }), '-ABC|DE false');
     });
   });
 

@@ -5,6 +5,7 @@ import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import { historyEvent, runHeader } from '../protocol/history.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
+import { SourcePaths } from '../redaction/source-paths.ts';
 import { maxHistoryLines } from '../user-files.ts';
 import { DamagedHistory } from './damaged.ts';
 import { misshapen, parseJson } from './json-flaw.ts';
@@ -20,6 +21,7 @@ const reformatted = text(
 export class HistoryLines {
   readonly events: HistoryEvent[] = [];
   readonly #file: string;
+  readonly #paths = new SourcePaths();
   #header: RunHeader | undefined;
   #number: number;
   /** Operations that have begun: still without an end, or not. */
@@ -98,7 +100,7 @@ export class HistoryLines {
     if (event.type === 'invoke' || event.type === 'ok' || event.type === 'fail' || event.type === 'info') {
       this.#addOperation(event, refuse);
     }
-    this.events.push(event);
+    this.events.push(this.#paths.resolve(event));
   }
 
   #addOperation(event: Extract<HistoryEvent, { op: number }>, refuse: (path: JsonPath, expected: Text) => never): void {

@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
+import { SourcePaths } from '../redaction/source-paths.ts';
 import { HistoryBudget } from './budget.ts';
 
 /** So much may wait for the disk, in characters; with more, `append` itself waits for it. */
@@ -20,6 +21,7 @@ export class HistoryWriter {
   readonly path: string;
   readonly budget: HistoryBudget = new HistoryBudget();
   readonly #file: FileHandle;
+  readonly #paths = new SourcePaths();
   #waiting: string[] = [];
   #waitingLength = 0;
   /** What is being written, and where in the file it belongs. */
@@ -50,7 +52,7 @@ export class HistoryWriter {
 
   /** Appends an event as it is now, if the budget allows. Does not throw: what goes wrong is told by `close`. */
   append(event: HistoryEvent): void {
-    const line = this.budget.lineFor(event);
+    const line = this.budget.lineFor(this.#paths.shorten(event));
     if (line !== undefined) this.#add(line);
   }
 

@@ -19,6 +19,7 @@ for line in sys.stdin:
     if request["op"] == "acquire":
         print(url, "[" + secret + "]", json.dumps(os.getcwd()), file=sys.stderr)
         print("x" * 1992 + secret + "tail" * 9, file=sys.stderr)
+        client.set("copy", secret)
         client.set("note", "y" * 493 + secret + "tail")
         while not client.set(request["key"], os.environ["CLIENT_NAME"], nx=True, px=request["ttl"]):
             time.sleep(0.05)
@@ -107,6 +108,13 @@ describe('secrets and untrusted text', function () {
     });
   }
 
+  it('masks a password that is a word on a page, which still gives the same verdict', async () => {
+    const { result, files } = await record(...python, ...(await external('sunshine')));
+    assert.equal(files[1].match(/.{0,80}\bsunshine/), null);
+    assert.ok(files[1].includes('["copy","***"]'));
+    assert.ok((await dlab('check', 'page.html')).stdout.includes(String(result.sentence)));
+  });
+
   it('gives the same verdict, live and from the page, with the password 1', async () => {
     const { result, files } = await record(...python, ...(await external('1')));
     assert.equal(result.verdict, 'holds');
@@ -119,7 +127,8 @@ describe('secrets and untrusted text', function () {
     const [history, page] = files;
     const file = join(home, 'lock.ts');
     assert.deepEqual(result.line, { file, line: 11 });
-    assertNoSecrets(history.replaceAll(`"file":"${file}"`, '') + page + result.sentence);
+    assert.deepEqual(JSON.parse((await dlab('check', String(result.history), '--json')).stdout).line, result.line);
+    assertNoSecrets(history + page + result.sentence);
     for (const kept of ['split ***', '~/lock.ts', '<distributed-lab>/']) assert.ok(history.includes(kept), kept);
     assert.ok(page.includes('// 中文注释 ***'));
   });

@@ -1,0 +1,56 @@
+/** Stored histories name source files relative to `~`. In memory the paths are absolute, so that they can be opened. */
+import { realpathSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { posix, sep } from 'node:path';
+import type { HistoryEvent, SourceLine } from '../protocol/history.ts';
+
+/** A prefix of stored paths, and the folder that it stands for. Both end with a slash. */
+type Home = readonly [stored: string, absolute: string];
+
+function withSlashes(path: string): string {
+  return path.replaceAll(sep, '/');
+}
+
+/** Editors treat a symbolic link and its target as different files, so the target has a prefix of its own. */
+function homes(): Home[] {
+  const found: Home[] = [];
+  try {
+    found.push(['~/', posix.join(withSlashes(homedir()), '/')]);
+    found.push(['~/./', posix.join(withSlashes(realpathSync.native(homedir())), '/')]);
+  } catch {
+    // A container's user may have no home folder.
+  }
+  return found;
+}
+
+function isInside(file: string, folder: string): boolean {
+  // VS Code writes drive letters in lower case.
+  return sep === '/' ? file.startsWith(folder) : withSlashes(file).toLowerCase().startsWith(folder.toLowerCase());
+}
+
+function mapFiles(event: HistoryEvent, change: (file: string) => string): HistoryEvent {
+  const mapped = <T extends { line?: SourceLine | undefined }>(item: T): T =>
+    item.line ? { ...item, line: { ...item.line, file: change(item.line.file) } } : item;
+  if (event.type === 'verdict' && event.places) return mapped({ ...event, places: event.places.map(mapped) });
+  return 'line' in event ? mapped(event) : event;
+}
+
+export class SourcePaths {
+  readonly #homes = homes();
+
+  /** The event as it is stored. */
+  shorten(event: HistoryEvent): HistoryEvent {
+    return mapFiles(event, (file) => {
+      const home = this.#homes.find(([, absolute]) => absolute !== '/' && isInside(file, absolute));
+      return home ? home[0] + withSlashes(file.slice(home[1].length)) : file;
+    });
+  }
+
+  /** Reverses {@link shorten}. The absolute paths that earlier versions stored are unchanged. */
+  resolve(event: HistoryEvent): HistoryEvent {
+    return mapFiles(event, (file) => {
+      const home = this.#homes.findLast(([stored]) => file.startsWith(stored));
+      return home ? posix.join(home[1], withSlashes(file.slice(home[0].length))) : file;
+    });
+  }
+}

@@ -32,7 +32,7 @@ export class LabProcess extends RequestProcess<Ask, Exclude<Answer, Response>, A
         name: text('lab process', '实验进程'),
         recovery: text('Try again: the next command starts a new one.', '请重试：下一条命令会启动新的实验进程。'),
         fork,
-        longRequests: ['open', 'compile', 'build', 'run', 'search', 'doctor', 'reset', 'close'],
+        longRequests: ['open', 'compile', 'build', 'run', 'search', 'doctor', 'reset', 'close', 'maskable'],
         // Imported here so that activation does not load valibot.
         read: async (message) => (await import('./checks.ts')).readAnswer(message),
         notify: (answer, optionsOf) => {

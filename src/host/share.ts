@@ -1,6 +1,7 @@
 /** Gives a run away: one page, which the person saves where they like. Apart, because it loads the reader of histories. */
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
+import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { readHistory } from '../history/read.ts';
 import { registerPasswordsIn } from '../redaction/secrets.ts';
@@ -15,7 +16,7 @@ import { labOf } from './replay.ts';
  * @param file the run's history, an absolute path
  * @throws HumanError 'no-history', 'damaged-history', 'unknown-lab', 'page-unwritable'
  */
-export async function shareRun(file: string, { catalogue, session, dist }: Parts): Promise<void> {
+export async function shareRun(file: string, { catalogue, session, process, dist }: Parts): Promise<void> {
   const { history } = await readHistory(file);
   const { lab, scene, client } = history.header;
   const page = await askWhereToSave(vscode.l10n.t('Share this run'), `${lab}-${scene}-${client}.html`);
@@ -27,6 +28,8 @@ export async function shareRun(file: string, { catalogue, session, dist }: Parts
     lab: labOf(history.header, await catalogue()),
     mine: mine ?? undefined,
     isOwn: (path) => path === mine || vscode.workspace.getWorkspaceFolder(vscode.Uri.file(path)) !== undefined,
+    maskable: async (words) =>
+      v.parse(v.array(v.string()), await process.ask({ method: 'maskable', lab, file, words })),
     package: dist,
     assets: join(dist, 'webview'),
     language: languageNow(),

@@ -5,6 +5,7 @@ import type { Lab } from '../engine/lab.ts';
 import { Laboratory } from '../engine/laboratory.ts';
 import { idOf, unknown } from '../engine/lookup.ts';
 import { newSeed } from '../engine/search/random.ts';
+import { maskableWords } from '../engine/stored-run.ts';
 import { builtLibrary } from '../libraries/build.ts';
 import { programOf } from '../libraries/own-program.ts';
 import type { PythonChoice } from '../libraries/python.ts';
@@ -94,6 +95,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     doctor: () => diagnose(settings, catalogue),
     snapshot: () => laboratory.snapshot(),
     url: ({ service }) => laboratory.url(service),
+    maskable: ({ lab, file, words }) => maskableWords(workspace.lab(lab), file, words),
   };
 
   await serveRequests(request, methods, async () => {

@@ -2,6 +2,7 @@
 import { findLabs, infosOf } from '../authoring/find.ts';
 import type { Lab } from '../engine/lab.ts';
 import type { Laboratory } from '../engine/laboratory.ts';
+import { idOf, unknown } from '../engine/lookup.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { errorOf } from '../protocol/errors.ts';
 import type { WorkspaceLabs } from '../protocol/host.ts';
@@ -10,6 +11,7 @@ export class Workspace {
   readonly #laboratory: Laboratory;
   readonly #labs: readonly Lab[];
   readonly #catalogue: readonly LabInfo[];
+  #offered: readonly Lab[];
   #folders: readonly string[] = [];
 
   /**
@@ -19,6 +21,7 @@ export class Workspace {
   constructor(laboratory: Laboratory, labs: readonly Lab[], catalogue: readonly LabInfo[]) {
     this.#laboratory = laboratory;
     this.#labs = labs;
+    this.#offered = labs;
     this.#catalogue = catalogue;
   }
 
@@ -40,11 +43,19 @@ export class Workspace {
     if (unread) throw errorOf(unread.error);
   }
 
+  /** A built-in lab, or a workspace lab as it was last read. @throws HumanError 'unknown-lab' */
+  lab(id: string): Lab {
+    const lab = this.#offered.find((known) => known.id === id);
+    if (!lab) throw unknown('lab', id, this.#offered.map(idOf));
+    return lab;
+  }
+
   async #read(): Promise<WorkspaceLabs> {
     const taken = this.#labs.map(({ id }) => id);
     const found = await findLabs(this.#folders, taken);
     const infos = infosOf(found);
-    this.#laboratory.offer([...this.#labs, ...found.labs.map(({ lab }) => lab)], [...this.#catalogue, ...infos]);
+    this.#offered = [...this.#labs, ...found.labs.map(({ lab }) => lab)];
+    this.#laboratory.offer(this.#offered, [...this.#catalogue, ...infos]);
     return { labs: infos, broken: [...found.broken] };
   }
 }

@@ -79,6 +79,8 @@ export const request = v.variant('method', [
   v.object({ id, method: v.literal('snapshot') }),
   /** Returns the connection URL of a running service. It contains the password, so it must not be displayed or logged. */
   v.object({ id, method: v.literal('url'), service: v.string() }),
+  /** Returns those of `words` that can be masked in a history file without changing its verdict. They are passwords. */
+  v.object({ id, method: v.literal('maskable'), lab: v.string(), file: v.string(), words: v.array(v.string()) }),
   cancelRequest,
 ]);
 export type Request = v.InferOutput<typeof request>;

@@ -5,7 +5,7 @@ import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
-import { sourceText } from '../saved-text.ts';
+import { encodingOf, guessEncoding, sourceText } from '../saved-text.ts';
 import { checkNesting, readUserFile } from '../user-files.ts';
 import { checkInside } from './inside.ts';
 import { exerciseFolder } from './places.ts';
@@ -70,7 +70,8 @@ export class ProgressFile {
     const json = sourceText(bytes);
     checkNesting(json, this.#file);
     const recovered = recoverProgress(json);
-    if (!recovered.damage) return recovered;
+    const isGuessed = guessEncoding(bytes) !== encodingOf(bytes);
+    if (!recovered.damage) return { ...recovered, hasExtras: recovered.hasExtras || isGuessed };
     const kept = await this.#backUp('damaged');
     // Saved at once, so that the damage is reported only once.
     await this.#write(recovered.progress);
@@ -137,8 +138,8 @@ function extrasDropped(kept: string): HumanError {
   return new HumanError(
     'edited-progress',
     text(
-      `progress.json is saved without comments and duplicate keys. Your version is kept as ${kept}.`,
-      `保存 progress.json 时不会保留注释和重复的键，你编辑的版本保留为 ${kept}。`,
+      `progress.json is saved as UTF-8, without comments or duplicate keys. Your version is kept as ${kept}.`,
+      `progress.json 以 UTF-8 编码保存，不保留注释和重复的键。你编辑的版本保留为 ${kept}。`,
     ),
     text('To keep a note in the file, add a field such as "note".', '如需在文件中保留备注，请添加字段，例如 "note"。'),
   );

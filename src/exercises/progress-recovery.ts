@@ -9,20 +9,29 @@ export interface Recovered {
   readonly progress: Progress;
   /** The first problem in the file, if it had to be repaired. */
   readonly damage?: Text;
-  /** Whether the file has comments or duplicate keys, which saving would drop. */
+  /** Whether saving could lose something, such as comments or duplicate keys. */
   readonly hasExtras?: boolean;
 }
 
 /** Repairing takes quadratic time on some input. A file with every lab completed is far shorter. */
 const maxRepairLength = 100_000;
 
+/** A string, a comment, or full-width punctuation from a Chinese input method. Strings and comments may be unterminated. */
+const token = /"(?:[^"\\\n]|\\.)*"?|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)|[，：｛｝]/g;
+const labStart = /(?="(?!labs"|scenes")[\w-]+"\s*:\s*\{\s*"scenes")/;
+
 export function recoverProgress(json: string): Recovered {
   if (!/^<{7}/m.test(json)) return recoverDocument(json);
-  const ours = recoverDocument(conflictSide(json, '<')).progress;
-  const theirs = recoverDocument(conflictSide(json, '=')).progress;
-  const labs = { ...theirs.labs };
-  for (const [id, lab] of Object.entries(ours.labs)) labs[id] = merge(lab, { ...untouched, ...labs[id] });
-  return { progress: { ...theirs, ...ours, labs }, damage: text('a Git merge conflict', 'Git 合并冲突') };
+  const sides = [conflictSide(json, '='), conflictSide(json, '<')].map((side) => recoverDocument(side).progress);
+  return { progress: combine(sides), damage: text('a Git merge conflict', 'Git 合并冲突') };
+}
+
+/** Keeps the progress of all parts. For any other field, the last part wins. */
+function combine(parts: readonly Progress[]): Progress {
+  const labs: Progress['labs'] = {};
+  for (const [id, lab] of parts.flatMap((part) => Object.entries(part.labs)))
+    labs[id] = merge(lab, { ...untouched, ...labs[id] });
+  return Object.assign({}, ...parts, { labs });
 }
 
 /** The text with one side of each conflict. @param marker the character of the line that starts that side */
@@ -54,20 +63,27 @@ function recoverDocument(json: string): Recovered {
   } catch (error) {
     const { lineNumber: line, columnNumber: column } = error as { lineNumber: number; columnNumber: number };
     return {
-      progress: validEntries(repairSyntax(json)).progress,
+      progress: combine(splitByLab(json).map((part) => validEntries(repairSyntax(part)).progress)),
       damage: text(`a syntax error at line ${line}, column ${column}`, `第 ${line} 行第 ${column} 列有语法错误`),
     };
   }
-  const contentLength = (source: string): number => source.replace(/[\s,"']/g, '').length;
+  const contentLength = (source: string): number =>
+    source.replace(/\\(?:u.{4}|.)/g, 'x').replace(/[\s,"']/g, '').length;
   return { hasExtras: contentLength(json) > contentLength(JSON.stringify(value)), ...validEntries(value) };
 }
 
+/** Makes a document of each lab, so that a missing or extra brace cannot affect the labs after it. */
+function splitByLab(json: string): string[] {
+  const plain = json.slice(0, maxRepairLength).replace(token, (found) => {
+    if (found.startsWith('/')) return ' ';
+    return found.length === 1 ? found.normalize('NFKC') : found;
+  });
+  const [head = '', ...labs] = ` ${plain}`.split(labStart);
+  return [head.slice(Math.max(0, head.indexOf('{'))), ...labs.map((lab) => `{"labs": {${lab}`)];
+}
+
 function repairSyntax(json: string): unknown {
-  if (json.length > maxRepairLength) return {};
-  // Chinese input methods type full-width punctuation. Text around the outer braces is left out.
-  let rest = json
-    .slice(Math.max(0, json.indexOf('{')))
-    .replace(/"(?:[^"\\\n]|\\.)*"|[，：｛｝]/g, (token) => (token.length === 1 ? token.normalize('NFKC') : token));
+  let rest = json;
   for (let attempt = 0; attempt < 3; attempt++) {
     try {
       return [JSON.parse(jsonrepair(rest))].flat()[0];

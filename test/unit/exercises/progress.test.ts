@@ -240,6 +240,33 @@ describe('the progress of a learner', () => {
     });
   }
 
+  it('keeps the other labs and notes when any one line is deleted or doubled', () => {
+    const lines = formatProgress({ labs: { saga: done, tcc: done, xa: done }, note: 'mine' }).split('\n');
+    const end = lines.findIndex((line) => line.includes('"tcc"'));
+    for (const [at, line] of lines.slice(0, end).entries()) {
+      for (const edited of [lines.toSpliced(at, 1), lines.toSpliced(at, 0, line)]) {
+        const { labs, note } = recoverProgress(edited.join('\n')).progress;
+        assert.deepEqual([labs.tcc, labs.xa, note], [done, done, 'mine'], `line ${at + 1}`);
+      }
+    }
+  });
+
+  it('combines two files pasted together, without restoring a lab that is commented out', () => {
+    const pasted = `${formatProgress({ labs: { xa: done } })}/* "eureka": ${JSON.stringify(done)} */\n${clean}`;
+    assert.deepEqual(recoverProgress(pasted).progress, { labs: { xa: done, saga: done, tcc: done } });
+  });
+
+  it('backs up a file whose encoding was guessed, but not one that only uses escapes', async () => {
+    save(clean.replace('{', String.raw`{"note": "\u4e2d\/",`));
+    await file.forget('tcc');
+    assert.equal(said.length, 0);
+    const big5 = Buffer.from(clean.replace('{', '{"note": "\xb3\xc6\xb5\xf9",'), 'latin1');
+    save(big5);
+    await file.forget('tcc');
+    const backup = readdirSync(folder()).find((entry) => entry.includes('edited')) ?? assert.fail('no backup');
+    assert.deepEqual(readFileSync(join(folder(), backup)), big5);
+  });
+
   it('keeps a valid lab whatever another lab contains', () => {
     const lab = fc.oneof(fc.jsonValue(), fc.dictionary(fc.constantFrom('scenes', 'hints', 'places'), fc.jsonValue()));
     fc.assert(

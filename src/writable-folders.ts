@@ -1,11 +1,11 @@
 /** Detects an unwritable cache, history or temporary folder, and names the variable or setting that moves it. */
 import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve, sep } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { cacheFolder } from './cache.ts';
 import { HumanError } from './protocol/errors.ts';
+import type { Settings } from './protocol/settings.ts';
 import { type Text, text } from './protocol/text.ts';
-import { expandHome } from './user-path.ts';
 
 export type FolderKind = 'cache' | 'history' | 'temporary';
 
@@ -41,21 +41,22 @@ const busySubfolders = ['run', 'history'];
 
 /**
  * Tries a write in each folder that a run needs, and removes what it wrote.
- * @param historyFolder the setting's value; empty if histories go to the cache
+ * @param settings with an expanded history folder, and the runtime that 'auto' has chosen
  * @returns one error for each unwritable folder: 'cache-unwritable', 'history-unwritable' or 'temporary-unwritable'
  */
-export async function unwritableFolders(historyFolder = ''): Promise<HumanError[]> {
+export async function unwritableFolders({ historyFolder, runtime }: Settings): Promise<HumanError[]> {
   const errors = await Promise.all([
     probeCache(),
-    historyFolder ? probe('history', resolve(expandHome(historyFolder))) : undefined,
-    probe('temporary', tmpdir()),
+    historyFolder ? probe('history', historyFolder) : undefined,
+    // Only local server processes keep their data there.
+    runtime === 'processes' ? probe('temporary', tmpdir()) : undefined,
   ]);
   return errors.filter((error) => error !== undefined);
 }
 
 /** @throws the first error of {@link unwritableFolders} */
-export async function requireWritableFolders(historyFolder = ''): Promise<void> {
-  const [error] = await unwritableFolders(historyFolder);
+export async function requireWritableFolders(settings: Settings): Promise<void> {
+  const [error] = await unwritableFolders(settings);
   if (error) throw error;
 }
 

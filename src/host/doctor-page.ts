@@ -14,7 +14,7 @@ const marks: Readonly<Record<Finding['status'], string>> = { ok: '✓', missing:
  * can start, nothing has to be mended.
  */
 export function doctorPage(findings: readonly Finding[], language: Language): string {
-  const say = (words: Text): string => words[language].replace(/[*<]/g, '\\$&');
+  const say = (words: Text): string => words[language].replace(/[*<\\]/g, '\\$&');
   const start = findings.find(({ id }) => id === 'chosen');
   const canStart = start !== undefined && start.status !== 'broken';
   const others = findings.filter((finding) => finding !== start);
@@ -31,7 +31,7 @@ export function doctorPage(findings: readonly Finding[], language: Language): st
     `# ${say(title)}`,
     ...(start ? [`**${say(start.text)}**`] : []),
     ['| | |', '|---|---|', ...rows].join('\n'),
-    ...(advice.length > 0 || canStart ? advice : [say(fine)]),
+    ...(advice.length > 0 || start ? advice : [say(fine)]),
     ...section(
       adds,
       commands((finding) => !isInTheWay(finding)),

@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { HumanError } from '../protocol/errors.ts';
 import type { Finding } from '../protocol/host.ts';
+import { text } from '../protocol/text.ts';
 import { processRedactor } from '../redaction/secrets.ts';
 import type { Parts } from './actions.ts';
 import { readFindings } from './checks.ts';
@@ -15,7 +16,8 @@ export async function runDoctor({ opening, process, code }: Parts): Promise<void
   const findings = await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
     const wrong = await wrongSetting(opening);
     const found = readFindings(await process.ask({ method: 'doctor' }, options));
-    return [...wrong, ...found];
+    // After a refused setting, the lab process still reports its readiness under the previous settings.
+    return [...wrong, ...found.filter(({ id }) => wrong.length === 0 || id !== 'chosen')];
   });
   await code.showMade('Doctor.md', doctorPage(processRedactor().json(findings, ['id', 'mend']), languageNow()));
 }
@@ -25,8 +27,16 @@ async function wrongSetting(opening: Opening): Promise<Finding[]> {
     await opening.configure();
     return [];
   } catch (error) {
-    if (error instanceof HumanError && error.code === 'bad-setting') {
-      return [{ id: 'setting', status: 'broken', text: { ...error.text } }];
+    if (error instanceof HumanError && ['bad-setting', 'bad-path'].includes(error.code)) {
+      const { text: cause, next = text('', '') } = error;
+      return [
+        {
+          id: 'chosen',
+          status: 'broken',
+          text: text('Labs cannot run: a setting is invalid.', '实验无法运行：有设置项无效。'),
+        },
+        { id: 'setting', status: 'broken', text: text(`${cause.en} ${next.en}`, `${cause['zh-cn']}${next['zh-cn']}`) },
+      ];
     }
     throw error;
   }

@@ -31,6 +31,11 @@ const notTheMachine = new Set([
   'no-file',
   'no-progress',
   'damaged-progress',
+  'edited-progress',
+  'file-too-large',
+  'file-too-deep',
+  'bad-setting',
+  'bad-path',
 ]);
 
 /** Commands of VS Code that are the next step, by the error's code. */
@@ -75,7 +80,7 @@ function actionsFor(report: ErrorReport): Map<string, () => void> {
   }
   const mend = mends[report.code];
   if (mend) actions.set(mend.title(), () => void vscode.commands.executeCommand(mend.command));
-  if (report.code !== 'bad-setting' && !notTheMachine.has(report.code) && !report.code.startsWith('history')) {
+  if (!notTheMachine.has(report.code) && !report.code.startsWith('history')) {
     actions.set(vscode.l10n.t('Doctor'), () => void vscode.commands.executeCommand(commands.doctor));
   }
   actions.set(vscode.l10n.t('Show Log'), () => void vscode.commands.executeCommand(commands.showLog));

@@ -93,19 +93,19 @@ export async function chooseRuntime(
   owner: Owner,
   kinds: readonly ServiceKind[] = commonKinds,
 ): Promise<Runtime> {
-  await requireWritableFolders(settings.historyFolder);
-  switch (settings.runtime) {
+  const { runtime, because } =
+    settings.runtime === 'auto'
+      ? await chooseAutomatically(settings, kinds)
+      : { runtime: settings.runtime, because: undefined };
+  if (runtime === 'none') throw noRuntime(because, kinds);
+  await requireWritableFolders({ ...settings, runtime });
+  switch (runtime) {
     case 'containers':
       return new ContainerRuntime(settings, owner);
     case 'processes':
       return new ProcessRuntime();
     case 'external':
       return new ExternalRuntime(settings, owner);
-    case 'auto': {
-      const { runtime, because } = await chooseAutomatically(settings, kinds);
-      if (runtime === 'none') throw noRuntime(because, kinds);
-      return runtime === 'containers' ? new ContainerRuntime(settings, owner) : new ProcessRuntime();
-    }
   }
 }
 

@@ -186,8 +186,9 @@ const reasons: Record<'containers' | 'processes' | 'none', Text> = {
 
 /** Whether labs can start, followed by each unwritable folder that prevents it. */
 async function readiness(settings: Settings): Promise<Finding[]> {
-  const errors = await unwritableFolders(settings.historyFolder);
-  if (errors.length === 0) return [await chosen(settings)];
+  const { runtime, ...finding } = await chosen(settings);
+  const errors = await unwritableFolders(runtime === 'none' ? settings : { ...settings, runtime });
+  if (errors.length === 0) return [finding];
   const summary = text('Labs cannot run: a required folder is not writable.', '实验无法运行：所需的文件夹不可写。');
   return [
     { id: 'chosen', status: 'broken', text: summary },
@@ -201,10 +202,11 @@ async function readiness(settings: Settings): Promise<Finding[]> {
   ];
 }
 
-async function chosen(settings: Settings): Promise<Finding> {
+async function chosen(settings: Settings): Promise<Finding & { runtime: Settings['runtime'] | 'none' }> {
   if (settings.runtime !== 'auto') {
     const name = settings.runtime;
     return {
+      runtime: name,
       id: 'chosen',
       status: 'info',
       text: text(`Runtime: ${name} (by the settings)`, `运行方式：${name}（由设置指定）`),
@@ -213,7 +215,7 @@ async function chosen(settings: Settings): Promise<Finding> {
   const { runtime, because } = await chooseAutomatically(settings);
   const said = reasons[runtime];
   const all = because ? text(`${said.en} ${because.text.en}`, `${said['zh-cn']}${because.text['zh-cn']}`) : said;
-  return { id: 'chosen', status: runtime === 'none' ? 'broken' : 'ok', text: all };
+  return { runtime, id: 'chosen', status: runtime === 'none' ? 'broken' : 'ok', text: all };
 }
 
 async function left(): Promise<Finding> {

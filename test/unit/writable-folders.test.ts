@@ -4,8 +4,12 @@ import { spawnSync } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/cache.ts';
+import { doctorPage } from '../../src/host/doctor-page.ts';
+import { parseSettings } from '../../src/protocol/settings.ts';
+import { text } from '../../src/protocol/text.ts';
 import { explainUnwritable, unwritableFolders } from '../../src/writable-folders.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
+import { withEnvironment } from '../support/with-environment.ts';
 
 const cli = join(import.meta.dirname, '../../src/cli/main.ts');
 
@@ -49,8 +53,22 @@ describe('unwritable folders', function () {
   }
 
   it('accepts a history folder that does not exist yet, and leaves nothing behind', async () => {
-    assert.deepEqual(await unwritableFolders(path('new/runs')), []);
+    assert.deepEqual(await unwritableFolders(parseSettings({ historyFolder: path('new/runs') })), []);
     assert.deepEqual(await readdir(path('')), []);
+  });
+
+  it('needs the temporary folder only for local server processes', async () => {
+    await withEnvironment({ [temporary]: path('missing') }, async () => {
+      for (const [runtime, errors] of Object.entries({ external: 0, containers: 0, processes: 1 }))
+        assert.equal((await unwritableFolders(parseSettings({ runtime }))).length, errors, runtime);
+    });
+  });
+
+  it("keeps a folder's backslashes in the editor's report, which does not claim that all is well", () => {
+    const folder = text(String.raw`C:\Users\.cache`, '');
+    const page = doctorPage([{ id: 'chosen', status: 'broken', text: folder }], 'en');
+    assert.doesNotMatch(page, /Nothing needs/);
+    assert.ok(page.includes(String.raw`C:\\Users\\.cache`), page);
   });
 
   it('explains a write that fails later, but no unrelated error', () => {

@@ -38,7 +38,9 @@ export async function startServers(
   // A sandbox restarts its servers and discards their data, so it never uses the user's own.
   const choice = settings.runtime === 'external' ? 'auto' : settings.runtime;
   const kinds = wanted.map(({ kind }) => kind);
-  const runtime = await unlessAborted(signal, chooseRuntime({ ...settings, runtime: choice }, owner, kinds));
+  // It stores no histories either, so their folder need not be writable.
+  const applied: Settings = { ...settings, runtime: choice, historyFolder: '' };
+  const runtime = await unlessAborted(signal, chooseRuntime(applied, owner, kinds));
   const configured: Runtime = {
     kind: runtime.kind,
     start(id, kind, options) {

@@ -1,5 +1,5 @@
 /** Paths that users type in settings, options and environment variables, where no shell has expanded them. */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { HumanError } from './protocol/errors.ts';
@@ -37,8 +37,8 @@ export function userPath(typed: string, name: string, workspace: string = proces
   const useFullPath = text('Use the full path on this machine.', '请填写本机上的完整路径。');
 
   if (/\p{Cc}/u.test(typed)) throw invalid(text('contains a control character', '含有控制字符'), useSlashes);
-  // An existing file may have any name.
-  if (expandHome(typed) === typed && existsSync(typed)) return typed;
+  // An existing file may have any name. A folder named `$HOME` is an accident, and must not stay in use.
+  if (expandHome(typed) === typed && existsSync(typed) && statSync(typed).isFile()) return typed;
   const values = new Map(Object.entries({ workspaceFolder: workspace, userHome: homedir() }));
   const path = expandHome(typed.trim()).replace(variable, (written, braces, dollar, percent) => {
     const key: string = braces ?? dollar ?? percent;

@@ -26,10 +26,15 @@ export function exerciseFolder(workspace: string): string {
  */
 export function exerciseFile(workspace: string, lab: string, extension?: string): string {
   const folder = exerciseFolder(workspace);
-  const names = namesIn(folder).filter((name) => parse(name).name === lab && existsSync(join(folder, name)));
+  const names = namesIn(folder).filter((name) => parse(name).name === lab);
   const wanted = extension === undefined ? [...languages, '.ts'] : [extension];
-  // Lower case sorts last, and wins if both spellings exist.
-  const [found] = wanted.flatMap((each) => names.sort().findLast((name) => extensionOf(name) === each) ?? []);
+  // Lower case wins if both spellings exist. On macOS and Windows, the standard name also finds `Redis-Lock.py`.
+  const found = wanted
+    .flatMap((each) => {
+      const listed = names.filter((name) => extensionOf(name) === each);
+      return [...listed.sort().reverse(), `${lab}${each}`];
+    })
+    .find((name) => existsSync(join(folder, name)));
   return join(folder, found ?? `${lab}${extension ?? '.ts'}`);
 }
 

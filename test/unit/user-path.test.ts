@@ -5,12 +5,27 @@ import fc from 'fast-check';
 import JSON5 from 'json5';
 import { parseSettings } from '../../src/protocol/settings.ts';
 import { userPath, withResolvedPaths } from '../../src/user-path.ts';
+import { scratchFolder } from '../support/scratch-folder.ts';
 
 const variable = (name: string): string => `\${${name}}`;
 const folderOf = (historyFolder: string): string =>
   withResolvedPaths(parseSettings({ historyFolder }), '/project').historyFolder;
 
 describe('paths in settings and options', () => {
+  const scratch = scratchFolder();
+
+  it('are expanded even if an earlier release created the folder literally, whose files still open', async () => {
+    const file = await scratch.write('$HOME/runs/old.jsonl', '');
+    const cwd = process.cwd();
+    process.chdir(scratch.path(''));
+    try {
+      assert.equal(folderOf('$HOME/runs'), join(homedir(), 'runs'));
+      assert.equal(scratch.path(userPath('$HOME/runs/old.jsonl', 'dlab check')), file);
+    } finally {
+      process.chdir(cwd);
+    }
+  });
+
   it('expand the home folder', () => {
     const homes = ['~', '$HOME', '%HOME%', variable('userHome'), variable('env:HOME')];
     for (const typed of [...homes.map((home) => `${home}/runs`), '~\\runs', '"~/runs"', ' ~/runs '])

@@ -59,7 +59,7 @@ export async function download(url: URL, signal: AbortSignal, advice: Text): Pro
     if (error instanceof HumanError) throw error;
     // The original error is not attached: those of SOCKS proxies hold the proxy's password.
     const { message, code } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException;
-    throw downloadFailed(url, proxy, message || String(code), advice);
+    throw downloadFailed(url, target, proxy, message || String(code), advice);
   }
 }
 
@@ -114,7 +114,7 @@ async function readBody(response: IncomingMessage): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-function downloadFailed(url: URL, proxy: URL | undefined, reason: string, advice: Text): HumanError {
+function downloadFailed(url: URL, target: URL, proxy: URL | undefined, reason: string, advice: Text): HumanError {
   const route = proxy ? text(` through the proxy ${proxy.host}`, `通过代理 ${proxy.host} `) : text('', '');
   let next = advice;
   if (/certificate/i.test(reason)) {
@@ -129,9 +129,15 @@ function downloadFailed(url: URL, proxy: URL | undefined, reason: string, advice
     );
   }
   const file = displayUrl(url);
+  const { origin } = target;
+  const redirect =
+    origin === url.origin ? text('', '') : text(` (redirected to ${origin})`, `（已重定向到 ${origin}）`);
   return new HumanError(
     'not-fetched',
-    text(`Cannot download ${file}${route.en}: ${reason}.`, `无法${route['zh-cn']}下载 ${file}：${reason}。`),
+    text(
+      `Cannot download ${file}${redirect.en}${route.en}: ${reason}.`,
+      `无法${route['zh-cn']}下载 ${file}${redirect['zh-cn']}：${reason}。`,
+    ),
     next,
   );
 }

@@ -27,8 +27,9 @@ describe('downloads', function () {
   let authorizations: (string | undefined)[];
 
   const serve: http.RequestListener = ({ url = '', headers }, response) => {
-    authorizations.push(headers.authorization);
+    authorizations.push(headers.authorization ?? headers['proxy-authorization']);
     if (url.endsWith('moved.jar')) response.writeHead(302, { location: `http://cdn.test:${portOf(plain)}/a.jar` });
+    if (url.endsWith('away.jar')) response.writeHead(302, { location: `http://cdn.test:${portOf(plain)}/denied.jar` });
     if (url.endsWith('loop.jar')) response.writeHead(302, { location: 'loop.jar' });
     if (url.endsWith('denied.jar')) response.writeHead(401);
     response.end(jar);
@@ -126,14 +127,15 @@ describe('downloads', function () {
         assert.deepEqual(proxied, []);
       });
 
-      it("send a mirror's credentials to the mirror only", async () => {
-        assert.equal(await download({ JAR: 'moved.jar' }), 'ok');
+      it("send neither the mirror's nor the proxy's credentials to the target of a redirect", async () => {
+        assert.equal(await download({ JAR: 'moved.jar', HTTPS_PROXY: proxyUrl() }), 'ok');
         assert.deepEqual(authorizations, [basic('user:s3cret/2'), undefined]);
       });
 
       it('name the cause of a failure without a password', async () => {
         for (const [env, cause] of [
           [{ JAR: 'denied.jar' }, /401.*credentials/],
+          [{ JAR: 'away.jar' }, /redirected to http:\/\/cdn\.test.*401/],
           [{ JAR: 'loop.jar', HTTPS_PROXY: proxyUrl() }, /10 redirects/],
           [{ DIGEST: 'other' }, /Checksum mismatch/],
           [{ NODE_EXTRA_CA_CERTS: undefined, HTTPS_PROXY: proxyUrl() }, /certificate.*NODE_EXTRA_CA_CERTS/],

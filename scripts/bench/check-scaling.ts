@@ -1,4 +1,4 @@
-/** Measures how the CPU time of `dlab check` grows from about 10,000 to about 100,000 events, for each lab. */
+/** Measures how the CPU time of `dlab check` grows from about 50,000 to about 500,000 events, for each lab. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,8 @@ import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { type CheckerCase, checkerCases, repeated } from '../../test/support/repeated-history.ts';
 import { root } from '../setup/places.ts';
 
-const smallSize = 10_000;
+/** With fewer events, startup takes most of the time and hides the growth. */
+const smallSize = 50_000;
 const maxRatio = 12;
 /** Preloaded into `dlab`: writes the process's CPU usage to descriptor 3 at exit. */
 const usageReporter = `data:text/javascript,import { writeSync } from 'node:fs';
@@ -38,9 +39,9 @@ function commandTime({ history, name }: CheckerCase, events: readonly HistoryEve
   return milliseconds(JSON.parse(output[3]));
 }
 
-/** Times every case of a lab at an intermediate size, where quadratic work already dominates. */
+/** Times every case of a lab at the smaller size, where quadratic work already dominates. */
 function slowestCase(lab: Lab): CheckerCase {
-  const timed = checkerCases(lab).map((one) => ({ one, time: checkerTime(one, enlarged(one, 3)) }));
+  const timed = checkerCases(lab).map((one) => ({ one, time: checkerTime(one, enlarged(one, 1)) }));
   return timed.reduce((slowest, next) => (next.time > slowest.time ? next : slowest)).one;
 }
 

@@ -193,7 +193,10 @@ const cases: readonly Case[] = [
   },
   {
     name: 'of two relays one publishes, and in order',
-    bug: [['rows[0]?.claimed === true', 'true']],
+    bug: [
+      ['pg_try_advisory_xact_lock($2)', '$2::bigint > 0'],
+      ['LIMIT $3 FOR UPDATE', 'LIMIT $3'],
+    ],
     async run(pattern) {
       const held = await start();
       const other = await start();

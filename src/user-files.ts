@@ -120,3 +120,15 @@ export function fileTooDeep(file: string): HumanError {
     text('Remove the deeply nested value.', '请删除嵌套过深的值。'),
   );
 }
+
+export function tooManyLines(file: string): HumanError {
+  const limit = maxHistoryLines.toLocaleString('en');
+  return new HumanError(
+    'file-too-large',
+    text(
+      `${file} has more than ${limit} lines, the limit for a history.`,
+      `${file} 超过了历史文件的行数上限（${limit} 行）。`,
+    ),
+    text('Check that this is the right file.', '请确认没有选错文件。'),
+  );
+}

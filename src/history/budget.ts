@@ -1,4 +1,5 @@
 /** Caps the size of a stored history. The run itself continues, and its verdict is based on all of its events. */
+import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, Verdict } from '../protocol/history.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { excessNestingAt, mebibyte, nestedTooDeeply } from '../user-files.ts';
@@ -11,6 +12,7 @@ const tooLarge = text(`the run exceeded ${maxRunBytes / mebibyte} MiB`, `本次�
 export class HistoryBudget {
   #bytes = 0;
   #omitted = 0;
+  #omittedFrom = Number.POSITIVE_INFINITY;
   #reason: Text | undefined;
 
   /** Returns the line to store, if any. Only the verdict follows an omitted event, so no completion lacks its invoke. */
@@ -24,6 +26,7 @@ export class HistoryBudget {
       else return line;
     }
     this.#omitted++;
+    this.#omittedFrom = Math.min(this.#omittedFrom, event.time);
     return undefined;
   }
 
@@ -32,9 +35,10 @@ export class HistoryBudget {
     if (!this.#reason) return verdict;
     const { en, 'zh-cn': zh } = verdict.cause ?? text('', '');
     const events = this.#omitted === 1 ? 'event' : `${this.#omitted} events`;
+    const from = formatDuration(this.#omittedFrom);
     const cause = text(
-      `${en} The history file omits the last ${events}, because ${this.#reason.en}. This verdict covers the whole run and cannot be recomputed from the file.`.trimStart(),
-      `${zh}由于${this.#reason['zh-cn']}，历史文件没有保存最后 ${this.#omitted} 个事件。此结论依据的是完整的运行过程，无法根据该文件重新得出。`,
+      `${en} The history file omits the last ${events}, because ${this.#reason.en}. The replayed timeline is unreliable after ${from}. This verdict covers the whole run and cannot be recomputed from the file.`.trimStart(),
+      `${zh}由于${this.#reason['zh-cn']}，历史文件没有保存最后 ${this.#omitted} 个事件，回放时 ${from} 之后的时间线不可靠。此结论依据的是完整的运行过程，无法根据该文件重新得出。`,
     );
     return { ...verdict, cause, omittedEvents: this.#omitted };
   }

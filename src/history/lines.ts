@@ -6,7 +6,7 @@ import { historyEvent, runHeader } from '../protocol/history.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import { SourcePaths } from '../redaction/source-paths.ts';
-import { maxHistoryLines } from '../user-files.ts';
+import { maxHistoryLines, tooManyLines } from '../user-files.ts';
 import { DamagedHistory } from './damaged.ts';
 import { misshapen, parseJson } from './json-flaw.ts';
 import type { JsonPath } from './json-position.ts';
@@ -142,16 +142,4 @@ export class HistoryLines {
 function unquoted(line: string): string {
   const [, cell] = /^"(\{"".*)"\s*$/.exec(line) ?? [];
   return cell?.replaceAll('""', '"') ?? line;
-}
-
-function tooManyLines(file: string): HumanError {
-  const limit = maxHistoryLines.toLocaleString('en');
-  return new HumanError(
-    'file-too-large',
-    text(
-      `${file} has more than ${limit} lines, the limit for a history.`,
-      `${file} 超过了历史文件的行数上限（${limit} 行）。`,
-    ),
-    text('Check that this is the right file.', '请确认没有选错文件。'),
-  );
 }

@@ -1,7 +1,7 @@
 /** Opens a history or a shared page. The content decides which it is, because people rename files. */
 import { stat } from 'node:fs/promises';
 import { encodingOf, sourceText } from '../saved-text.ts';
-import { fileTooLarge, maxBytes, streamUserFile } from '../user-files.ts';
+import { fileTooLarge, maxBytes, maxHistoryLines, streamUserFile, tooManyLines } from '../user-files.ts';
 
 /** Enough for the comments and headers that browsers and mail programs put before a page. */
 const headBytes = 4096;
@@ -18,14 +18,27 @@ export async function* savedContent(path: string): AsyncGenerator<Buffer | strin
     held.push(chunk);
     size += chunk.length;
     if (page === undefined && size >= headBytes) {
-      page = isPage(Buffer.concat(held));
-      if (page && (await stat(path)).size > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
+      const head = Buffer.concat(held);
+      const fileSize = (await stat(path)).size;
+      page = isPage(head);
+      if (page && fileSize > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
+      // A pipe reports no such size, so it is never read twice.
+      if (fileSize > maxHistoryLines && encodingOf(head) === 'utf-8') await checkLineCount(path);
     }
     if (page === false) yield Buffer.concat(held.splice(0));
     else if (size > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
   }
   const rest = Buffer.concat(held.splice(0));
   yield (page ?? isPage(rest)) ? sourceText(rest) : rest;
+}
+
+/** Counting lines is far quicker than parsing them up to the limit. */
+async function checkLineCount(path: string): Promise<void> {
+  let lines = 0;
+  for await (const chunk of streamUserFile(path, maxBytes.history)) {
+    for (let at = chunk.indexOf(0x0a); at !== -1; at = chunk.indexOf(0x0a, at + 1)) lines++;
+    if (lines > maxHistoryLines) throw tooManyLines(path);
+  }
 }
 
 function isPage(bytes: Buffer): boolean {

@@ -11,8 +11,11 @@ import { findLab } from './catalogue.ts';
 /** The history that the person means, or the page of a shared run: the history in the active editor, else what they choose; nothing when they turn away. */
 export async function chooseHistory(): Promise<string | undefined> {
   const active = vscode.window.activeTextEditor?.document;
-  if (active?.uri.scheme === 'file' && (/\.jsonl$/i.test(active.uri.path) || containsHistory(active.getText()))) {
-    return active.uri.fsPath;
+  // A very large file has a tab but no text editor.
+  const tab = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+  const uri = active?.uri ?? (tab instanceof vscode.TabInputText ? tab.uri : undefined);
+  if (uri?.scheme === 'file' && (/\.jsonl$/i.test(uri.path) || containsHistory(active?.getText() ?? ''))) {
+    return uri.fsPath;
   }
   const chosen = await vscode.window.showOpenDialog({
     title: vscode.l10n.t('Replay a history file'),

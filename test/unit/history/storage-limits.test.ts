@@ -9,7 +9,7 @@ import { maxRunBytes } from '../../../src/history/budget.ts';
 import { readHistory } from '../../../src/history/read.ts';
 import { HistoryWriter } from '../../../src/history/write.ts';
 import type { History, Unrecorded } from '../../../src/protocol/history.ts';
-import { mebibyte } from '../../../src/user-files.ts';
+import { maxHistoryLines, mebibyte } from '../../../src/user-files.ts';
 import { recorded, recordedNames } from '../../support/recorded.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
@@ -49,6 +49,12 @@ describe('stored histories', function () {
       verdict,
     });
     assert.deepEqual([kept.verdict.outcome, kept.verdict.omittedEvents], ['violated', 1]);
+    assert.match(kept.verdict.cause?.en ?? '', /timeline is unreliable after 0/);
+  });
+
+  it('are refused for too many lines before any line is parsed', async () => {
+    const file = await write('long.jsonl', '{}\n'.repeat(maxHistoryLines + 1));
+    await assert.rejects(readHistory(file), { code: 'file-too-large', message: /2,000,000 lines/ });
   });
 
   it('never contain a value that the reader would refuse', async () => {

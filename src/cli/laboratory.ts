@@ -1,5 +1,6 @@
 /** The laboratory of a call: made for it, ended with it, also when it is interrupted. */
 import { Laboratory } from '../engine/laboratory.ts';
+import { withInterpreter } from '../libraries/own-program.ts';
 import type { Settings } from '../protocol/settings.ts';
 import { bypassProxyForLoopback } from '../proxy.ts';
 import { registerPasswordsIn } from '../redaction/secrets.ts';
@@ -47,6 +48,7 @@ async function inLaboratoryUntil<T>(
       runtime = found.kind;
       return found;
     },
+    withInterpreter: (file, ends) => withInterpreter(file, ends, { setting: settings.pythonPath }),
     serviceOf,
     processes: { begun: recordProcess, ended: forgetProcess },
     onView: () => {},

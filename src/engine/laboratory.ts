@@ -1,5 +1,6 @@
 /** The heart of the lab process, and of the command line: the current lab, its services, its run, and the view of them. */
 
+import { extensionOf, languages } from '../languages.ts';
 import type { LabInfo, SceneInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
@@ -17,7 +18,7 @@ import { Aside, type AsidePlay } from './aside.ts';
 import { emptied } from './emptied.ts';
 import { Found } from './found.ts';
 import type { Lab, Scene } from './lab.ts';
-import { codeOf, findScene, idOf, noLab, noSearch, notReady, unknown } from './lookup.ts';
+import { type Code, codeOf, findScene, idOf, noLab, noSearch, notReady, unknown } from './lookup.ts';
 import { thisMachine } from './pace.ts';
 import { namesOf } from './participants.ts';
 import { type Judged, Player } from './player.ts';
@@ -37,6 +38,8 @@ export interface LaboratoryOptions {
   readonly labs: readonly Lab[];
   readonly catalogue: readonly LabInfo[];
   chooseRuntime(settings: Settings): Promise<Runtime>;
+  /** Returns what to run in place of a client's file. Without it, interpreters come from the PATH. */
+  withInterpreter?(file: string, signal: AbortSignal): Promise<string>;
   serviceOf(kind: ServiceKind): Service;
   readonly processes: ProcessNotes;
   onView(message: ViewMessage): void;
@@ -193,7 +196,19 @@ export class Laboratory {
     const names = namesOf(play.scene.processes);
     if (debug && !names.includes(debug.process)) throw unknown('client', debug.process, names);
     const ends = AbortSignal.any([signal, this.#ending.signal]);
-    return this.#noted(this.#player.play({ ...play, services: this.#services, signal: ends, debug }));
+    return this.#noted(
+      this.#withCode(play.client, ends, (client) =>
+        this.#player.play({ ...play, client, services: this.#services, signal: ends, debug }),
+      ),
+    );
+  }
+
+  /** Starts `work` at once, unless the code needs an interpreter to be chosen first. */
+  async #withCode<T>(code: Code, signal: AbortSignal, work: (code: Code) => Promise<T>): Promise<T> {
+    if (!this.#options.withInterpreter || !languages.includes(extensionOf(code.file))) return work(code);
+    const file = await this.#options.withInterpreter(code.file, signal);
+    signal.throwIfAborted();
+    return work({ ...code, file });
   }
 
   #playOf({ scene, client, mine, program = mine, faultless }: Choice): AsidePlay {
@@ -213,11 +228,13 @@ export class Laboratory {
     if (this.#player.busy) await this.abort();
     const play = this.#playOf(choice);
     return this.#outOfSight(signal, (ends) =>
-      this.#aside.run(play, ends, (evidence) => {
-        if (this.#shown) return;
-        this.#shown = true;
-        this.#player.show(evidence);
-      }),
+      this.#withCode(play.client, ends, (client) =>
+        this.#aside.run({ ...play, client }, ends, (evidence) => {
+          if (this.#shown) return;
+          this.#shown = true;
+          this.#player.show(evidence);
+        }),
+      ),
     );
   }
 
@@ -243,8 +260,12 @@ export class Laboratory {
     this.#map = map;
     const found = (scene: Scene, faults: readonly Text[]): void =>
       this.#keepScene(scene, brokenSceneInfo(namesOf(scene.processes), faults));
-    const options = { ...limits, workload, progress, found, map, play, services: this.#services };
-    return this.#outOfSight(signal, (ends) => this.#aside.search(options, ends));
+    const options = { ...limits, workload, progress, found, map, services: this.#services };
+    return this.#outOfSight(signal, (ends) =>
+      this.#withCode(play.client, ends, (code) =>
+        this.#aside.search({ ...options, play: { lab, client: code } }, ends),
+      ),
+    );
   }
 
   /**

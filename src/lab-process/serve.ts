@@ -7,7 +7,7 @@ import { idOf, unknown } from '../engine/lookup.ts';
 import { newSeed } from '../engine/search/random.ts';
 import { maskableWords } from '../engine/stored-run.ts';
 import { builtLibrary } from '../libraries/build.ts';
-import { programOf } from '../libraries/own-program.ts';
+import { programOf, withInterpreter } from '../libraries/own-program.ts';
 import type { PythonChoice } from '../libraries/python.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { type Answer, type Request, request } from '../protocol/host.ts';
@@ -31,6 +31,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
   const window = process.env['DISTRIBUTED_LAB_WINDOW'] ?? `pid-${process.ppid}`;
   const log = (line: string): void => send({ type: 'log', level: 'info', text: line });
   let settings: Settings = parseSettings({});
+  let trustedFolder: string | undefined;
   let swept: Promise<unknown> | undefined;
   const laboratory = new Laboratory({
     labs,
@@ -41,6 +42,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       await swept;
       return chooseRuntime(chosen, { window });
     },
+    withInterpreter: (file, signal) => withInterpreter(file, signal, withSetting({ workspace: trustedFolder })),
     serviceOf,
     processes: { begun: recordProcess, ended: forgetProcess },
     onView: (message) => send({ type: 'view', message }),
@@ -50,10 +52,11 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
   const withSetting = (python?: PythonChoice): PythonChoice => ({ ...python, setting: settings.pythonPath });
 
   const methods: Handlers<Request> = {
-    configure: ({ settings: raw, workspace: folder = homedir(), proxy }) => {
+    configure: ({ settings: raw, workspace: folder, proxy }) => {
+      trustedFolder = folder;
       registerPasswordsIn(proxy);
       setEditorProxy(proxy);
-      settings = withResolvedPaths(parseSettings(raw), folder);
+      settings = withResolvedPaths(parseSettings(raw), folder ?? homedir());
       laboratory.configure(settings);
     },
     open: async ({ id, lab, results }, signal) => {

@@ -33,6 +33,13 @@ export function programOf(file: string, told: Told, signal: AbortSignal, python:
   return built;
 }
 
+/** Chooses Python or Java for a file that a lab names. Unlike {@link programOf}, it adds no libraries. */
+export async function withInterpreter(file: string, signal: AbortSignal, python: PythonChoice): Promise<string> {
+  const extension = extensionOf(file);
+  if (extension === '.java') return javaLauncher(file, await readUserFile(file), signal);
+  return extension === '.py' || extension === '.jar' ? programOf(file, () => {}, signal, python) : file;
+}
+
 async function prepare(file: string, told: Told, signal: AbortSignal, python: PythonChoice): Promise<string> {
   const extension = extensionOf(file);
   if (!languages.includes(extension)) return file;

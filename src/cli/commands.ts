@@ -171,7 +171,7 @@ export const commands = {
     examples: ['', 'redis-lock --locale zh-cn'],
   },
   doctor: {
-    summary: text('Check this machine and suggest fixes.', '检查本机环境并给出修复建议。'),
+    summary: text('Check this machine and suggest fixes.', '运行环境诊断并给出修复建议。'),
     details: text('Exits with 1 if labs cannot run here.', '本机无法运行实验时退出码为 1。'),
     options: serverOptions,
     examples: ['', '--runtime containers'],

@@ -13,7 +13,7 @@ const signs = { ok: '✓', missing: '–', broken: '✗', info: '·' } as const;
 export async function doctor({ values }: Arguments<'doctor'>): Promise<number> {
   const settings = await readSettings(values.settings, values.runtime);
   const { catalogue } = await allLabs();
-  progress.step(text('Checking this machine', '正在检查本机环境'));
+  progress.step(text('Checking this machine', '正在运行环境诊断'));
   const findings = await diagnose(withResolvedPaths(settings, process.cwd()), catalogue);
   for (const { id, status, text: description, mend: fix } of findings) {
     const message = description[language];

@@ -138,7 +138,7 @@ describe('the exercise in a real VS Code', function () {
   it('sets a damaged progress aside, and says so', async () => {
     const window = await begin({ '.distributed-lab/progress.json': '<<<<<<< HEAD' });
     await window.openExercise();
-    await window.message('progress.json is damaged').waitFor();
+    await window.message('progress.json was damaged (a Git merge conflict)').waitFor();
     await (await window.panel()).locator('.exercise').waitFor();
     await window.screenshot('exercise-damaged-progress');
   });

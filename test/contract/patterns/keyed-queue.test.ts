@@ -53,7 +53,7 @@ async function effects(): Promise<string[]> {
 }
 
 interface Turning {
-  turn(wait: number): Promise<number>;
+  turn(wait: number, signal?: AbortSignal): Promise<number>;
   run(signal: AbortSignal): Promise<void>;
   open(): Promise<void>;
   readonly owned: number[];
@@ -76,12 +76,12 @@ async function worker(
 }
 
 /** Turns until there are so many effects. @throws AssertionError when it does not come to that */
-async function turns(turning: Turning, count: number): Promise<void> {
+async function turns(turning: Turning, count: number, signal?: AbortSignal): Promise<void> {
   const until = performance.now() + limit;
   while ((await effects()).length < count) {
     const left = until - performance.now();
-    const over = pause(Math.max(0, left)).then(() => true);
-    if (left <= 0 || (await Promise.race([turning.turn(20).then(() => false), over])))
+    const over = pause(Math.max(0, left), true, { ref: false });
+    if (left <= 0 || (await Promise.race([turning.turn(20, signal).then(() => false), over])))
       assert.fail(`${await effects()} after ${limit} ms`);
   }
 }
@@ -223,8 +223,11 @@ const cases: readonly Case[] = [
         await send(pattern, ...names);
         expected.push(...names);
         const first = await start({ diesAt });
-        const living = worker(pattern, first).then((one) => turns(one, expected.length));
+        const stopped = new AbortController();
+        const living = worker(pattern, first).then((one) => turns(one, expected.length, stopped.signal));
         const survived = await Promise.race([first.died.then(() => false), living.then(() => true)]);
+        // The simulated crash closes the worker's connections, but not its timers.
+        stopped.abort();
         // It has the same name, as a process that is started again.
         if (!survived) await turns(await worker(pattern, await start()), expected.length);
         assert.deepEqual(await effects(), expected, `died at boundary ${diesAt}`);

@@ -235,8 +235,7 @@ const webview: BuildOptions = {
 
 /** Clients run these files as they are, and people read them: no bundling. */
 async function copySources(): Promise<void> {
-  const wanted = (file: string): boolean =>
-    !file.endsWith('.test.ts') && !['answers', 'recorded'].includes(basename(file));
+  const wanted = (file: string): boolean => !basename(file).startsWith('.');
   for (const folder of ['labs', 'patterns']) {
     await rm(join(dist, folder), { recursive: true, force: true });
     await cp(join(root, 'src', folder), join(dist, folder), { recursive: true, filter: wanted });

@@ -13,6 +13,8 @@ const clients = bundled ? here : process.env.DISTRIBUTED_LAB_CLIENTS === 'built'
 
 /** Folder of the labs, a folder each. */
 export const labsFolder: string = /* @__PURE__ */ join(/* @__PURE__ */ outsidePackages(here), 'labs');
+/** Sample answers and recordings of the built-in labs, one folder per lab. They are not packaged. */
+export const labFixturesFolder: string = join(here, bundled ? '.' : '..', 'test', 'fixtures', 'labs');
 /** Folder of the clients of libraries, a folder each. */
 export const librariesFolder: string = join(here, 'libraries');
 /** What comes with an exercise as the package `distributed-lab`; made by the build. */

@@ -3,10 +3,10 @@
  * solution (`.diff`, as `diff -u` writes them).
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, dirname, extname, join, resolve } from 'node:path';
+import { basename, dirname, extname, join, parse, resolve } from 'node:path';
 import { applyPatch } from 'diff';
 import type { Lab } from '../engine/lab.ts';
-import { labsFolder } from '../paths.ts';
+import { labFixturesFolder, labsFolder } from '../paths.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 import { savedText } from '../saved-text.ts';
@@ -30,11 +30,9 @@ export function searchedAnswersOf(lab: Lab): Answer[] {
 }
 
 function answersIn(lab: Lab, group: string, kind: Answer['kind']): Answer[] {
-  const folder = join(lab.folder ?? join(labsFolder, lab.id), 'answers', group);
+  const folder = join(lab.folder ?? join(labFixturesFolder, lab.id), 'answers', group);
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => /^[^.].*\.(ts|diff)$/.test(name)) : [];
-  return names
-    .sort()
-    .map((name) => ({ id: `${group}/${basename(name, extname(name))}`, kind, file: join(folder, name) }));
+  return names.sort().map((name) => ({ id: `${group}/${parse(name).name}`, kind, file: join(folder, name) }));
 }
 
 /** The code of a file, or that of the solution with this change. @throws HumanError 'unfit-answer' */
@@ -53,13 +51,14 @@ export function sourceOf(lab: Lab, file: string): string {
 }
 
 /**
- * Hands out a file that can be run. That of a change lies beside the solution meanwhile, hidden, where its imports are found.
+ * Calls `use` with a runnable file. Patched solutions and built-in answers are written to a hidden file beside the solution,
+ * so that their imports resolve and recordings contain no absolute paths.
  * @throws HumanError 'unfit-answer'
  */
 export async function asFile<T>(lab: Lab, file: string, use: (file: string) => Promise<T>): Promise<T> {
-  if (!isChange(file)) return use(file);
+  if (!isChange(file) && !file.startsWith(labFixturesFolder)) return use(file);
   const solution = solutionOf(lab);
-  const whole = join(dirname(solution), `.${basename(dirname(file))}.${basename(file, '.diff')}${extname(solution)}`);
+  const whole = join(dirname(solution), `.${basename(dirname(file))}.${parse(file).name}${extname(solution)}`);
   const source = sourceOf(lab, file);
   // What is there already may be a link that leads elsewhere.
   rmSync(whole, { force: true });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { labsFolder } from '../../src/paths.ts';
+import { labFixturesFolder, labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { SearchResult } from '../../src/protocol/search.ts';
 import { testLaboratory } from '../support/laboratory.ts';
@@ -16,7 +16,10 @@ async function searched(file: string): Promise<SearchResult> {
   const laboratory = await testLaboratory([{ ...redisLock, search }], { runtime: 'processes' });
   try {
     await laboratory.open(redisLock.id, never, () => {});
-    const code = { client: mine, mine: join(labsFolder, redisLock.id, file) };
+    const code = {
+      client: mine,
+      mine: join(file.startsWith('answers/') ? labFixturesFolder : labsFolder, redisLock.id, file),
+    };
     return await laboratory.search(code, { seconds: 200, seed: 1, most: 11 }, never, () => {});
   } finally {
     await laboratory.close();

@@ -1,11 +1,11 @@
 /** Clients that share a process: each is itself to the lab, and what strikes the process strikes them all. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Lab, Scene } from '../../src/engine/lab.ts';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
 import { readHistory } from '../../src/history/read.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { clientEntry, labsFolder } from '../../src/paths.ts';
+import { clientEntry, labFixturesFolder, labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { testLaboratory } from '../support/laboratory.ts';
@@ -38,7 +38,7 @@ describe('clients that share a process', function () {
   after(() => laboratory?.close());
 
   async function run(scene: string, file = redisLock.exercise.solution): Promise<readonly HistoryEvent[]> {
-    const done = await laboratory?.run({ scene, client: mine, mine: join(labsFolder, file) }, never);
+    const done = await laboratory?.run({ scene, client: mine, mine: resolve(labsFolder, file) }, never);
     assert.ok(done?.file);
     return (await readHistory(done.file)).history.events;
   }
@@ -59,7 +59,7 @@ describe('clients that share a process', function () {
   });
 
   it('do not share what their file keeps outside its function', async () => {
-    const events = await run('one-at-a-time', 'redis-lock/answers/wrong/memory-only.ts');
+    const events = await run('one-at-a-time', join(labFixturesFolder, 'redis-lock/answers/wrong/memory-only.ts'));
     // A lock among the promises of one file would keep A and B apart.
     const held = (name: string, operation: string, type: string) =>
       events.findIndex((event) => {

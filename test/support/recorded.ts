@@ -1,20 +1,24 @@
-/** The histories of recorded runs, as they are in the labs' folders. */
+/** Reads the recorded histories in test/fixtures/labs/. */
 
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
-import { labsFolder } from '../../src/paths.ts';
+import { labFixturesFolder } from '../../src/paths.ts';
 import type { History, HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
 
 /** Names of all runs of the labs' own clients: 'saga/naive/late-refusal'. */
 export function recordedNames(): string[] {
-  const files = globSync('*/recorded/*/*.jsonl.br', { cwd: labsFolder }).map((file) => file.replaceAll('\\', '/'));
+  const files = globSync('*/recorded/*/*.jsonl.br', { cwd: labFixturesFolder }).map((file) =>
+    file.replaceAll('\\', '/'),
+  );
   return files.map((file) => file.replace('/recorded/', '/').replace('.jsonl.br', '')).sort();
 }
 
 export function recorded(name: string): History {
   // They were checked when they were kept.
-  const lines = brotliDecompressSync(readFileSync(join(labsFolder, `${name.replace('/', '/recorded/')}.jsonl.br`)))
+  const lines = brotliDecompressSync(
+    readFileSync(join(labFixturesFolder, `${name.replace('/', '/recorded/')}.jsonl.br`)),
+  )
     .toString()
     .trimEnd()
     .split('\n');

@@ -11,7 +11,7 @@ import { answersOf, sourceOf } from '../../src/authoring/answers.ts';
 import type { Judgement } from '../../src/checkers/judgement.ts';
 import { hardestFirst, isToBeSolved, type Lab, type Scene } from '../../src/engine/lab.ts';
 import { parseHistory } from '../../src/history/read.ts';
-import { labsFolder } from '../../src/paths.ts';
+import { labFixturesFolder, labsFolder } from '../../src/paths.ts';
 import type { HistoryEvent, Verdict } from '../../src/protocol/history.ts';
 
 /** Code whose runs are recorded. */
@@ -48,7 +48,7 @@ export function codesOf(lab: Lab): Code[] {
 
 /** Where the recordings of a lab are. */
 export function recordingsOf(lab: Lab): string {
-  return join(labsFolder, lab.id, 'recorded');
+  return join(labFixturesFolder, lab.id, 'recorded');
 }
 
 /** The runs of a code: of a wrong answer those until a scene says so. */

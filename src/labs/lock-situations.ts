@@ -21,8 +21,9 @@ const toRelease = 1500;
 export type Take = (stage: Stage, name: string) => Promise<void>;
 
 /** A stands still at a place until B has had its turn, or waits in vain: for a row that A has, perhaps. Nobody else comes. */
-function overtaken(words: Text, stillness: Stillness, take: Take, where: Where): Situation {
+function overtaken(id: string, words: Text, stillness: Stillness, take: Take, where: Where): Situation {
   return {
+    id,
     words,
     async play(stage) {
       const point = await stage.crashPoint('A', where);
@@ -40,7 +41,7 @@ function overtaken(words: Text, stillness: Stillness, take: Take, where: Where):
 
 export function lateWrite(stillness: Stillness, service: string, take: Take): Situation {
   const words = text('A stands still before its write until B has written.', 'A 正要写入时卡住了，直到 B 写完才继续。');
-  return overtaken(words, stillness, take, { side: 'before', during: 'write', service });
+  return overtaken('pause-before-write', words, stillness, take, { side: 'before', during: 'write', service });
 }
 
 /** The same on its way to the lock: the next holder would hide what comes of it. */
@@ -50,7 +51,8 @@ export function lateTurns(stillness: Stillness, take: Take): Situation[] {
       `A stands still after command ${i + 1} of its acquire until B has had its turn.`,
       `A 在 acquire 的第 ${i + 1} 条命令之后卡住了，直到 B 用完锁才继续。`,
     );
-    return overtaken(words, stillness, take, { side: 'after', during: 'acquire', nth: i + 1 });
+    const where: Where = { side: 'after', during: 'acquire', nth: i + 1 };
+    return overtaken(`pause-in-acquire-${i + 1}`, words, stillness, take, where);
   });
 }
 
@@ -58,6 +60,7 @@ export function lateTurns(stillness: Stillness, take: Take): Situation[] {
 export function writeBeside(stillness: Stillness, lease: number, take: Take): Situation {
   const { key, quiet } = stillness;
   return {
+    id: 'stale-write-during-next-hold',
     words: text(
       'A stands still at its work. When it goes on and writes, B has written and still has the lock.',
       'A 干活时卡住了。等它醒来写入时，B 已经写完，锁还在 B 手里。',
@@ -84,6 +87,7 @@ export function writeBeside(stillness: Stillness, lease: number, take: Take): Si
 export function longWait(stillness: Stillness, leased: boolean, take: Take): Situation {
   const { key } = stillness;
   return {
+    id: 'long-wait',
     words: text('A works for seconds, while B and C wait.', 'A 一干就是好几秒，B 和 C 一直在等。'),
     async play(stage) {
       const a = stage.client('A');
@@ -99,6 +103,7 @@ export function longWait(stillness: Stillness, leased: boolean, take: Take): Sit
 export function manyTurns(stillness: Stillness, task: Task, writes: boolean): Situation {
   const tasks = Array.from({ length: 5 }, () => task);
   return {
+    id: 'many-handovers',
     words: text('The lock changes hands more than ten times.', '这把锁接连换手了十几次。'),
     play: (stage) =>
       untilStandstill(stage, stillness, () =>
@@ -112,6 +117,7 @@ export function manyTurns(stillness: Stillness, task: Task, writes: boolean): Si
 /** A lease that is minutes too long shows only when nobody gives the lock back. */
 export function diesAhead(stillness: Stillness, lease: number, take: Take): Situation {
   return {
+    id: 'crash-with-clock-ahead',
     words: text('A’s clock is minutes ahead, and A dies with the lock.', 'A 的时钟快了几分钟，它拿着锁宕机了。'),
     play: (stage) =>
       untilStandstill(stage, stillness, async () => {
@@ -128,6 +134,7 @@ export function releaseLost(stillness: Stillness, services: readonly string[], l
   const { key } = stillness;
   const links = services.map((service) => `A>${service}`);
   return {
+    id: 'release-lost',
     words: text('A’s release never arrives, and A lives on.', 'A 释放锁的请求没有送到，而 A 还活着。'),
     play: (stage) =>
       untilStandstill(stage, stillness, async () => {
@@ -148,6 +155,7 @@ export function releaseLost(stillness: Stillness, services: readonly string[], l
 /** What a lock keeps from holder to holder may have a lease of its own. */
 export function unused(stillness: Stillness, take: Take): Situation {
   return {
+    id: 'idle-lock',
     words: text('Nobody wants the lock for some seconds. Then A comes.', '好几秒都没人要这把锁，然后 A 来了。'),
     async play(stage) {
       for (const name of ['B', 'C']) await untilStandstill(stage, stillness, () => take(stage, name));
@@ -184,11 +192,13 @@ export function slowWork(stillness: Stillness, lease: number, options: WritesOpt
   const judge: Situation['judge'] = (events) => judgeWrites(events, key, { ...options, slow: 'A' });
   return [
     {
+      id: 'work-outlasts-lease',
       words: text('A works for many times as long as its lease.', 'A 干活的时间是租约的好多倍。'),
       play: (stage) => play(stage, false, longWhile),
       judge,
     },
     {
+      id: 'renewal-reply-lost',
       words: text(
         'A works for longer than its lease, and the reply to one renewal is lost.',
         'A 干活的时间比租约还长，其间有一次续租的回复丢了。',
@@ -197,6 +207,7 @@ export function slowWork(stillness: Stillness, lease: number, options: WritesOpt
       judge,
     },
     {
+      id: 'reacquire-after-expiry',
       words: text(
         'A stands still until its lease is over. Then it takes the lock again, and works for longer than its lease.',
         'A 卡到租约过期。之后它重新拿到锁，这次干活的时间比租约还长。',
@@ -233,10 +244,12 @@ export function lateGrants(stillness: Stillness, lease: number): Situation[] {
     });
   return [
     {
+      id: 'grant-reply-delayed',
       words: text('The reply that gives A the lock comes late.', '告诉 A 拿到锁的那条回复迟到了。'),
       play: (stage) => play(stage, false),
     },
     {
+      id: 'grant-reply-lost',
       words: text(
         'The reply that gives A the lock is lost, and A hears of that late.',
         '告诉 A 拿到锁的那条回复丢了，A 过了好一阵才发现。',
@@ -250,6 +263,7 @@ export function lateGrants(stillness: Stillness, lease: number): Situation[] {
 export function minorityDown(key: string, services: readonly string[], lease: number): Situation {
   const gone = services.slice(Math.floor(services.length / 2) + 1);
   return {
+    id: 'minority-down',
     words: text(`${gone.length} masters are down.`, `${gone.length} 个节点宕机了。`),
     async play(stage) {
       for (const service of gone) await stage.fault('kill', service);
@@ -267,6 +281,7 @@ export function minorityDown(key: string, services: readonly string[], lease: nu
 export function majorityDown(key: string, services: readonly string[], lease: number): Situation {
   const gone = services.slice(Math.floor(services.length / 2));
   return {
+    id: 'majority-down',
     words: text(`${gone.length} masters are down.`, `${gone.length} 个节点宕机了。`),
     async play(stage) {
       for (const service of gone) await stage.fault('kill', service);
@@ -285,6 +300,7 @@ export function partition(key: string, services: readonly string[], lease: numbe
   const minority = Math.floor(services.length / 2);
   const links = services.map((service, i) => `${i < minority ? 'B' : 'A'}>${service}`);
   return {
+    id: 'partition',
     words: text(
       `A reaches ${minority} masters, and B the others.`,
       `A 只连得上 ${minority} 个节点，B 只连得上其余的。`,

@@ -40,7 +40,8 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
   const lastCommit: Where = { side: 'before', words: 'COMMIT', service: lastDatabase };
   const ofStandby = databases.map((database) => `standby>${database}`);
   /** A trial in a recovery may strike while the coordinator lives, and ends what is left: here nobody else will. */
-  const recoveriesFail = (words: Text, mishapsOn: (stage: Stage) => readonly Mishap[]): Situation => ({
+  const recoveriesFail = (id: string, words: Text, mishapsOn: (stage: Stage) => readonly Mishap[]): Situation => ({
+    id,
     words,
     async play(stage) {
       const standby = new Standby(stage);
@@ -72,6 +73,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
         (events) => judge.done(events, 'order-1'),
       ),
       {
+        id: 'overlapping-orders',
         words: text('A second order comes before the first is decided.', '第一笔订单还没拍板，第二笔就来了。'),
         async play(stage) {
           const standby = new Standby(stage);
@@ -86,6 +88,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
         },
       },
       {
+        id: 'decision-reply-lost',
         words: text(
           'All have promised. The next reply to coordinator is lost, and it dies one command later.',
           '各方都已承诺。coordinator 的下一条回复丢了，它又发了一条命令就宕机了。',
@@ -103,6 +106,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
         },
       },
       {
+        id: 'decision-write-fails',
         words: text(
           'All have promised. Try after try, coordinator cannot write its decision. If it goes on all the same, it dies halfway.',
           '各方都已承诺，coordinator 的决定却怎么也写不进去。它要是照样往下走，就会在半路宕机。',
@@ -130,6 +134,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
         },
       },
       {
+        id: 'commit-lost-late-recovery',
         words: text(
           'One database does not hear of the commit, and the recovery comes only seconds later.',
           '有个数据库没收到提交命令，过了好几秒才有人来恢复。',
@@ -143,6 +148,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
         },
       },
       recoveriesFail(
+        'recovery-disconnects',
         text(
           'coordinator dies before its last commit. One recovery after the other loses its connection, each a command later.',
           'coordinator 还差最后一次提交就宕机了。之后的恢复一次次断线，每次都比上一次多走一条命令。',
@@ -153,6 +159,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
           ),
       ),
       recoveriesFail(
+        'recovery-crashes',
         text(
           'coordinator dies before its last commit. standby dies in one recovery after the other, each time a command later.',
           'coordinator 还差最后一次提交就宕机了。standby 恢复时也一次次宕机，每次都比上一次多走一条命令。',

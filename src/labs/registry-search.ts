@@ -35,6 +35,7 @@ const toTrail = 1000;
 /** A write that is under way when its server is cut off keeps back the reads behind it, and so hides that they would be stale. */
 function cutWhileIdle(registry: Registry): Situation {
   return {
+    id: 'idle-follower-partitioned',
     words: text(
       'A follower is cut off while its client has nothing under way. Then the service moves.',
       '客户端手头没有任何请求时，它连的 Follower 被断开了；随后服务换了地址。',
@@ -93,6 +94,7 @@ export function registrySearch(
     ],
     situations: [
       {
+        id: 'move-during-lookup',
         words: text(
           `The service moves while ${client} is at a question, and then it is asked another.`,
           `${client} 还没答完上一问，服务就换了地址，接着它又被问了一次。`,

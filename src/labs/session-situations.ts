@@ -34,6 +34,7 @@ export function sessionInDoubt(stillness: Stillness, timeout: number, writes: bo
   const { key, service } = stillness;
   const link = `A>${service}`;
   return {
+    id: 'session-in-doubt',
     words: text(
       'A waits, hears nothing for a whole session, and begins another while the server still keeps the first.',
       'A 排队时整整一个会话都没收到回复，于是另开了会话，可服务器上的旧会话还没过期。',
@@ -66,6 +67,7 @@ export function away(stillness: Stillness, timeout: number, writes: boolean): Si
   const { key, service } = stillness;
   const links = ['A', 'B'].map((name) => `${name}>${service}`);
   return {
+    id: 'disconnect-during-release',
     words: text(
       'A and B have no connection for a while, just when A gives the lock back. Their sessions outlast that.',
       'A 正要释放锁时，A 和 B 都掉线了一会儿，但会话都没有过期。',

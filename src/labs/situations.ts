@@ -14,7 +14,7 @@ const patience = 200;
 /** A process has two requests to keep apart. */
 export function askedAtOnce(process: string, during: string, play: Situation['play']): Situation {
   const words = text(`${process} is asked for two things at once.`, `${process} 同时收到两个请求。`);
-  return { words, play: inStep(process, during, play) };
+  return { id: 'concurrent-requests', words, play: inStep(process, during, play) };
 }
 
 /**
@@ -72,6 +72,7 @@ export async function unheard(stage: Stage, point: CrashPoint, link: string, ope
 /** Code that refuses everything survives every fault. @param judge asks that the first order was carried out */
 export function unhindered(play: Situation['play'], judge: NonNullable<Situation['judge']>): Situation {
   return {
+    id: 'no-faults',
     words: text('Orders come, and nothing fails.', '正常下单，没有任何故障。'),
     play,
     // A search waits only briefly for a call, and one that had no answer in time is a hindrance.

@@ -3,8 +3,10 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import type { Text } from '../../protocol/text.ts';
 import type { Stage } from '../stage.ts';
 
-/** What no single fault at a place brings about: a process is asked twice at once, a change comes seconds late. */
+/** A scripted scenario that no single fault produces, such as two concurrent requests or a very late duplicate. */
 export interface Situation {
+  /** Stable, kebab-case and unique within a lab. Tests select scenarios by ID. */
+  readonly id: string;
   /** What happens, in a sentence. */
   readonly words: Text;
   /** Comes to its end whatever the clients do. */

@@ -44,7 +44,8 @@ const faults: readonly FaultRange[] = [
 const neverTold: Trial = { name: 'requests-lost', links: [link], until: outage };
 
 /** No later notice makes up for this one. */
-const lastNoticeFails = (words: Text, where: Where): Situation => ({
+const lastNoticeFails = (id: string, words: Text, where: Where): Situation => ({
+  id,
   words,
   async play(stage) {
     const desk = new Desk(stage);
@@ -62,6 +63,7 @@ const lastNoticeFails = (words: Text, where: Where): Situation => ({
 });
 
 const failsAtFirst = lastNoticeFails(
+  'receiver-disconnect',
   text(
     `${receiver} loses its database as it takes the last notice in.`,
     `${receiver} 处理最后一条通知时，数据库连接断了。`,
@@ -70,6 +72,7 @@ const failsAtFirst = lastNoticeFails(
 );
 
 const failsAtCommit = lastNoticeFails(
+  'receiver-commit-lost',
   text(
     `${receiver}'s COMMIT of the last notice never arrives.`,
     `${receiver} 处理完最后一条通知，COMMIT 却没送到数据库。`,
@@ -78,6 +81,7 @@ const failsAtCommit = lastNoticeFails(
 );
 
 const senderDies: Situation = {
+  id: 'sender-crash',
   words: text(`${sender} dies just before it sends the last notice.`, `${sender} 正要发出最后一条通知时宕机了。`),
   async play(stage) {
     const desk = new Desk(stage);
@@ -97,8 +101,9 @@ const senderDies: Situation = {
 const insisting = 12;
 
 /** The receiver has to ask on past an order of which there is no news. @param told what it has heard of before */
-function missed(words: Text, told: readonly Payment[]): Situation {
+function missed(id: string, words: Text, told: readonly Payment[]): Situation {
   return {
+    id,
     words,
     async play(stage) {
       const desk = new Desk(stage);
@@ -118,6 +123,7 @@ function missed(words: Text, told: readonly Payment[]): Situation {
 }
 
 const oneUnpaid = missed(
+  'reconcile-past-unpaid',
   text(
     `One order is not paid. Another is, while ${receiver} is down, which asks for both afterwards.`,
     `一笔订单一直没付款；另一笔在 ${receiver} 宕机期间付了款。它恢复后主动查询这两笔。`,
@@ -126,6 +132,7 @@ const oneUnpaid = missed(
 );
 
 const oneKnown = missed(
+  'reconcile-past-known',
   text(
     `${receiver} has heard of one payment, and is down during another. It asks for both afterwards.`,
     `${receiver} 收到了第一笔付款的通知，第二笔付款时却宕机了。它恢复后主动查询这两笔。`,

@@ -22,6 +22,7 @@ export function lookupSearch({ processes, watch }: Pick<Workload, 'processes' | 
     faults: faultsOn(client, { boundaries, links: servers }),
     situations: [
       {
+        id: 'move-during-partition',
         words: text(
           `The service moves while ${last} is cut off. Then ${client} loses one server, and then the other.`,
           `${last} 被断开期间，服务换了地址。随后 ${client} 轮流连不上其中一台。`,

@@ -67,6 +67,7 @@ function unvouched(events: readonly HistoryEvent[], registry: Registry): Judgeme
  */
 function twoLeaders(registry: Registry): Situation {
   return {
+    id: 'two-leaders',
     words: text(
       'One follower restarts just as the other wakes from a long pause. They elect a leader while the old one, cut off, believes that it leads.',
       '一个 Follower 刚重启，另一个正好从长时间的停顿中醒来。它们选出了新 Leader，而被断开的旧 Leader 还以为自己在任。',

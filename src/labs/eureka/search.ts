@@ -19,6 +19,7 @@ const slow = 800;
 
 const situations: readonly Situation[] = [
   {
+    id: 'slow-instances',
     words: text('Both instances are slow.', '两个实例都变慢了。'),
     async play(stage) {
       const floor = new RegistryFloor(stage);
@@ -32,6 +33,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
+    id: 'rolling-restart',
     words: text('The instances are started anew, one after the other.', '两个实例轮流重启。'),
     async play(stage) {
       const floor = new RegistryFloor(stage);
@@ -45,6 +47,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
+    id: 'dead-instance-listed',
     words: text(
       'One instance is dead and still listed. After each try of one payment, another is made.',
       '一个实例已经宕机，却还在列表里。一笔付款每试一次，就有另一笔付款插进来。',

@@ -58,6 +58,7 @@ export function paymentSearch(
     judge: judgeUnderFaults,
     situations: [
       {
+        id: 'late-retry',
         words: text('A payment is asked for again, seconds later.', '过了几秒，同一笔付款又请求了一次。'),
         async play(stage) {
           await play(stage, [[first]]);
@@ -66,6 +67,7 @@ export function paymentSearch(
         },
       },
       {
+        id: 'key-reuse',
         words: text(
           'A key comes with another amount, for another order, and then as it was.',
           '同一个键先换了金额来了一次，又换了订单来了一次，最后原样再来一次。',
@@ -76,6 +78,7 @@ export function paymentSearch(
         },
       },
       {
+        id: 'concurrent-key-reuse',
         words: text(
           'While an instance is at a payment, it gets the same key with another amount.',
           '一个实例正在处理付款，又收到了同一个键、另一个金额的请求。',
@@ -91,6 +94,7 @@ export function paymentSearch(
         },
       },
       {
+        id: 'retry-after-decline',
         words: text(
           'There is not enough money for a payment, and it is asked for again.',
           '余额不够付这笔款，它又被请求了一次。',
@@ -98,6 +102,7 @@ export function paymentSearch(
         play: (stage) => play(stage, [[{ ...first, amount: 2 * shop.balances.ann }]]),
       },
       {
+        id: 'concurrent-payments',
         words: text('Ann pays for two orders at once.', 'Ann 同时为两个订单付款。'),
         play: (stage) =>
           overlap(

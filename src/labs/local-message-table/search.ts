@@ -42,6 +42,7 @@ const patience = 500;
 const queue = [order(1), order(2), order(3)] as const;
 
 const backlog: Situation = {
+  id: 'backlog-with-slow-message',
   words: text(
     'Messages of one customer pile up, and one of them is slow.',
     '同一位顾客的消息积压了好几条，其中一条处理得很慢。',
@@ -71,6 +72,7 @@ const backlog: Situation = {
 };
 
 const diesInBatch: Situation = {
+  id: 'consumer-crash-in-batch',
   words: text(
     'Messages of two customers pile up, and stock-service dies in the midst of them.',
     '两位顾客的消息积压了好几条，stock-service 处理到一半宕机了。',
@@ -96,6 +98,7 @@ const diesInBatch: Situation = {
 };
 
 const handedOutInVain: Situation = {
+  id: 'delivery-lost',
   words: text(
     'The reply that brings stock-service a message is lost.',
     'broker 把消息交给 stock-service 的那条回复丢了。',
@@ -117,6 +120,7 @@ const handedOutInVain: Situation = {
 };
 
 const sentAgainLate: Situation = {
+  id: 'late-redelivery',
   words: text(
     'The relay dies before it has marked its messages as sent, and is back only seconds later.',
     'relay 还没把消息标成已发送就宕机了，过了好几秒才回来。',

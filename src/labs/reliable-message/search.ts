@@ -51,6 +51,7 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
         settling(stage, (floor) => Promise.all([1, 2].map((n) => over(floor.ask(order(n)))))),
       ),
       {
+        id: 'slow-transaction-commits',
         words: text(
           'A transaction stands still through ten checks. Then it commits, and order-service dies.',
           '事务做到一半停住，其间被回查了十次；随后它提交了，order-service 紧接着宕机。',
@@ -59,6 +60,7 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
           settling(stage, (floor) => outlastChecks(stage, floor, { side: 'before', operation: 'call commit' })),
       },
       {
+        id: 'slow-transaction-aborts',
         words: text(
           'A transaction stands still through ten checks, and order-service dies before it commits.',
           '事务做到一半停住，其间被回查了十次；还没提交，order-service 就宕机了。',
@@ -66,6 +68,7 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
         play: (stage) => settling(stage, (floor) => outlastChecks(stage, floor, { side: 'after', ...writing })),
       },
       {
+        id: 'check-before-transaction',
         words: text(
           'The broker checks a half message, and its transaction begins only seconds later.',
           'broker 回查了一条半消息，而它的本地事务过了好几秒才开始。',
@@ -76,6 +79,7 @@ export function reliableMessageSearch(base: Pick<Workload, 'processes' | 'watch'
           ),
       },
       {
+        id: 'commit-lost',
         words: commitUnheard,
         play: (stage) =>
           settling(stage, async (floor) => {

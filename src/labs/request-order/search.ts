@@ -28,6 +28,7 @@ const play = (stage: Stage): Promise<void> =>
 
 const situations: readonly Situation[] = [
   {
+    id: 'late-duplicate',
     words: text('An old change comes again, seconds after the last.', '最后一次变更之后过了几秒，一次旧的变更又来了。'),
     play: (stage) =>
       sending(stage, async (send) => {
@@ -37,6 +38,7 @@ const situations: readonly Situation[] = [
       }),
   },
   {
+    id: 'duplicate-removal',
     words: text(
       'A line is taken out and put in again. Then its removal comes once more.',
       '一行删掉后又加了回来，随后那次删除又来了一遍。',
@@ -47,6 +49,7 @@ const situations: readonly Situation[] = [
       }),
   },
   {
+    id: 'new-line-after-changes',
     words: text('A new line comes after another has been changed.', '一行改过几次之后，又加了新的一行。'),
     play: (stage) =>
       sending(stage, async (send) => {
@@ -54,6 +57,7 @@ const situations: readonly Situation[] = [
       }),
   },
   {
+    id: 'concurrent-lines',
     words: text('Three lines are changed side by side, eleven times each.', '三行同时在改，每行各改十一次。'),
     play: (stage) =>
       sending(stage, async (send) => {

@@ -19,6 +19,7 @@ const all = Object.entries(links).flatMap(([from, to]) => to.map((service) => `$
 const prepared = { side: 'after', operation: 'rocketmq.prepare' } as const;
 
 const checkedFirst: Situation = {
+  id: 'check-before-transaction',
   words: text(
     'The broker checks a half message before its transaction has begun. order-service dies before it can say otherwise.',
     '本地事务还没开始，broker 就来回查这条半消息了；order-service 没来得及改口就宕机了。',
@@ -34,6 +35,7 @@ const checkedFirst: Situation = {
 
 /** Both in one run: each run that waits keeps a broker. */
 const goOnLate: Situation = {
+  id: 'late-resume-after-check',
   words: text(
     'Two orders stand still, one after its transaction and one before. The broker checks them, and they go on only seconds later.',
     '两个订单都卡住了，一个事务已经提交，一个还没开始。broker 回查了它们，过了好几秒它们才继续。',
@@ -52,6 +54,7 @@ const goOnLate: Situation = {
 };
 
 const checkedLast: Situation = {
+  id: 'commit-lost',
   words: commitUnheard,
   async play(stage) {
     const floor = new BrokerFloor(stage);

@@ -67,6 +67,7 @@ export function sagaSearch(
         (events) => judgeOrdersWith(events, requests[0]?.id ?? ''),
       ),
       {
+        id: 'crash-during-two-orders',
         words: text('coordinator dies in the midst of two orders.', 'coordinator 宕机时，手上有两笔订单没做完。'),
         async play(stage) {
           for (const request of requests.slice(0, 2)) {
@@ -77,6 +78,7 @@ export function sagaSearch(
         },
       },
       {
+        id: 'crash-during-compensation',
         words: text(
           'account-service is silent until coordinator turns back, and then coordinator dies.',
           'account-service 一直不应答，coordinator 开始补偿，补偿到一半又宕机了。',
@@ -94,6 +96,7 @@ export function sagaSearch(
         },
       },
       {
+        id: 'outage-during-compensation',
         words: text(
           'order-service is down for long while coordinator turns back.',
           'coordinator 补偿期间，order-service 宕机了很久。',
@@ -101,6 +104,7 @@ export function sagaSearch(
         play: (stage) => downBefore('reject', stage, requests),
       },
       {
+        id: 'outage-before-last-step',
         words: text(
           'order-service is down for long before the last step.',
           '只差最后一步时，order-service 宕机了很久。',
@@ -108,6 +112,7 @@ export function sagaSearch(
         play: (stage) => downBefore('approve', stage, requests),
       },
       {
+        id: 'order-during-compensation',
         words: text('An order comes while another turns back.', '一笔订单正在补偿，又来了一笔。'),
         play: (stage) =>
           whileBefore('reject', stage, requests, async (goOn) => {

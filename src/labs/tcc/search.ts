@@ -50,6 +50,7 @@ export function tccSearch(
   };
   /** The coordinator does not hear that the second order has its money, and gives it up. */
   const twoReserved = (words: Text, first: 'confirm' | 'cancel'): Situation => ({
+    id: `two-reservations-${first}-first`,
     words,
     async play(stage) {
       const attendance = new Attendance(stage);
@@ -83,6 +84,7 @@ export function tccSearch(
   });
   /** A recovery overtakes an order that stands there, and both tell the same. */
   const toldTwice = (end: 'confirm' | 'cancel', where: Where): Situation => ({
+    id: `concurrent-duplicate-${end}`,
     words: text(`The same ${end} comes twice at once.`, `同一个 ${end} 同时到了两次。`),
     play: inStep('account-service', end, async (stage) => {
       const point = await stage.crashPoint('coordinator', where);
@@ -96,6 +98,7 @@ export function tccSearch(
     }),
   });
   const repeated: Situation = {
+    id: 'duplicate-requests',
     words: text(
       'A try comes again while its money is reserved. When the order is over, all its requests come once more.',
       '钱还预留着，同一个 try 又来了一次；订单结束后，它的每个请求又都重来了一遍。',
@@ -136,6 +139,7 @@ export function tccSearch(
         (events) => judgeOrdersWith(events, 'order-1'),
       ),
       {
+        id: 'refused-while-reserved',
         words: text(
           'An order is refused while the money is reserved for another.',
           '钱已经为一笔订单预留，另一笔订单因此被拒。',
@@ -169,6 +173,7 @@ export function tccSearch(
       toldTwice('confirm', { side: 'before', operation: 'call confirm' }),
       toldTwice('cancel', { side: 'after', operation: 'call try', nth: 3 }),
       {
+        id: 'try-after-cancel',
         words: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),
         async play(stage) {
           const attendance = new Attendance(stage);

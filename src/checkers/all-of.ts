@@ -1,5 +1,7 @@
-import { text } from '../protocol/text.ts';
-import type { Judgement } from './judgement.ts';
+/** Combines several checks of one run into a single result. */
+
+import type { Judgement, LockChecker } from './judgement.ts';
+import { joinSentences } from './sentences.ts';
 
 /**
  * One judgement of several on one run: the first violation, else the first that is unknown; where all hold, what each of
@@ -10,12 +12,23 @@ export function allOf(...judgements: readonly [Judgement, ...Judgement[]]): Judg
   const decisive =
     judgements.find(({ outcome }) => outcome === 'violated') ?? judgements.find(({ outcome }) => outcome === 'unknown');
   if (decisive) return decisive;
-  const sentences = judgements.map(({ sentence }) => sentence);
   const figures = Object.assign({}, ...judgements.map((judgement) => judgement.figures));
   return {
     ...first,
-    sentence: text(sentences.map(({ en }) => en).join(' '), sentences.map((one) => one['zh-cn']).join('')),
+    sentence: joinSentences(judgements.map(({ sentence }) => sentence)),
     operations: [...new Set(judgements.flatMap(({ operations }) => operations))],
     ...(Object.keys(figures).length > 0 ? { figures } : {}),
+  };
+}
+
+/** Several judges one after the other: the first violation counts, else the last one's word. */
+export function inTurn(...judges: readonly [LockChecker, ...LockChecker[]]): LockChecker {
+  return (events, key) => {
+    let judgement = judges[0](events, key);
+    for (const judge of judges.slice(1)) {
+      if (judgement.outcome === 'violated') return judgement;
+      judgement = judge(events, key);
+    }
+    return judgement;
   };
 }

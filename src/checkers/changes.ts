@@ -1,8 +1,8 @@
 /** What servers say of their rows, read as changes, and which command made one. */
+
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { indexByGroup, memoized } from './interval-index.ts';
-import type { Operation, Operations } from './operations.ts';
-import { cachedIndex, latestEffect } from './operations.ts';
+import { cachedIndex, latestEffect, type Operation, type Operations, observerLag } from './operations.ts';
 
 /** A row that has come, gone or become another. */
 export interface Change {
@@ -10,9 +10,6 @@ export interface Change {
   /** What it was before; null: it was not there. */
   readonly before: string | null;
 }
-
-/** A server's word is told so much later than it became true at the most, where servers have to be asked, ns. */
-const lag = 250e6;
 
 /**
  * All changes, in the order in which the servers tell of them. Where a server tells of a row only when it is looked at,
@@ -76,7 +73,7 @@ export function commandOf(
   const made = since ?? time;
   const [table = '', id = ''] = key.split('/');
   const writes = writesByTable(operations)(table)(JSON.stringify([by, service]));
-  const possible = { from: made - lag, to: made };
+  const possible = { from: made - observerLag, to: made };
   return (
     writes.findLast(possible, ({ invoke }) => JSON.stringify(invoke.value).includes(id)) ?? writes.findLast(possible)
   );

@@ -6,15 +6,24 @@ import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { serviceName } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
+import type { Stretch } from './disturbance.ts';
 import { explainAnswer } from './explain-answer.ts';
 import { explainEarlyEntry, explainOldSession } from './explain-queue.ts';
-import type { Explanation } from './explanation.ts';
-import { blame } from './explanation.ts';
+import { blame, type Explanation } from './explanation.ts';
 import { acquisitionsOf } from './grants.ts';
 import type { Hold, Overlap } from './mutual-exclusion.ts';
-import type { Operation, Operations } from './operations.ts';
-import { isWrite, keyOf, latestEffect, operationsOf, statesOf, wasFrozen, wasRefused } from './operations.ts';
-import type { Window } from './removal.ts';
+import {
+  childrenOf,
+  isWrite,
+  keyOf,
+  latestEffect,
+  type Operation,
+  type Operations,
+  operationsOf,
+  statesOf,
+  wasFrozen,
+  wasRefused,
+} from './operations.ts';
 import { explainRemoval, findRemoval } from './removal.ts';
 
 /** The lock that was lost under its holder, and how the server saw it go. */
@@ -31,11 +40,11 @@ export function explainExclusion(
   violation: Overlap,
 ): Explanation | undefined {
   const operations = operationsOf(events);
-  const early =
-    explainOldSession(events, operations, key, violation) ?? explainEarlyEntry(events, operations, key, violation);
-  if (early !== undefined) return early;
-  const ungranted = explainUngranted(events, operations, key, violation);
-  if (ungranted !== undefined) return ungranted;
+  const neverEntitled =
+    explainOldSession(events, operations, key, violation) ??
+    explainEarlyEntry(events, operations, key, violation) ??
+    explainUngranted(events, operations, key, violation);
+  if (neverEntitled) return neverEntitled;
   const loss = findLoss(statesOf(events, key), operations, violation);
   if (loss === undefined) return explainUnseen(events, operations, key, violation);
   const { victim, granted, gone } = loss;
@@ -150,13 +159,8 @@ function nextAcquire(operations: Operations, hold: Hold): number {
 
 /** A time (ns) not after the moment at which the server granted the hold: when the command that won it was sent. */
 function grantedFrom(operations: Operations, hold: Hold): number {
-  let sent = operations.get(hold.op)?.invoke.time ?? hold.from;
-  for (const command of operations.values()) {
-    if (command.invoke.parent === hold.op && command.completion?.type === 'ok' && !wasRefused(command)) {
-      sent = command.invoke.time;
-    }
-  }
-  return sent;
+  const winning = childrenOf(operations, hold.op).findLast((one) => one.completion?.type === 'ok' && !wasRefused(one));
+  return (winning ?? operations.get(hold.op))?.invoke.time ?? hold.from;
 }
 
 function explainExpiry(
@@ -184,7 +188,7 @@ function explainOverwriting(
   key: string,
   victim: Hold,
   gone: ServerState,
-  window: Window,
+  window: Stretch,
 ): Explanation | undefined {
   const { owner } = gone;
   if (owner === null) return undefined;

@@ -3,7 +3,7 @@ import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { blame, type Explanation } from './explanation.ts';
-import { lastCommandOf, type Operation, operationsOf } from './operations.ts';
+import { childrenOf, lastCommandOf, operationsOf } from './operations.ts';
 import type { Asked } from './store-writes.ts';
 
 /** Says when the lease was renewed last, and with what success; blames that, or the acquire after which it never was. */
@@ -13,8 +13,7 @@ export function explainLapse(events: readonly HistoryEvent[], { write, turn }: A
   const { op, process, to } = turn;
   const won = operations.get(op)?.completion?.time ?? turn.from;
   // What an acquire has begun, and sends when it is over, keeps the lock.
-  const renews = ({ invoke }: Operation): boolean => invoke.parent === op && invoke.time > won && invoke.time < to;
-  const last = [...operations.values()].findLast(renews);
+  const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.time > won && invoke.time < to);
   const over = formatDuration(to);
   if (!last) {
     const cause = text(

@@ -1,18 +1,13 @@
 /** How somebody came to take a lock by a queue for its own while another was first: from the znodes that stood there. */
+
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
-import type { Explanation } from './explanation.ts';
-import { blame } from './explanation.ts';
+import { type Text, text } from '../protocol/text.ts';
+import { blame, type Explanation } from './explanation.ts';
 import { acquisitionsOf, isOfOldSession, lastAnswerOf } from './grants.ts';
-import type { Hold, Overlap } from './mutual-exclusion.ts';
-import type { Operations } from './operations.ts';
-import type { QueueNode } from './queue.ts';
-import { nameOf, queueOf } from './queue.ts';
-
-/** The server's word may come so much later than the client's, ns. */
-const lag = 250e6;
+import type { Overlap } from './mutual-exclusion.ts';
+import { lastCommandOf, type Operations, observerLag } from './operations.ts';
+import { nameOf, type QueueNode, queueOf } from './queue.ts';
 
 /** Explains that one got in while the other's node was before its own; undefined when there was no queue, or none was. */
 export function explainEarlyEntry(
@@ -27,13 +22,15 @@ export function explainEarlyEntry(
     [first, second],
   ] as const) {
     const { process, from } = early;
-    const at = queue.findLastIndex((node) => node.owner === process && node.from <= from + lag && node.to > from);
+    const at = queue.findLastIndex(
+      (node) => node.owner === process && node.from <= from + observerLag && node.to > from,
+    );
     const ahead = queue.slice(0, Math.max(0, at)).find((node) => node.owner === other.process && node.to > from);
     if (!ahead) continue;
     const before = queue
       .slice(0, at)
-      .findLast((node) => node !== ahead && node.to <= from + lag && from - node.to < lag);
-    const line = blame(operations, lastCommandOf(operations, early) ?? early.op);
+      .findLast((node) => node !== ahead && node.to <= from + observerLag && from - node.to < observerLag);
+    const line = blame(operations, lastCommandOf(operations, early.op));
     return { cause: before ? tookForItsTurn(process, before, ahead) : gotInBehind(process, ahead), ...line };
   }
   return undefined;
@@ -73,10 +70,6 @@ function tookForItsTurn(process: string, before: QueueNode, ahead: QueueNode): T
     `The node before ${process}'s, ${label(before)}, went at ${gone} (${why.en}), and ${process} took that for its turn. But ${label(ahead)} was still first.`,
     `${process} 前面的节点 ${label(before)} 在 ${gone} ${why['zh-cn']}，${process} 就当是轮到自己了，其实排在最前的仍是 ${label(ahead)}。`,
   );
-}
-
-function lastCommandOf(operations: Operations, { op }: Hold): number | undefined {
-  return [...operations.values()].findLast(({ invoke }) => invoke.parent === op)?.invoke.op;
 }
 
 /** A node, and whose it is: "lock-0000000003 (A)". */

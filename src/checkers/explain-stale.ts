@@ -1,11 +1,9 @@
 /** How a store came to take a write of an earlier turn after one of a later: what there was by which it could have refused. */
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
-import type { Explanation } from './explanation.ts';
-import { blame } from './explanation.ts';
-import { type Operations, operationsOf, wasFrozen } from './operations.ts';
+import { type Text, text } from '../protocol/text.ts';
+import { blame, type Explanation } from './explanation.ts';
+import { childrenOf, type Operations, operationsOf, wasFrozen } from './operations.ts';
 import type { Stale, Taken } from './store-writes.ts';
 
 export function explainStale(events: readonly HistoryEvent[], { newer, late }: Stale): Explanation {
@@ -19,8 +17,8 @@ export function explainStale(events: readonly HistoryEvent[], { newer, late }: S
 /** The two had tokens: either the store did not compare them, or they did not grow. undefined: there is none in the row. */
 function tokens(operations: Operations, newer: Taken, late: Taken): Text | undefined {
   const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
-  if (newer.fence === undefined || newer.fence !== fenceOf(operations, newer)) return undefined;
-  const token = fenceOf(operations, late);
+  if (newer.fence === undefined || newer.fence !== fenceOfTurn(operations, newer.turn?.op)) return undefined;
+  const token = fenceOfTurn(operations, late.turn?.op);
   if (token !== undefined && token >= newer.fence) {
     return text(
       `${b} got the lock later, but its token ${newer.fence} is not higher than ${a}'s ${token}: so the store could not tell who was late.`,
@@ -54,11 +52,6 @@ function noToken(events: readonly HistoryEvent[], { write, turn, state }: Taken)
       );
 }
 
-/** The token that a client was told with its turn. */
-function fenceOf(operations: Operations, { turn }: Taken): bigint | undefined {
-  return fenceOfTurn(operations, turn?.op);
-}
-
 /** The token that a client was told with the turn that this acquire won, if it is a number. */
 export function fenceOfTurn(operations: Operations, acquire: number | undefined): bigint | undefined {
   const told = acquire === undefined ? undefined : operations.get(acquire)?.completion?.fence;
@@ -69,6 +62,5 @@ export function fenceOfTurn(operations: Operations, acquire: number | undefined)
 function commandOf(operations: Operations, { write: { invoke } }: Taken): number | undefined {
   const value = String(invoke.value);
   const carries = (args: unknown): boolean => Array.isArray(args) && args.some((arg) => `${arg}`.includes(value));
-  return [...operations.values()].findLast((one) => one.invoke.parent === invoke.op && carries(one.invoke.value))
-    ?.invoke.op;
+  return childrenOf(operations, invoke.op).findLast((one) => carries(one.invoke.value))?.invoke.op;
 }

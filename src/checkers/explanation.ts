@@ -1,7 +1,8 @@
-import type { SourceLine } from '../protocol/history.ts';
+/** Attributes a violation to an operation and a source line. */
+import type { HistoryEvent, SourceLine } from '../protocol/history.ts';
 import type { Text } from '../protocol/text.ts';
-import type { Operations } from './operations.ts';
-import { lineOf } from './operations.ts';
+import type { Judgement } from './judgement.ts';
+import { lineOf, type Operation, type Operations, operationsOf } from './operations.ts';
 
 /** How a violation came about, and the operation to blame where there is one. */
 export interface Explanation {
@@ -15,4 +16,35 @@ export interface Explanation {
 export function blame(operations: Operations, op: number): Omit<Explanation, 'cause'> {
   const line = lineOf(operations, op);
   return line === undefined ? { guilty: op } : { guilty: op, line };
+}
+
+/** Blames the last of the commands, and cites the operations that sent them. A command is undefined if it is unknown. */
+export function blameCommands(
+  operations: Operations,
+  ...commands: readonly (Operation | undefined)[]
+): Pick<Judgement, 'operations' | 'guilty' | 'line'> {
+  const last = commands.at(-1);
+  const senders = new Set(commands.flatMap((command) => command?.invoke.parent ?? []));
+  return { operations: [...senders], ...(last && blame(operations, last.invoke.op)) };
+}
+
+export interface Place {
+  readonly op: number;
+  readonly process: string;
+  readonly line: SourceLine;
+}
+
+/** Where in the code operations were done: of each the line of the last command that it sent, or its own. */
+export function placesOf(events: readonly HistoryEvent[], ops: readonly number[]): Place[] {
+  if (ops.length === 0) return [];
+  const operations = operationsOf(events);
+  const last = new Map<number, SourceLine>();
+  for (const { invoke } of operations.values()) {
+    if (invoke.parent !== undefined && invoke.line) last.set(invoke.parent, invoke.line);
+  }
+  return ops.flatMap((op) => {
+    const operation = operations.get(op);
+    const line = last.get(op) ?? operation?.completion?.line ?? operation?.invoke.line;
+    return operation && line ? [{ op, process: operation.invoke.process, line }] : [];
+  });
 }

@@ -2,14 +2,20 @@
  * The server's word for what clients believe. A client's code can be wrong about its lock, or lie: whether it was granted,
  * for how long, and whether it was given back, is read from what the server said of the key, never from the client.
  */
+
 import type { Completion, HistoryEvent, ServerState } from '../protocol/history.ts';
 import { operationsByProcess } from './history-indexes.ts';
 import { type IntervalIndex, indexByGroup } from './interval-index.ts';
-import type { Operation, Operations } from './operations.ts';
-import { childrenOf, operationsOf, statesOf } from './operations.ts';
+import {
+  type Completed,
+  childrenOf,
+  type Operations,
+  observerLag,
+  operationsOf,
+  statesOf,
+  successfulAcquires,
+} from './operations.ts';
 
-/** The server's word comes over a connection of its own, and so much later than the client's at the most, ns. */
-const lag = 250e6;
 /** On a busy machine what a server has granted is heard of later, ns. */
 export const hearing = 700e6;
 /** Redis tells what is left of a lease in whole milliseconds, of which the first and the last may be partly over, ns. */
@@ -26,8 +32,7 @@ export interface Grant {
   seen: number;
 }
 
-export interface Acquisition extends Operation {
-  readonly completion: Completion;
+export interface Acquisition extends Completed {
   /** undefined: the server granted the key to nobody whom this acquire can have been. */
   readonly grant: Grant | undefined;
 }
@@ -38,36 +43,30 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
   const free = new Set(grants);
   const hasSessions = grants.some(({ state }) => state.session);
   const operations = operationsOf(events);
-  const asked = [...operations.values()].filter(({ invoke }) => invoke.operation === 'acquire' && invoke.key === key);
-  const won = asked.filter(
-    (operation): operation is Operation & { completion: Completion } => operation.completion?.type === 'ok',
-  );
   const acquiresOf = operationsByProcess(operations, 'acquire', key);
   const grantedAt = ({ state }: Grant): number => state.time;
   const byOwner = indexByGroup(grants, ({ state }) => state.owner, grantedAt);
   const bySession = indexByGroup(grants, ({ state }) => state.session, grantedAt);
-  const acquisitions = won
-    .sort((a, b) => a.completion.time - b.completion.time)
-    .map((operation) => {
-      const { process, time } = operation.invoke;
-      const next = acquiresOf(process).find({ from: time }, ({ invoke }) => invoke.time > time)?.invoke.time;
-      const answer = hasSessions ? lastAnswerOf(operations, operation.invoke.op) : undefined;
-      const until = next ?? Number.POSITIVE_INFINITY;
-      const isOwn = (grant: Grant): boolean => free.has(grant) && grant.state.owner === process;
-      // A grant to its last session is the best match, then one to its process, then one whose owner is unknown.
-      const grant =
-        (answer?.session === undefined ? undefined : grantFor(operation, bySession(answer.session), until, isOwn)) ??
-        grantFor(operation, byOwner(process), until, isOwn) ??
-        grantFor(operation, byOwner(null), until, (grant) => free.has(grant));
-      if (grant) {
-        free.delete(grant);
-        // The end of a session that it had left takes nothing from it that it would hear of.
-        if (isOfOldSession(grant, answer)) grant.leaseEnd = Number.POSITIVE_INFINITY;
-        else if (grant.leaseEnd === Number.POSITIVE_INFINITY)
-          grant.leaseEnd = leaseByClock(operation.completion, grant.state);
-      }
-      return { ...operation, grant };
-    });
+  const acquisitions = successfulAcquires(operations, key).map((operation) => {
+    const { process, time } = operation.invoke;
+    const next = acquiresOf(process).find({ from: time }, ({ invoke }) => invoke.time > time)?.invoke.time;
+    const answer = hasSessions ? lastAnswerOf(operations, operation.invoke.op) : undefined;
+    const until = next ?? Number.POSITIVE_INFINITY;
+    const isOwn = (grant: Grant): boolean => free.has(grant) && grant.state.owner === process;
+    // A grant to its last session is the best match, then one to its process, then one whose owner is unknown.
+    const grant =
+      (answer?.session === undefined ? undefined : grantFor(operation, bySession(answer.session), until, isOwn)) ??
+      grantFor(operation, byOwner(process), until, isOwn) ??
+      grantFor(operation, byOwner(null), until, (grant) => free.has(grant));
+    if (grant) {
+      free.delete(grant);
+      // The end of a session that it had left takes nothing from it that it would hear of.
+      if (isOfOldSession(grant, answer)) grant.leaseEnd = Number.POSITIVE_INFINITY;
+      else if (grant.leaseEnd === Number.POSITIVE_INFINITY)
+        grant.leaseEnd = leaseByClock(operation.completion, grant.state);
+    }
+    return { ...operation, grant };
+  });
   const winners = new Map(acquisitions.map((acquisition) => [acquisition.grant, acquisition]));
   for (const [i, grant] of grants.entries()) {
     if (grant.gone?.cause !== 'expired') continue;
@@ -126,7 +125,7 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
     if (current && (written || state.value === null)) {
       current.gone ??= { at: state.time, cause: state.cause };
       // A session that ends takes its locks along, as a lease does; when, is heard a little later.
-      if (state.cause === 'closeSession') current.leaseEnd = Math.min(current.leaseEnd, state.time - lag);
+      if (state.cause === 'closeSession') current.leaseEnd = Math.min(current.leaseEnd, state.time - observerLag);
     }
     if (written) {
       current = { state, leaseEnd: 0, gone: undefined, seen: state.time };
@@ -149,7 +148,7 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
  * @param next when its process asked for the key again, ns: what was granted after that belongs to that acquire
  */
 function grantFor(
-  { invoke, completion }: Operation & { completion: Completion },
+  { invoke, completion }: Completed,
   grants: IntervalIndex<Grant>,
   next: number,
   isEligible: (grant: Grant) => boolean,

@@ -1,8 +1,8 @@
 /** What each release of a lock set in motion: who was woken by it, and what that cost. */
+
 import type { HistoryEvent, Invoke } from '../protocol/history.ts';
-import { IntervalIndex, indexByGroup } from './interval-index.ts';
-import type { Operation } from './operations.ts';
-import { operationsOf } from './operations.ts';
+import { IntervalIndex, indexByTime } from './interval-index.ts';
+import { type Operation, operationsOf } from './operations.ts';
 
 /** A waiter that a release woke: its acquire, and the command by which it came to that: that set the watch, or asked anew. */
 export interface Woken {
@@ -42,11 +42,7 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
   const invokedAt = ({ invoke }: Operation): number => invoke.time;
   const waits = new IntervalIndex(acquires, invokedAt, endOf);
   const commandsByTime = new IntervalIndex(commands, invokedAt);
-  const noticesOf = indexByGroup(
-    notices,
-    ({ parent }) => parent,
-    ({ time }) => time,
-  );
+  const noticesOf = indexByTime(notices, ({ parent }) => parent);
   return releases.flatMap(({ invoke: release }, i) => {
     const from = release.time;
     const to = releases[i + 1]?.invoke.time ?? end;

@@ -1,7 +1,15 @@
 /** Indexes that several checkers need. Each takes a pass over the history, so build it outside of loops. */
+
 import type { Fault, HistoryEvent, ServerState } from '../protocol/history.ts';
 import { disturbancesOf, type Stretch } from './disturbance.ts';
-import { type GroupedIndex, IntervalIndex, indexByGroup, memoized } from './interval-index.ts';
+import {
+  type GroupedIndex,
+  IntervalIndex,
+  indexByGroup,
+  indexByTime,
+  indexIntervals,
+  memoized,
+} from './interval-index.ts';
 import { type Operation, type Operations, statesOf } from './operations.ts';
 
 export function indexStates(events: readonly HistoryEvent[], key: string): IntervalIndex<ServerState> {
@@ -9,11 +17,7 @@ export function indexStates(events: readonly HistoryEvent[], key: string): Inter
 }
 
 export function statesByService(events: readonly HistoryEvent[], key: string): GroupedIndex<string, ServerState> {
-  return indexByGroup(
-    statesOf(events, key),
-    ({ service }) => service,
-    ({ time }) => time,
-  );
+  return indexByTime(statesOf(events, key), ({ service }) => service);
 }
 
 /** Indexes each process's operations by invocation time, optionally only those with a given name and key. */
@@ -33,14 +37,7 @@ export function operationsByProcess(
 }
 
 export function disturbancesByProcess(events: readonly HistoryEvent[]): GroupedIndex<string, Stretch> {
-  return memoized(
-    (process) =>
-      new IntervalIndex(
-        disturbancesOf(events, process),
-        ({ from }) => from,
-        ({ to }) => to,
-      ),
-  );
+  return memoized((process) => indexIntervals(disturbancesOf(events, process)));
 }
 
 /** Returns the begin event of the most recent fault that is active on a target at a time. */

@@ -84,6 +84,18 @@ export function indexByGroup<K, T>(
   return memoized((key) => new IntervalIndex(groups.get(key) ?? [], startOf, endOf));
 }
 
+export function indexByTime<K, T extends { time: number }>(events: T[], keyOf: (event: T) => K): GroupedIndex<K, T> {
+  return indexByGroup(events, keyOf, ({ time }) => time);
+}
+
+export function indexIntervals<T extends { from: number; to: number }>(intervals: readonly T[]): IntervalIndex<T> {
+  return new IntervalIndex(
+    intervals,
+    ({ from }) => from,
+    ({ to }) => to,
+  );
+}
+
 /** Computes the value for each key once. */
 export function memoized<K, V>(compute: (key: K) => V): (key: K) => V {
   const known = new Map<K, V>();

@@ -1,15 +1,12 @@
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
+import { type Text, text } from '../protocol/text.ts';
 import { lastStates } from './changes.ts';
 import { blame } from './explanation.ts';
-import type { Judgement } from './judgement.ts';
-import type { Operation, Operations } from './operations.ts';
-import { names, operationsOf } from './operations.ts';
+import { type Judgement, passed } from './judgement.ts';
+import { exitAfter, names, type Operation, operationsOf } from './operations.ts';
 import { commandPhrase } from './sentences.ts';
-import type { Wait } from './waits.ts';
-import { waitsOf } from './waits.ts';
+import { longestWait, type Wait, waitsOf } from './waits.ts';
 
 /**
  * Judges by the servers' last word whether anybody still waits for what a prepared transaction has locked. Where nobody does,
@@ -20,15 +17,20 @@ export function judgeBlocked(events: readonly HistoryEvent[]): Judgement {
   const still = waits.find(({ over }) => !over);
   if (!still) {
     const name = waits.length > 0 ? 'blocked-for-a-while' : 'nobody-blocked';
-    return { outcome: 'holds', name, sentence: waitedSentence(waits), operations: [] };
+    return passed(name, waitedSentence(waits));
   }
   const operations = operationsOf(events);
-  const preparing = preparationOf(operations, still);
+  const commands = [...operations.values()].filter(
+    (one) => one.invoke.service === still.service && names(one, still.gid),
+  );
+  const preparing = commands.find(({ invoke }) => /^(xa prepare|prepare transaction)$/i.test(commandPhrase(invoke)));
   const waiting = [...operations.values()].find(
     ({ invoke, completion }) =>
       invoke.process === still.process && invoke.service === undefined && completion === undefined,
   );
-  const refused = refusalIn(operations, still);
+  const refused = commands.findLast(
+    ({ invoke, completion }) => completion?.type === 'fail' && /\b(commit|rollback)\b/i.test(commandPhrase(invoke)),
+  );
   const cause = refused ? refusal(refused) : preparing && causeOf(events, preparing);
   const guilty = refused ?? preparing;
   const { process, target, gid, from, to } = still;
@@ -65,34 +67,13 @@ function blockedIn(events: readonly HistoryEvent[]): Blocked[] {
 }
 
 function waitedSentence(waits: readonly Blocked[]): Text {
-  const [longest] = waits.toSorted((a, b) => b.to - b.from - (a.to - a.from));
+  const longest = longestWait(waits);
   if (!longest) return text('Nobody waited for a prepared transaction.', '没有人因为预备事务而等待。');
   const { process, target, from, to } = longest;
   const length = formatDuration(to - from);
   return text(
     `${process} waited ${length} for ${target}, locked by a prepared transaction.`,
     `${process} 等 ${target} 等了 ${length}：这一行被预备事务锁着。`,
-  );
-}
-
-/** The command that prepared it: the one that names it. */
-function preparationOf(operations: Operations, { service, gid }: Blocked): Operation | undefined {
-  return [...operations.values()].find(
-    (operation) =>
-      operation.invoke.service === service &&
-      /^(xa prepare|prepare transaction)$/i.test(commandPhrase(operation.invoke)) &&
-      names(operation, gid),
-  );
-}
-
-/** The last command that would have ended it, and was refused. */
-function refusalIn(operations: Operations, { service, gid }: Blocked): Operation | undefined {
-  return [...operations.values()].findLast(
-    (operation) =>
-      operation.invoke.service === service &&
-      /\b(commit|rollback)\b/i.test(commandPhrase(operation.invoke)) &&
-      operation.completion?.type === 'fail' &&
-      names(operation, gid),
   );
 }
 
@@ -114,9 +95,7 @@ function refusal({ invoke, completion }: Operation): Text {
 
 function causeOf(events: readonly HistoryEvent[], { invoke }: Operation): Text {
   const { process, time } = invoke;
-  const end = events.find(
-    (event) => event.type === 'life' && event.of === process && event.phase === 'exit' && event.time >= time,
-  );
+  const end = exitAfter(events, invoke);
   const at = formatDuration(time);
   if (!end) return text(`${process} prepared it at ${at}.`, `${process} 在 ${at} 做完的准备。`);
   const ended = formatDuration(end.time);

@@ -8,18 +8,12 @@ import type { Judgement } from './judgement.ts';
 export function judgeComeback(events: readonly HistoryEvent[], key: string): Judgement {
   const judgement = judgeExclusion(events, key);
   if (judgement.outcome !== 'holds') return judgement;
-  const back = events.find(
-    ({ type, ...event }) => type === 'fault' && 'fault' in event && event.fault === 'restart-empty',
-  );
-  if (back?.type !== 'fault') return judgement;
+  const faults = events.filter((event) => event.type === 'fault');
+  const back = faults.find(({ fault }) => fault === 'restart-empty');
+  if (!back) return judgement;
   const { target } = back;
-  const gone = events.findLast(
-    (event) =>
-      event.type === 'fault' &&
-      event.fault === 'kill' &&
-      event.phase === 'begin' &&
-      event.target === target &&
-      event.time <= back.time,
+  const gone = faults.findLast(
+    (event) => event.fault === 'kill' && event.phase === 'begin' && event.target === target && event.time <= back.time,
   );
   const away = formatDuration(back.time - (gone?.time ?? back.time));
   return {

@@ -1,16 +1,87 @@
+/** Checks that money is neither created nor lost, by summing all balances after each database transaction. */
+
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { formatMoney } from '../protocol/money.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
-import { commandOf } from './changes.ts';
-import type { Money, Point } from './conservation.ts';
-import { checkConservation } from './conservation.ts';
-import { blame } from './explanation.ts';
-import type { Judgement } from './judgement.ts';
-import type { Operation } from './operations.ts';
-import { operationsOf } from './operations.ts';
+import { type Text, text } from '../protocol/text.ts';
+import { type Change, changesOf, commandOf, idOf } from './changes.ts';
+import { blameCommands } from './explanation.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
+import { type Operation, operationsOf } from './operations.ts';
 import { commandPhrase } from './sentences.ts';
+
+/** How a lab's money is read. */
+export interface Money {
+  /** What a row holds, in cents, a whole number; what is reserved or on its way belongs to it. undefined: no money. */
+  held(state: ServerState): number | undefined;
+  /**
+   * The total is right after each transaction of a server, too. Absent: at the end only, since between services money is
+   * on its way.
+   */
+  readonly throughout?: boolean;
+}
+
+/** The changes that one transaction of a server made. */
+export interface Point {
+  readonly changes: readonly Change[];
+  /** Cents after it. */
+  readonly total: number;
+}
+
+export interface Conservation {
+  /** Cents when nobody had been asked for anything; undefined: no row holds money. */
+  readonly start: number | undefined;
+  readonly points: readonly Point[];
+  /**
+   * Where it went wrong, if it did: where, after the total was right for the last time, it was first what it is at the end.
+   * What was on its way before and has arrived since is not it. Where it has to be right throughout: the first point at
+   * which it is not.
+   */
+  readonly wrong: Point | undefined;
+}
+
+export function checkConservation(events: readonly HistoryEvent[], money: Money): Conservation {
+  const held = new Map<string, number>();
+  const first = events.findIndex(({ type }) => type === 'invoke');
+  for (const state of first === -1 ? events : events.slice(0, first)) {
+    if (state.type === 'state') hold(held, state, money);
+  }
+  const start = [...held.values()].reduce((total, cents) => total + cents, 0);
+  const points: Point[] = [];
+  let balance = start;
+  for (const changes of byTransaction(changesOf(events))) {
+    for (const { state } of changes) balance += hold(held, state, money);
+    points.push({ changes, total: balance });
+  }
+  const firstWrong = points.findIndex(({ total }) => total !== start);
+  const lastRight = points.findLastIndex(({ total }) => total === start);
+  const wrong = money.throughout
+    ? points[firstWrong]
+    : points.slice(lastRight + 1).find(({ total }) => total === points.at(-1)?.total);
+  return { start: held.size > 0 ? start : undefined, points, wrong };
+}
+
+/** Records what a row holds, and returns the change in the total. */
+function hold(held: Map<string, number>, state: ServerState, money: Money): number {
+  const cents = state.value === null ? 0 : money.held(state);
+  const before = held.get(idOf(state));
+  if (cents === undefined || (state.value === null && before === undefined)) return 0;
+  held.set(idOf(state), cents);
+  return cents - (before ?? 0);
+}
+
+/** Changes of one transaction are told together. */
+function byTransaction(changes: readonly Change[]): Change[][] {
+  const groups: Change[][] = [];
+  for (const change of changes) {
+    const { service, transaction } = change.state;
+    const last = groups.at(-1)?.[0]?.state;
+    if (transaction !== undefined && last?.service === service && last.transaction === transaction)
+      groups.at(-1)?.push(change);
+    else groups.push([change]);
+  }
+  return groups;
+}
 
 /**
  * Judges by the servers' word whether the money in all rows is as much at the end as at the start, or after each
@@ -20,39 +91,33 @@ export function judgeConservation(events: readonly HistoryEvent[], money: Money)
   const { start, points, wrong } = checkConservation(events, money);
   if (start === undefined) {
     const nothing = text('There was no money.', '从头到尾没有出现过钱。');
-    return { outcome: 'unknown', name: 'no-money', sentence: nothing, operations: [] };
+    return inconclusive('no-money', nothing);
   }
   if (!wrong) {
     const sum = formatMoney(start);
-    return {
-      outcome: 'holds',
-      name: 'money-conserved',
-      sentence: text(`The money adds up: ${sum} in all, as before.`, `钱一分不差：总额还是 ${sum}。`),
-      operations: [],
-    };
+    const sentence = text(`The money adds up: ${sum} in all, as before.`, `钱一分不差：总额还是 ${sum}。`);
+    return passed('money-conserved', sentence);
   }
   const operations = operationsOf(events);
-  const state = culprit(wrong, money);
-  const command = commandOf(operations, state);
-  const from = state.time;
+  const change = culprit(wrong, money);
+  const command = commandOf(operations, change.state);
+  const from = change.state.time;
   const total = (money.throughout ? wrong : points.at(-1))?.total ?? 0;
   return {
     outcome: 'violated',
     name: total < start ? 'money-lost' : 'money-from-nowhere',
-    sentence: sentence(start, total, money.throughout ? from : undefined),
-    cause: cause(wrong, state, money, command),
-    operations: command?.invoke.parent === undefined ? [] : [command.invoke.parent],
-    ...(command ? blame(operations, command.invoke.op) : {}),
+    sentence: describeImbalance(start, total, money.throughout ? from : undefined),
+    cause: cause(change, money, command),
+    ...blameCommands(operations, command),
     interval: { from, to: money.throughout ? from : (events.at(-1)?.time ?? from) },
   };
 }
 
 /** Of the changes of one transaction the one that moved most. */
-function culprit({ changes }: Point, money: Money): ServerState {
-  const moved = (state: ServerState, before: string | null): number =>
+function culprit({ changes }: Point, money: Money): Change {
+  const moved = ({ state, before }: Change): number =>
     Math.abs(amount(state, state.value, money) - amount(state, before, money));
-  const [worst] = changes.toSorted((a, b) => moved(b.state, b.before) - moved(a.state, a.before));
-  return (worst as Point['changes'][number]).state;
+  return changes.toSorted((a, b) => moved(b) - moved(a))[0] as Change;
 }
 
 function amount(state: ServerState, value: string | null, money: Money): number {
@@ -60,7 +125,7 @@ function amount(state: ServerState, value: string | null, money: Money): number 
 }
 
 /** @param at ns, where it is about a moment and not about the end */
-function sentence(start: number, total: number, at: number | undefined): Text {
+function describeImbalance(start: number, total: number, at: number | undefined): Text {
   const [before, after, by] = [formatMoney(start), formatMoney(total), formatMoney(Math.abs(total - start))];
   const [when, zh] =
     at === undefined ? ['at the end', '结束时'] : [`at ${formatDuration(at)}`, `${formatDuration(at)} 时`];
@@ -75,8 +140,7 @@ function sentence(start: number, total: number, at: number | undefined): Text {
       );
 }
 
-function cause({ changes }: Point, state: ServerState, money: Money, command: Operation | undefined): Text {
-  const before = changes.find((change) => change.state === state)?.before ?? null;
+function cause({ state, before }: Change, money: Money, command: Operation | undefined): Text {
   const at = formatDuration(state.time);
   const [was, is] = [before, state.value].map((value) => formatMoney(amount(state, value, money)));
   if (!command || state.by === undefined) {

@@ -1,13 +1,10 @@
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
+import { type Text, text } from '../protocol/text.ts';
 import { commandOf } from './changes.ts';
-import type { EffectIn, Found, Wanted, WantedIn } from './effects.ts';
-import { effectsOf, operationBehind } from './effects.ts';
-import { blame } from './explanation.ts';
-import type { Judgement } from './judgement.ts';
-import type { Operations } from './operations.ts';
+import { type EffectIn, effectsOf, type Found, operationBehind, type Wanted, type WantedIn } from './effects.ts';
+import { blame, blameCommands } from './explanation.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
 import { lastCommandOf, operationsOf } from './operations.ts';
 
 export interface ExactlyOnceOptions {
@@ -46,49 +43,36 @@ export function judgeExactlyOnce(events: readonly HistoryEvent[], options: Exact
   const wanted = options.wanted(events);
   const operations = operationsOf(events);
   const miscount = findMiscount(found, wanted);
+  /** The last of the effects is the one that should not have happened. */
+  const excess = (name: string, sentence: Text, first: Found, last: Found = first): Judgement => ({
+    outcome: 'violated',
+    name,
+    sentence,
+    ...blameCommands(operations, commandOf(operations, first.state), commandOf(operations, last.state)),
+    interval: { from: first.state.time, to: last.state.time },
+  });
   switch (miscount?.kind) {
-    case 'twice': {
-      const { first, second } = miscount;
-      return violated('duplicate-effect', twice(first, second), proof(operations, first, second), [
-        first.state.time,
-        second.state.time,
-      ]);
-    }
-    case 'unwanted': {
-      const { time } = miscount.found.state;
-      return violated('unconfirmed-effect', unwanted(miscount.found), proof(operations, miscount.found), [time, time]);
-    }
+    case 'twice':
+      return excess('duplicate-effect', twice(miscount.first, miscount.second), miscount.first, miscount.second);
+    case 'unwanted':
+      return excess('unconfirmed-effect', unwanted(miscount.found), miscount.found);
     case 'never': {
       const { time } = miscount.wanted;
       const op = operationBehind(operations, miscount.wanted);
-      const blamed = op === undefined ? {} : blame(operations, lastCommandOf(operations, op));
-      const end = events.at(-1)?.time ?? time;
-      return violated(
-        'missing-effect',
-        never(miscount.wanted),
-        { operations: op === undefined ? [] : [op], ...blamed },
-        [time, end],
-      );
+      return {
+        outcome: 'violated',
+        name: 'missing-effect',
+        sentence: never(miscount.wanted),
+        operations: op === undefined ? [] : [op],
+        ...(op === undefined ? {} : blame(operations, lastCommandOf(operations, op))),
+        interval: { from: time, to: events.at(-1)?.time ?? time },
+      };
     }
     default:
       return wanted.length > 0
-        ? { outcome: 'holds', name: 'exactly-once', sentence: once(found, wanted), operations: [] }
-        : { outcome: 'unknown', name: 'nothing-due', sentence: once(found, wanted), operations: [] };
+        ? passed('exactly-once', once(found, wanted))
+        : inconclusive('nothing-due', once(found, wanted));
   }
-}
-
-type Proof = Pick<Judgement, 'operations' | 'guilty' | 'line'>;
-
-function violated(name: string, sentence: Text, proved: Proof, [from, to]: readonly [number, number]): Judgement {
-  return { outcome: 'violated', name, sentence, ...proved, interval: { from, to } };
-}
-
-/** The operations that had the effects; the last of them is to blame. */
-function proof(operations: Operations, ...found: readonly Found[]): Proof {
-  const commands = found.map(({ state }) => commandOf(operations, state));
-  const last = commands.at(-1);
-  const ops = commands.flatMap((command) => command?.invoke.parent ?? []);
-  return { operations: [...new Set(ops)], ...(last ? blame(operations, last.invoke.op) : {}) };
 }
 
 function twice({ id, state: first }: Found, { state: second }: Found): Text {

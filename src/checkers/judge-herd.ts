@@ -1,9 +1,8 @@
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
-import type { Handover } from './handovers.ts';
 import { handoversOf } from './handovers.ts';
-import type { Judgement } from './judgement.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
 import { operationsOf } from './operations.ts';
 
 export interface HerdOptions {
@@ -17,31 +16,20 @@ export interface HerdOptions {
  */
 export function judgeHerd(events: readonly HistoryEvent[], key: string, { mostWoken }: HerdOptions): Judgement {
   const handovers = handoversOf(events, key);
-  const largest = handovers.reduce<Handover | undefined>(
-    (most, one) => (one.woken.length > (most?.woken.length ?? 0) ? one : most),
-    undefined,
-  );
+  const [largest] = handovers.toSorted((a, b) => b.woken.length - a.woken.length);
   const wakeUps = handovers.reduce((sum, { woken }) => sum + woken.length, 0);
   const requests = (handovers.reduce((sum, one) => sum + one.requests, 0) / Math.max(1, handovers.length)).toFixed(1);
   const count = handovers.length;
-  if (largest === undefined || !handovers.some(({ waiters }) => waiters > 1)) {
-    return {
-      outcome: 'unknown',
-      name: 'no-two-waiters',
-      sentence: text(`No two clients ever waited for ${key} at once.`, `从未有两个客户端同时在等 ${key}。`),
-      operations: [],
-    };
+  if (!largest?.woken.length || !handovers.some(({ waiters }) => waiters > 1)) {
+    const sentence = text(`No two clients ever waited for ${key} at once.`, `从未有两个客户端同时在等 ${key}。`);
+    return inconclusive('no-two-waiters', sentence);
   }
   if (largest.woken.length <= mostWoken) {
-    return {
-      outcome: 'holds',
-      name: 'no-herd',
-      sentence: text(
-        `No release woke more than ${largest.woken.length === 1 ? 'one waiter' : 'two waiters'}: ${count} handovers took ${wakeUps} wake-ups, and ${requests} requests each.`,
-        `没有一次释放叫醒超过${largest.woken.length === 1 ? '一' : '两'}个等待者：${count} 次交接共叫醒 ${wakeUps} 次，每次 ${requests} 个请求。`,
-      ),
-      operations: [],
-    };
+    const sentence = text(
+      `No release woke more than ${largest.woken.length === 1 ? 'one waiter' : 'two waiters'}: ${count} handovers took ${wakeUps} wake-ups, and ${requests} requests each.`,
+      `没有一次释放叫醒超过${largest.woken.length === 1 ? '一' : '两'}个等待者：${count} 次交接共叫醒 ${wakeUps} 次，每次 ${requests} 个请求。`,
+    );
+    return passed('no-herd', sentence);
   }
   const { release, next, woken, waiters } = largest;
   const vain = woken.find(({ op }) => op !== next?.op) ?? woken[0];

@@ -2,8 +2,8 @@ import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
-import type { Judgement } from './judgement.ts';
-import { operationsOf } from './operations.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
+import { operationsNamed, operationsOf } from './operations.ts';
 
 /**
  * Whether `process`, whose session was in doubt and not lost, went on with its lock on `key`: each of its writes must be
@@ -11,9 +11,7 @@ import { operationsOf } from './operations.ts';
  */
 export function judgeKept(events: readonly HistoryEvent[], key: string, process: string): Judgement {
   const operations = operationsOf(events);
-  const asked = [...operations.values()].filter(
-    ({ invoke }) => invoke.process === process && invoke.key === key && invoke.operation === 'write',
-  );
+  const asked = operationsNamed(operations, 'write', key).filter(({ invoke }) => invoke.process === process);
   const given = asked.find(({ completion }) => completion?.type === 'ok' && completion.value === false);
   if (given) {
     const { op, time } = given.invoke;
@@ -32,16 +30,12 @@ export function judgeKept(events: readonly HistoryEvent[], key: string, process:
   const [first] = asked;
   if (!first) {
     const nothing = text(`${process} was asked for no write.`, `没有要求 ${process} 写入。`);
-    return { outcome: 'unknown', name: 'nothing-written', sentence: nothing, operations: [] };
+    return inconclusive('nothing-written', nothing);
   }
   const doubt = formatDuration((first.completion?.time ?? first.invoke.time) - first.invoke.time);
-  return {
-    outcome: 'holds',
-    name: 'kept-its-lock',
-    sentence: text(
-      `${process}'s connection broke, but its session lived: after ${doubt} it went on with ${key}, and nobody else had got in.`,
-      `${process} 的连接断了，会话还在：${doubt} 之后它接着用 ${key}，没有人趁机进来。`,
-    ),
-    operations: [],
-  };
+  const sentence = text(
+    `${process}'s connection broke, but its session lived: after ${doubt} it went on with ${key}, and nobody else had got in.`,
+    `${process} 的连接断了，会话还在：${doubt} 之后它接着用 ${key}，没有人趁机进来。`,
+  );
+  return passed('kept-its-lock', sentence);
 }

@@ -1,9 +1,10 @@
 /** Messages of one key take effect in the order in which they were sent. */
+
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { commandOf } from './changes.ts';
 import { type EffectIn, effectsOf } from './effects.ts';
-import { blame } from './explanation.ts';
+import { blameCommands } from './explanation.ts';
 import { IntervalIndex } from './interval-index.ts';
 import type { Judgement } from './judgement.ts';
 import { operationsOf } from './operations.ts';
@@ -29,7 +30,6 @@ export function judgeKeyOrder(
     const late = byRank.find({ from: i, to: early.rank - 1 })?.[1];
     if (!late) continue;
     const operations = operationsOf(events);
-    const command = commandOf(operations, early.state)?.invoke;
     return {
       outcome: 'violated',
       name: 'message-overtaken',
@@ -41,8 +41,7 @@ export function judgeKeyOrder(
         'They were handled side by side. Of one key, begin the next message only when the last is done.',
         '两条消息是并发处理的。同一个 key 的消息，要等上一条处理完，才能处理下一条。',
       ),
-      operations: command?.parent === undefined ? [] : [command.parent],
-      ...(command ? blame(operations, command.op) : {}),
+      ...blameCommands(operations, commandOf(operations, early.state)),
       interval: { from: early.state.time, to: late.state.time },
     };
   }

@@ -1,11 +1,12 @@
 /** A lock that no server lets run out: whoever stands still or dies with it keeps everybody out. */
+
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
 import type { Acquisition } from './grants.ts';
 import type { Judgement } from './judgement.ts';
-import { lastCommandOf, operationsOf } from './operations.ts';
+import { lastCommandOf, operationsNamed, operationsOf } from './operations.ts';
 
 /** After so many of the leases that were asked for, who still waits would wait for ever. */
 const patience = 2;
@@ -24,10 +25,8 @@ export function judgeLease(
   for (const { invoke, grant } of acquisitions) {
     const asked = Number(invoke.value) * 1e6;
     if (!grant || !(asked > 0) || grant.state.left !== null || grant.state.session || grant.gone) continue;
-    const waiting = [...operations.values()].find(
+    const waiting = operationsNamed(operations, 'acquire', key).find(
       (other) =>
-        other.invoke.operation === 'acquire' &&
-        other.invoke.key === key &&
         other.invoke.process !== invoke.process &&
         other.completion === undefined &&
         end - Math.max(other.invoke.time, grant.state.time) > patience * asked,

@@ -9,13 +9,12 @@ import { acquisitionsOf, withGrantedLeases } from './grants.ts';
 import { disturbancesByProcess, indexStates } from './history-indexes.ts';
 import { judgeExclusion } from './judge-exclusion.ts';
 import { judgeLock } from './judge-lock.ts';
-import { isSelfWait, selfWaitViolation } from './judge-self-wait.ts';
+import { findUnknownGrants, isSelfWait, selfWaitViolation } from './judge-self-wait.ts';
 import { judgeStranded } from './judge-stranded.ts';
 import { judgeValidity } from './judge-validity.ts';
 import type { Judgement } from './judgement.ts';
 import { withMakers } from './makers.ts';
-import { operationsOf, statesOf } from './operations.ts';
-import { findUnknownGrants } from './self-wait.ts';
+import { childrenOf, observerLag, operationsOf, statesOf } from './operations.ts';
 
 export interface Patience {
   /**
@@ -26,9 +25,6 @@ export interface Patience {
   /** So long nothing happens before a client counts as left waiting, ms. */
   readonly quiet: number;
 }
-
-/** The server's word may come so much later than the client's, ns. */
-const lag = 250e6;
 
 /** In this order: two at once, a lock that no server gave, a wait for oneself, a wait in vain, a lease that is counted too long. */
 export function judgeLockUnderFaults(history: readonly HistoryEvent[], key: string, patience: Patience): Judgement {
@@ -58,7 +54,7 @@ function unfounded(events: readonly HistoryEvent[], key: string): Judgement | un
     return wasItsOwn(events, key, invoke.process, invoke.time, completion.time) ? undefined : judgement;
   }
   // A release that lost a reply, or that sends nothing since the lease is over by its own clock, leaves the key to its lease.
-  const commands = [...operations.values()].filter(({ invoke }) => invoke.parent === op);
+  const commands = childrenOf(operations, op);
   const answered = commands.length > 0 && commands.every(({ completion }) => completion?.type === 'ok');
   return answered && accused.completion.value !== false ? judgement : undefined;
 }
@@ -69,13 +65,13 @@ function wasItsOwn(events: readonly HistoryEvent[], key: string, process: string
   const blind = events.some((event) => {
     if (event.type !== 'fault' || clients.has(event.target)) return false;
     // A server that was dead all that time has granted nothing.
-    if (event.fault === 'kill') return event.phase === 'begin' ? event.time >= from : event.time <= to + lag;
+    if (event.fault === 'kill') return event.phase === 'begin' ? event.time >= from : event.time <= to + observerLag;
     return event.fault === 'restart';
   });
   if (blind) return true;
   let before: ServerState | undefined;
   for (const state of statesOf(events, key)) {
-    if (state.time > to + lag) break;
+    if (state.time > to + observerLag) break;
     if (state.time >= from && state.owner === process) return true;
     if (state.time < from) before = state;
   }

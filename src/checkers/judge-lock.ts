@@ -3,12 +3,11 @@ import type { HistoryEvent, Invoke, ServerState } from '../protocol/history.ts';
 import { serviceName } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
 import { explainAnswer } from './explain-answer.ts';
-import type { Acquisition, Grant } from './grants.ts';
-import { acquisitionsOf, withGrantedLeases } from './grants.ts';
+import { type Acquisition, acquisitionsOf, type Grant, withGrantedLeases } from './grants.ts';
 import { indexStates, operationsByProcess } from './history-indexes.ts';
-import { type GroupedIndex, type IntervalIndex, indexByGroup } from './interval-index.ts';
+import { type GroupedIndex, type IntervalIndex, indexByGroup, indexByTime } from './interval-index.ts';
 import { judgeLease } from './judge-lease.ts';
-import type { Judgement } from './judgement.ts';
+import { inconclusive, type Judgement, type LockChecker } from './judgement.ts';
 import { withMakers } from './makers.ts';
 import { childrenOf, type Operations, operationsOf, statesOf } from './operations.ts';
 
@@ -20,11 +19,7 @@ const slack = 100e6;
  * wrong, whether the server had granted each lock that a client thought it had, was given back each that was released, and
  * would let go of one whose holder stands still.
  */
-export function judgeLock(
-  history: readonly HistoryEvent[],
-  key: string,
-  judge: (events: readonly HistoryEvent[], key: string) => Judgement,
-): Judgement {
+export function judgeLock(history: readonly HistoryEvent[], key: string, judge: LockChecker): Judgement {
   const events = withMakers(history, key);
   const acquisitions = acquisitionsOf(events, key);
   const judgement = judge(withGrantedLeases(events, acquisitions), key);
@@ -51,11 +46,7 @@ function unfounded(
   if (ungranted.length === 0) return undefined;
   const operations = operationsOf(events);
   const states = events.filter((event) => event.type === 'state');
-  const nodes = indexByGroup(
-    states,
-    (state) => `${state.owner} ${state.key}`,
-    ({ time }) => time,
-  );
+  const nodes = indexByTime(states, (state) => `${state.owner} ${state.key}`);
   const wrong = ungranted.find(({ invoke }) => !wentUnseen(operations, nodes, key, invoke));
   if (!wrong) return undefined;
   const { op, process, time } = wrong.invoke;
@@ -127,15 +118,11 @@ function kept(
     const { op, process } = release.invoke;
     const [name, length] = [serviceName(grant.state.service), formatDuration(over)];
     if (release.completion.value === false && !grant.gone && goesWithSession(events, key, process)) {
-      return {
-        outcome: 'unknown',
-        name: 'left-to-its-session',
-        sentence: text(
-          `${process} said that ${key} was not its own any more; at the end ${name} kept it yet for the session of ${process}.`,
-          `${process} 说 ${key} 已经不是自己的了；到运行结束时，${name} 还为 ${process} 的会话留着它。`,
-        ),
-        operations: [op],
-      };
+      const sentence = text(
+        `${process} said that ${key} was not its own any more; at the end ${name} kept it yet for the session of ${process}.`,
+        `${process} 说 ${key} 已经不是自己的了；到运行结束时，${name} 还为 ${process} 的会话留着它。`,
+      );
+      return inconclusive('left-to-its-session', sentence, [op]);
     }
     return {
       outcome: 'violated',

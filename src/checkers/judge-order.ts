@@ -1,15 +1,19 @@
 import { isPreparation } from '../protocol/commands.ts';
 import { formatDuration } from '../protocol/duration.ts';
-import type { Completion, HistoryEvent, Invoke } from '../protocol/history.ts';
+import type { HistoryEvent, Invoke } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
-import { IntervalIndex, indexByGroup } from './interval-index.ts';
-import type { Judgement } from './judgement.ts';
-import type { Operation, Operations } from './operations.ts';
-import { operationsOf } from './operations.ts';
-import { queueOf } from './queue.ts';
-
-type Won = Operation & { readonly completion: Completion };
+import { IntervalIndex } from './interval-index.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
+import {
+  type Completed,
+  childrenOf,
+  type Operations,
+  operationsNamed,
+  operationsOf,
+  successfulAcquires,
+} from './operations.ts';
+import { queueNodesByOwner } from './queue.ts';
 
 /**
  * Whether `key` was got in the order in which it was asked for. One has asked before another only if a server had answered
@@ -17,24 +21,16 @@ type Won = Operation & { readonly completion: Completion };
  */
 export function judgeOrder(events: readonly HistoryEvent[], key: string): Judgement {
   const operations = operationsOf(events);
-  const asked = [...operations.values()].filter(
-    ({ invoke }) => invoke.operation === 'acquire' && invoke.key === key && invoke.parent === undefined,
-  );
-  const answers = firstAnswers(operations);
-  const nodesOf = indexByGroup(
-    queueOf(events, key),
-    ({ owner }) => owner,
-    ({ from }) => from,
-  );
+  const asked = operationsNamed(operations, 'acquire', key).filter(({ invoke }) => invoke.parent === undefined);
+  const nodesOf = queueNodesByOwner(events, key);
   /** When it was certain that an acquire had reached the server, ns. */
   const arrived = ({ op, process, time }: Invoke): number =>
-    Math.min(
-      answers.get(op) ?? Number.POSITIVE_INFINITY,
-      nodesOf(process).find({ from: time })?.from ?? Number.POSITIVE_INFINITY,
-    );
-  const won = asked
-    .filter((operation): operation is Won => operation.completion?.type === 'ok')
-    .sort((a, b) => a.completion.time - b.completion.time);
+    childrenOf(operations, op)
+      .flatMap(({ invoke, completion }) =>
+        completion?.type === 'ok' && !isPreparation(invoke.operation) ? completion.time : [],
+      )
+      .reduce((a, b) => Math.min(a, b), nodesOf(process).find({ from: time })?.from ?? Number.POSITIVE_INFINITY);
+  const won = successfulAcquires(operations, key).filter(({ invoke }) => invoke.parent === undefined);
   const invoked = new IntervalIndex(won, ({ invoke }) => invoke.time);
   // With start and end swapped, a query finds the acquires that lie entirely within its bounds.
   const contained = new IntervalIndex(
@@ -43,51 +39,37 @@ export function judgeOrder(events: readonly HistoryEvent[], key: string): Judgem
     ({ invoke }) => invoke.time,
   );
   let waited = false;
-  for (const { invoke: passed, completion } of asked) {
+  for (const { invoke: waiter, completion } of asked) {
     // Whoever died or gave up lets the others by.
     if (completion && completion.type !== 'ok') continue;
-    const wait = { from: arrived(passed), to: completion?.time ?? Number.POSITIVE_INFINITY };
+    const wait = { from: arrived(waiter), to: completion?.time ?? Number.POSITIVE_INFINITY };
     const late = contained.find(wait, (other) => other.completion.time < wait.to);
-    if (late) return overtaking(operations, key, passed, late);
+    if (late) return overtaking(operations, key, waiter, late);
     waited ||= invoked.find(wait, ({ invoke }) => invoke.time < wait.to) !== undefined;
   }
   if (!waited) {
     const nobody = text(`Nobody waited for ${key} behind another.`, `没有人排在别人后面等过 ${key}。`);
-    return { outcome: 'unknown', name: 'nobody-queued', sentence: nobody, operations: [] };
+    return inconclusive('nobody-queued', nobody);
   }
   const order = won.map(({ invoke }) => invoke.process);
-  return {
-    outcome: 'holds',
-    name: 'first-come-first-served',
-    sentence: text(
-      `First come, first served: ${order.join(', ')} got ${key} in the order in which they had asked.`,
-      `先来先得：${order.join('、')} 按排队的先后顺序拿到了 ${key}。`,
-    ),
-    operations: [],
-  };
+  const sentence = text(
+    `First come, first served: ${order.join(', ')} got ${key} in the order in which they had asked.`,
+    `先来先得：${order.join('、')} 按排队的先后顺序拿到了 ${key}。`,
+  );
+  return passed('first-come-first-served', sentence);
 }
 
-/** When a server first answered a command by which an operation asked for something, by the operation's `op`, ns. */
-function firstAnswers(operations: Operations): ReadonlyMap<number, number> {
-  const answers = new Map<number, number>();
-  for (const { invoke, completion } of operations.values()) {
-    if (invoke.parent === undefined || completion?.type !== 'ok' || isPreparation(invoke.operation)) continue;
-    answers.set(invoke.parent, Math.min(completion.time, answers.get(invoke.parent) ?? Number.POSITIVE_INFINITY));
-  }
-  return answers;
-}
-
-function overtaking(operations: Operations, key: string, passed: Operation['invoke'], late: Won): Judgement {
-  const earlier = formatDuration(late.invoke.time - passed.time);
+function overtaking(operations: Operations, key: string, waiter: Invoke, late: Completed): Judgement {
+  const earlier = formatDuration(late.invoke.time - waiter.time);
   const { process, op } = late.invoke;
   return {
     outcome: 'violated',
     name: 'overtaken',
     sentence: text(
-      `${process} got ${key} before ${passed.process}, who had asked ${earlier} earlier and was still waiting.`,
-      `${process} 抢在 ${passed.process} 前面拿到了 ${key}，而 ${passed.process} 早来了 ${earlier}，还在等。`,
+      `${process} got ${key} before ${waiter.process}, who had asked ${earlier} earlier and was still waiting.`,
+      `${process} 抢在 ${waiter.process} 前面拿到了 ${key}，而 ${waiter.process} 早来了 ${earlier}，还在等。`,
     ),
-    operations: [passed.op, op],
+    operations: [waiter.op, op],
     ...blame(operations, op),
     interval: { from: late.invoke.time, to: late.completion.time },
   };

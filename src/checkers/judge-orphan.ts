@@ -1,14 +1,17 @@
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
+import { type Text, text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
-import { indexByGroup } from './interval-index.ts';
-import type { Judgement } from './judgement.ts';
-import type { Operation, Operations } from './operations.ts';
-import { childrenOf, operationsOf } from './operations.ts';
-import type { QueueNode } from './queue.ts';
-import { nameOf, queueOf } from './queue.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
+import {
+  childrenOf,
+  isUnanswered,
+  type Operation,
+  type Operations,
+  operationsNamed,
+  operationsOf,
+} from './operations.ts';
+import { nameOf, type QueueNode, queueNodesByOwner } from './queue.ts';
 
 /** A client that finds two nodes of its own has so long to remove one, ns. */
 const toTidyUp = 500e6;
@@ -20,17 +23,14 @@ const toTidyUp = 500e6;
 export function judgeOrphan(events: readonly HistoryEvent[], key: string): Judgement {
   const operations = operationsOf(events);
   const end = events.at(-1)?.time ?? 0;
-  const nodesOf = indexByGroup(
-    queueOf(events, key),
-    ({ owner }) => owner,
-    ({ from }) => from,
-  );
-  for (const acquire of operations.values()) {
-    if (acquire.invoke.operation !== 'acquire' || acquire.invoke.key !== key) continue;
-    const create = lostCreate(operations, acquire);
+  const nodesOf = queueNodesByOwner(events, key);
+  for (const acquire of operationsNamed(operations, 'acquire', key)) {
+    const create = childrenOf(operations, acquire.invoke.op).find(
+      (command) => command.invoke.operation.endsWith('.create') && isUnanswered(command),
+    );
     if (!create) continue;
     const nodes = nodesOf(acquire.invoke.process);
-    const during = { from: create.invoke.time, to: endOf(acquire, end) };
+    const during = { from: create.invoke.time, to: acquire.completion?.time ?? end };
     const first = nodes.find(during);
     const second = nodes.find(during, (node) => node !== first);
     if (!first) continue;
@@ -38,27 +38,11 @@ export function judgeOrphan(events: readonly HistoryEvent[], key: string): Judge
     if (second && both > toTidyUp) return orphaned(operations, key, { acquire, create, first, second, both });
     if (acquire.completion?.type === 'ok') return found(acquire, first);
   }
-  return {
-    outcome: 'unknown',
-    name: 'no-reply-lost',
-    sentence: text(
-      `No client's reply was lost after its node stood in the queue for ${key}.`,
-      `没有出现“节点已经进了 ${key} 的队列、回复却丢失”的情况。`,
-    ),
-    operations: [],
-  };
-}
-
-/** The first request of an acquire to make a node of which nobody knows what became. */
-function lostCreate(operations: Operations, acquire: Operation): Operation | undefined {
-  return childrenOf(operations, acquire.invoke.op).find(
-    ({ invoke, completion }) =>
-      invoke.operation.endsWith('.create') && (completion === undefined || completion.type === 'info'),
+  const sentence = text(
+    `No client's reply was lost after its node stood in the queue for ${key}.`,
+    `没有出现“节点已经进了 ${key} 的队列、回复却丢失”的情况。`,
   );
-}
-
-function endOf({ completion }: Operation, end: number): number {
-  return completion?.time ?? end;
+  return inconclusive('no-reply-lost', sentence);
 }
 
 interface Orphan {
@@ -102,13 +86,9 @@ function outcome(process: string, key: string, first: QueueNode, second: QueueNo
 
 function found({ invoke, completion }: Operation, node: QueueNode): Judgement {
   const length = formatDuration((completion?.time ?? node.from) - node.from);
-  return {
-    outcome: 'holds',
-    name: 'lost-reply-survived',
-    sentence: text(
-      `The reply to ${invoke.process}'s CREATE was lost; ${invoke.process} recognised ${nameOf(node)} as its own, and had the lock ${length} after the node was made.`,
-      `${invoke.process} 的 CREATE 的回复丢了；它认出 ${nameOf(node)} 就是自己的，节点建好 ${length} 后拿到了锁。`,
-    ),
-    operations: [invoke.op],
-  };
+  const sentence = text(
+    `The reply to ${invoke.process}'s CREATE was lost; ${invoke.process} recognised ${nameOf(node)} as its own, and had the lock ${length} after the node was made.`,
+    `${invoke.process} 的 CREATE 的回复丢了；它认出 ${nameOf(node)} 就是自己的，节点建好 ${length} 后拿到了锁。`,
+  );
+  return passed('lost-reply-survived', sentence, [invoke.op]);
 }

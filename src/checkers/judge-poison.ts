@@ -2,12 +2,10 @@ import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { commandOf } from './changes.ts';
-import type { EffectIn } from './effects.ts';
-import { effectsOf } from './effects.ts';
-import { blame } from './explanation.ts';
-import type { Judgement } from './judgement.ts';
-import type { Operation } from './operations.ts';
-import { operationsOf } from './operations.ts';
+import { type EffectIn, effectsOf } from './effects.ts';
+import { blameCommands } from './explanation.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
+import { type Operation, operationsOf } from './operations.ts';
 import { listing } from './sentences.ts';
 
 export interface PoisonOptions {
@@ -37,15 +35,11 @@ export function judgePoison(events: readonly HistoryEvent[], options: PoisonOpti
   const row = events.flatMap((event) => (event.type === 'state' ? (parked(event) ?? []) : [])).findLast(isPoison);
   if (!last && !row) {
     const never = text(`${poison} never failed.`, `${poison} 从未失败过。`);
-    return { outcome: 'unknown', name: 'nothing-failed', sentence: never, operations: [] };
+    return inconclusive('nothing-failed', never);
   }
   const from = failed[0]?.invoke.time ?? 0;
   const end = events.at(-1)?.time ?? from;
-  const parent = last?.invoke.parent;
-  const blamed = {
-    operations: parent === undefined ? [] : [parent],
-    ...(last ? blame(operations, last.invoke.op) : {}),
-  };
+  const blamed = blameCommands(operations, last);
   const times = failed.length;
 
   const waiting = others.filter((id) => !found.some((one) => one.id === id));
@@ -65,7 +59,6 @@ export function judgePoison(events: readonly HistoryEvent[], options: PoisonOpti
 
   const early = found.find(({ id }) => behind.includes(id));
   if (early) {
-    const command = commandOf(operations, early.state);
     const at = formatDuration(early.state.time);
     return {
       outcome: 'violated',
@@ -74,8 +67,7 @@ export function judgePoison(events: readonly HistoryEvent[], options: PoisonOpti
         `${early.id} took effect at ${at}, though ${poison} comes before it, has the same key, and was never handled.`,
         `${early.id} 在 ${at} 抢先生效了：同一个 key 里，排在它前面的 ${poison} 还没有处理。`,
       ),
-      operations: command?.invoke.parent === undefined ? [] : [command.invoke.parent],
-      ...(command ? blame(operations, command.invoke.op) : {}),
+      ...blameCommands(operations, commandOf(operations, early.state)),
       interval: { from, to: early.state.time },
     };
   }
@@ -93,15 +85,11 @@ export function judgePoison(events: readonly HistoryEvent[], options: PoisonOpti
     };
   }
   const [names, rest] = [listing(behind), listing(others)];
-  return {
-    outcome: 'holds',
-    name: 'poison-parked',
-    sentence: text(
-      `${poison} became a dead letter after ${row.tries === 1 ? 'one try' : `${row.tries} tries`}. ${names.en}, with the same key, waits behind it; ${rest.en} went on.`,
-      `${poison} 试了 ${row.tries} 次后转入死信；同一个 key 的 ${names['zh-cn']} 在后面等着，${rest['zh-cn']} 照常处理。`,
-    ),
-    operations: [],
-  };
+  const sentence = text(
+    `${poison} became a dead letter after ${row.tries === 1 ? 'one try' : `${row.tries} tries`}. ${names.en}, with the same key, waits behind it; ${rest.en} went on.`,
+    `${poison} 试了 ${row.tries} 次后转入死信；同一个 key 的 ${names['zh-cn']} 在后面等着，${rest['zh-cn']} 照常处理。`,
+  );
+  return passed('poison-parked', sentence);
 }
 
 /** Whether it was a statement about the message that a server has refused. */

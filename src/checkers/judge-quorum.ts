@@ -1,4 +1,5 @@
 /** Judges a lock that a majority of independent servers grants, by their own word. */
+
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
@@ -9,8 +10,8 @@ import { judgeExclusion } from './judge-exclusion.ts';
 import { judgeLock } from './judge-lock.ts';
 import { judgeLockUnderFaults, type Patience } from './judge-lock-under-faults.ts';
 import { judgeVotes } from './judge-votes.ts';
-import type { Judgement } from './judgement.ts';
-import { lastCommandOf, operationsOf, statesOf } from './operations.ts';
+import type { Judgement, LockChecker } from './judgement.ts';
+import { childrenOf, lastCommandOf, operationsOf, statesOf } from './operations.ts';
 import { asOneServer, quorumOf } from './quorum.ts';
 
 /**
@@ -21,7 +22,7 @@ export function judgeQuorum(
   events: readonly HistoryEvent[],
   key: string,
   servers: readonly string[],
-  judge: (events: readonly HistoryEvent[], key: string) => Judgement = judgeExclusion,
+  judge: LockChecker = judgeExclusion,
 ): Judgement {
   const group = asOneServer(events, key, servers);
   const eaten = acquisitionsOf(group, key).find(isEaten);
@@ -92,9 +93,7 @@ function withoutMajority(
   const operations = operationsOf(events);
   const votes = votesAt(events, key, servers, process, to).length;
   const [took, lease] = [to - from, Number(invoke.value) * 1e6];
-  const asked = new Set(
-    [...operations.values()].flatMap(({ invoke }) => (invoke.parent === op ? (invoke.service ?? []) : [])),
-  );
+  const asked = new Set(childrenOf(operations, op).flatMap(({ invoke }) => invoke.service ?? []));
   const quorum = quorumOf(servers.length);
   const few = text(
     `It takes ${quorum} of ${servers.length} masters: with fewer, another client can have as many at the same time.`,

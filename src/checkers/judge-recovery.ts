@@ -1,10 +1,93 @@
+/** Checks that a crashed holder's lock becomes available when its lease expires, and no sooner. */
+
 import { formatDuration } from '../protocol/duration.ts';
-import type { HistoryEvent } from '../protocol/history.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
-import type { Judgement } from './judgement.ts';
-import type { Recovery, Successor } from './recovery.ts';
-import { checkRecovery } from './recovery.ts';
+import type { HistoryEvent, ServerState } from '../protocol/history.ts';
+import { serviceName } from '../protocol/servers.ts';
+import { type Text, text } from '../protocol/text.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
+import { checkMutualExclusion, type Hold } from './mutual-exclusion.ts';
+import { type Operations, operationsNamed, operationsOf, statesOf, successfulAcquires } from './operations.ts';
+
+/** Times are ns of the run, lengths ns. */
+export interface Recovery {
+  readonly dead: string;
+  /** The acquire whose lock it died with. */
+  readonly op: number;
+  readonly killedAt: number;
+  /** What was left of its lease when it died, by the server where one was observed, else by its client; undefined: none is known. */
+  readonly leaseLeft: number | undefined;
+  /** Who acquired next. */
+  readonly next: Successor | undefined;
+  /** How long after the death others went on asking for the lock; undefined: nobody asked. */
+  readonly wantedFor: number | undefined;
+  /** The service that kept the lock and its lease, as people call it. */
+  readonly service: string | undefined;
+}
+
+export interface Successor {
+  readonly process: string;
+  readonly op: number;
+  readonly acquiredAt: number;
+  /** Since the death. */
+  readonly waited: number;
+  /** By how much it is proven to have come in before the dead holder's lease was over; 0: it is not. */
+  readonly tooEarly: number;
+}
+
+/** Finds the crash of a holder of `key` (of `dead`, or of the first that died) and what came after it. */
+export function checkRecovery(events: readonly HistoryEvent[], key: string, dead?: string): Recovery | undefined {
+  const { holds } = checkMutualExclusion(events, key);
+  const lost = holds.find((hold) => hold.end === 'death' && (dead === undefined || hold.process === dead));
+  if (lost === undefined) return undefined;
+  const operations = operationsOf(events);
+  const states = statesOf(events, key);
+  const killedAt = lost.to;
+  const seen = states.findLast((state) => state.time <= killedAt);
+  const clientLease = operations.get(lost.op)?.completion?.lease;
+  const clientLeaseEnd = clientLease && clientLease.from + clientLease.length;
+  const successor = successfulAcquires(operations, key).find(
+    ({ invoke, completion }) => invoke.process !== lost.process && completion.time >= killedAt,
+  )?.completion;
+  const isKept = seen?.owner === lost.process;
+  // A lease that only clients know of is proven by whoever comes in after it.
+  const leaseEnd = isKept && (seen.left !== null || !successor) ? seen.left && seen.time + seen.left : clientLeaseEnd;
+  return {
+    dead: lost.process,
+    op: lost.op,
+    killedAt,
+    leaseLeft: typeof leaseEnd === 'number' ? Math.max(0, leaseEnd - killedAt) : undefined,
+    next: successor && {
+      process: successor.process,
+      op: successor.op,
+      acquiredAt: successor.time,
+      waited: successor.time - killedAt,
+      // The server counts the lease from later than the client does: who is in before the client's end was in too early.
+      tooEarly: Math.max(0, (clientLeaseEnd ?? 0) - successor.time, leaseLeftAtRemoval(states, lost)),
+    },
+    wantedFor: wantedFor(operations, key, lost, events.at(-1)?.time ?? killedAt),
+    service: seen && seen.left !== null ? serviceName(seen.service) : undefined,
+  };
+}
+
+/** What the server still gave the dead holder's lease when somebody else removed or overwrote its key; 0: nobody did. */
+function leaseLeftAtRemoval(states: readonly ServerState[], lost: Hold): number {
+  const held = states.findLastIndex((state) => state.time <= lost.to);
+  const last = states[held];
+  if (last?.owner !== lost.process || last.left === null) return 0;
+  const gone = states.slice(held + 1).find((state) => state.owner !== lost.process);
+  if (gone === undefined || gone.cause === 'expired' || gone.cause === 'seen') return 0;
+  return last.time + last.left - gone.time;
+}
+
+function wantedFor(operations: Operations, key: string, lost: Hold, end: number): number | undefined {
+  let last: number | undefined;
+  for (const { invoke, completion } of operationsNamed(operations, 'acquire', key)) {
+    if (invoke.process === lost.process) continue;
+    const until = completion?.time ?? end;
+    if (until >= lost.to) last = Math.max(last ?? 0, until - lost.to);
+  }
+  return last;
+}
 
 export interface RecoveryOptions {
   /** The process that dies with the lock; without it, the first that does. */
@@ -21,13 +104,13 @@ export interface RecoveryOptions {
 export function judgeRecovery(events: readonly HistoryEvent[], key: string, options: RecoveryOptions): Judgement {
   const recovery = checkRecovery(events, key, options.dead);
   if (recovery === undefined) {
-    return { outcome: 'unknown', name: 'nobody-died', sentence: nobodyDied(key), operations: [] };
+    return inconclusive('nobody-died', nobodyDied(key));
   }
   const { op, killedAt, leaseLeft, next, wantedFor } = recovery;
   const slack = options.slack * 1e6;
   if (next === undefined) {
     if (wantedFor === undefined || wantedFor < (leaseLeft ?? 0) + slack) {
-      return { outcome: 'unknown', name: 'ended-too-soon', sentence: endedTooSoon(key, recovery), operations: [op] };
+      return inconclusive('ended-too-soon', endedTooSoon(key, recovery), [op]);
     }
     const interval = { from: killedAt, to: killedAt + wantedFor };
     const sentence = neverAgain(key, recovery, wantedFor);
@@ -41,13 +124,13 @@ export function judgeRecovery(events: readonly HistoryEvent[], key: string, opti
     return { outcome: 'violated', name: 'taken-before-lease-end', sentence, operations, interval };
   }
   if (leaseLeft === undefined) {
-    return { outcome: 'unknown', name: 'lease-unknown', sentence: noLeaseKnown(key, recovery, next), operations };
+    return inconclusive('lease-unknown', noLeaseKnown(key, recovery, next), operations);
   }
   if (next.waited > leaseLeft + slack) {
     const sentence = late(key, recovery, next, leaseLeft);
     return { outcome: 'violated', name: 'recovered-late', sentence, operations, interval };
   }
-  return { outcome: 'holds', name: 'recovered', sentence: inTime(key, recovery, next), operations };
+  return passed('recovered', inTime(key, recovery, next), operations);
 }
 
 function nobodyDied(key: string): Text {

@@ -1,24 +1,22 @@
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
-import type { Judgement } from './judgement.ts';
-import { operationsOf } from './operations.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
+import { operationsNamed, operationsOf } from './operations.ts';
 
 /**
  * Judges clients that cannot get the lock `key`, because a majority of its servers is down: each must be told so within
  * `limit` ms. 'unknown' when nobody asked, or when somebody was still asking at the end.
  */
 export function judgeRefusal(events: readonly HistoryEvent[], key: string, limit: number): Judgement {
-  const asked = [...operationsOf(events).values()].filter(
-    ({ invoke }) => invoke.operation === 'acquire' && invoke.key === key,
-  );
+  const asked = operationsNamed(operationsOf(events), 'acquire', key);
   const operations = asked.map(({ invoke }) => invoke.op);
   const times = asked.map(({ invoke, completion }) => (completion?.time ?? Number.NaN) - invoke.time);
   const longest = times.reduce((a, b) => Math.max(a, b), 0);
   const wrong = asked.find(({ completion }) => completion?.type === 'ok');
   if (asked.length === 0 || Number.isNaN(longest) || wrong) {
     const sentence = text(`Nobody was refused ${key}.`, `没有人在抢 ${key} 时被拒绝。`);
-    return { outcome: 'unknown', name: 'nobody-refused', sentence, operations };
+    return inconclusive('nobody-refused', sentence, operations);
   }
   if (longest > limit * 1e6) {
     const slow = asked[times.indexOf(longest)]?.invoke;
@@ -34,13 +32,9 @@ export function judgeRefusal(events: readonly HistoryEvent[], key: string, limit
     };
   }
   const names = [...new Set(asked.map(({ invoke }) => invoke.process))];
-  return {
-    outcome: 'holds',
-    name: 'refused-in-time',
-    sentence: text(
-      `No majority could be had: ${names.join(' and ')} knew that within ${formatDuration(longest)}, and left no vote behind.`,
-      `凑不出多数派：${names.join(' 和 ')} 在 ${formatDuration(longest)} 之内就知道了，一张票也没有留下。`,
-    ),
-    operations,
-  };
+  const sentence = text(
+    `No majority could be had: ${names.join(' and ')} knew that within ${formatDuration(longest)}, and left no vote behind.`,
+    `凑不出多数派：${names.join(' 和 ')} 在 ${formatDuration(longest)} 之内就知道了，一张票也没有留下。`,
+  );
+  return passed('refused-in-time', sentence, operations);
 }

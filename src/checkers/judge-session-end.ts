@@ -1,9 +1,9 @@
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
-import type { Judgement } from './judgement.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
 import { checkMutualExclusion } from './mutual-exclusion.ts';
-import { operationsOf } from './operations.ts';
+import { operationsOf, successfulAcquires } from './operations.ts';
 import { queueOf } from './queue.ts';
 
 export interface SessionEndOptions {
@@ -26,23 +26,14 @@ export function judgeSessionEnd(
 ): Judgement {
   const lost = checkMutualExclusion(events, key).holds.find(({ end, process }) => end === 'death' && process === dead);
   if (!lost) {
-    return {
-      outcome: 'unknown',
-      name: 'nobody-died',
-      sentence: text(`${dead} did not die holding ${key}.`, `${dead} 并没有在持有 ${key} 时宕机。`),
-      operations: [],
-    };
+    const sentence = text(`${dead} did not die holding ${key}.`, `${dead} 并没有在持有 ${key} 时宕机。`);
+    return inconclusive('nobody-died', sentence);
   }
   const died = lost.to;
   const node = queueOf(events, key).find(({ owner, to, from }) => owner === dead && from <= died && to > died);
-  const [next] = [...operationsOf(events).values()]
-    .flatMap(({ invoke, completion }) =>
-      invoke.operation === 'acquire' && invoke.key === key && invoke.process !== dead && completion?.type === 'ok'
-        ? [completion]
-        : [],
-    )
-    .filter(({ time }) => time > died)
-    .sort((a, b) => a.time - b.time);
+  const next = successfulAcquires(operationsOf(events), key).find(
+    ({ invoke, completion }) => invoke.process !== dead && completion.time > died,
+  )?.completion;
   const limit = (timeout + slack) * 1e6;
   const end = events.at(-1)?.time ?? died;
   if (!next) {
@@ -73,13 +64,9 @@ export function judgeSessionEnd(
   }
   // Heard of a little later than the one whom it let in.
   const gone = formatDuration(Math.min(node?.to ?? next.time, next.time) - died);
-  return {
-    outcome: 'holds',
-    name: 'recovered',
-    sentence: text(
-      `${dead} died holding ${key}: ZooKeeper ended its session ${gone} later (session timeout ${formatDuration(timeout * 1e6)}), and ${next.process} had the lock after ${formatDuration(waited)}.`,
-      `${dead} 持有 ${key} 时宕机：ZooKeeper ${gone} 后结束了它的会话（会话超时 ${formatDuration(timeout * 1e6)}），${next.process} 在 ${formatDuration(waited)} 后拿到锁。`,
-    ),
-    operations: proof.operations,
-  };
+  const sentence = text(
+    `${dead} died holding ${key}: ZooKeeper ended its session ${gone} later (session timeout ${formatDuration(timeout * 1e6)}), and ${next.process} had the lock after ${formatDuration(waited)}.`,
+    `${dead} 持有 ${key} 时宕机：ZooKeeper ${gone} 后结束了它的会话（会话超时 ${formatDuration(timeout * 1e6)}），${next.process} 在 ${formatDuration(waited)} 后拿到锁。`,
+  );
+  return passed('recovered', sentence, proof.operations);
 }

@@ -2,7 +2,7 @@ import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
-import type { Judgement } from './judgement.ts';
+import { inconclusive, type Judgement, passed } from './judgement.ts';
 import { operationsOf } from './operations.ts';
 
 /**
@@ -23,15 +23,11 @@ export function judgeStopped(events: readonly HistoryEvent[], key: string, proce
   const work = all.findLast(({ invoke }) => invoke.process === process && invoke.operation === 'work');
   const stopped = work?.completion?.time ?? events.at(-1)?.time ?? 0;
   if (!own || !next || !work || (stopped <= next.time && work.completion?.value !== false)) {
-    return {
-      outcome: 'unknown',
-      name: 'nobody-took-over',
-      sentence: text(
-        `Nobody got ${key} while ${process} was at work under it.`,
-        `${process} 拿着 ${key} 干活的时候，没有别人拿到它。`,
-      ),
-      operations: [],
-    };
+    const sentence = text(
+      `Nobody got ${key} while ${process} was at work under it.`,
+      `${process} 拿着 ${key} 干活的时候，没有别人拿到它。`,
+    );
+    return inconclusive('nobody-took-over', sentence);
   }
   if (stopped > next.time) {
     return {
@@ -65,13 +61,9 @@ export function judgeStopped(events: readonly HistoryEvent[], key: string, proce
     };
   }
   const before = formatDuration(next.time - stopped);
-  return {
-    outcome: 'holds',
-    name: 'stopped-in-time',
-    sentence: text(
-      `${process} stopped its work ${before} before ${next.process} got ${key}, and knows that its lock is gone.`,
-      `${next.process} 拿到 ${key} 之前 ${before}，${process} 就停了手，也知道锁已经丢了。`,
-    ),
-    operations: [],
-  };
+  const sentence = text(
+    `${process} stopped its work ${before} before ${next.process} got ${key}, and knows that its lock is gone.`,
+    `${next.process} 拿到 ${key} 之前 ${before}，${process} 就停了手，也知道锁已经丢了。`,
+  );
+  return passed('stopped-in-time', sentence);
 }

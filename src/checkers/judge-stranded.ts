@@ -1,11 +1,10 @@
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../protocol/history.ts';
 import { serviceName } from '../protocol/servers.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
+import { type Text, text } from '../protocol/text.ts';
+import { placesOf } from './explanation.ts';
 import type { Judgement } from './judgement.ts';
 import { operationsOf, statesOf } from './operations.ts';
-import { placesOf } from './places.ts';
 
 /**
  * Whether somebody was left waiting: at the end of the run, no client had done anything for a long time, no fault stood

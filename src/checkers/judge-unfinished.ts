@@ -1,16 +1,67 @@
+/** Checks that no prepared transaction, unacknowledged message or reservation remains at the end of a run. */
+
 import { formatDuration } from '../protocol/duration.ts';
-import type { HistoryEvent } from '../protocol/history.ts';
+import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { serviceName } from '../protocol/servers.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
-import { commandOf } from './changes.ts';
-import { blame } from './explanation.ts';
-import type { Judgement } from './judgement.ts';
-import type { Operation, Operations } from './operations.ts';
-import { names, operationsOf } from './operations.ts';
-import type { Left, OpenIn } from './unfinished.ts';
-import { leftOpen } from './unfinished.ts';
-import { waitsOf } from './waits.ts';
+import { type Text, text } from '../protocol/text.ts';
+import { commandOf, idOf } from './changes.ts';
+import { blameCommands } from './explanation.ts';
+import { type Judgement, passed } from './judgement.ts';
+import { names, type Operation, type Operations, operationsOf } from './operations.ts';
+import { longestWait, waitsOf } from './waits.ts';
+
+/** Something that a server has and that somebody has to finish. */
+export interface Open {
+  readonly id: string;
+  /** As people say it: 'a prepared transaction', '预备事务'. */
+  readonly what: Text;
+}
+
+/** What a lab's rows say of open things: a try that is neither confirmed nor cancelled, a saga, a half message, an unsent row. */
+export type OpenIn = (state: ServerState) => Open | undefined;
+
+export interface Left extends Open {
+  readonly service: string;
+  /** The word that told of it first. */
+  readonly state: ServerState;
+  /** ns of the run. */
+  readonly since: number;
+}
+
+const prepared = text('a prepared transaction', '预备事务');
+const pending = text('a message that was taken and not acknowledged', '取走了却没有确认的消息');
+
+/**
+ * All that is open at the end, the oldest first: prepared transactions, entries pending in the groups of a stream, and what
+ * `openIn` finds in rows. What was closed meanwhile and opened again is as old as its last opening.
+ */
+export function leftOpen(events: readonly HistoryEvent[], openIn: OpenIn = () => undefined): Left[] {
+  const open = new Map<string, Map<string, Left>>();
+  for (const state of events) {
+    if (state.type !== 'state') continue;
+    const before = open.get(idOf(state));
+    const now = new Map<string, Left>();
+    for (const one of state.value === null ? [] : openOf(state, openIn)) {
+      const left = { ...one, service: state.service, state, since: state.since ?? state.time };
+      now.set(one.id, before?.get(one.id) ?? left);
+    }
+    open.set(idOf(state), now);
+  }
+  return [...open.values()].flatMap((each) => [...each.values()]).sort((a, b) => a.since - b.since);
+}
+
+function openOf(state: ServerState, openIn: OpenIn): readonly Open[] {
+  if (state.key.startsWith('prepared/')) return [{ id: state.key.slice('prepared/'.length), what: prepared }];
+  const row = openIn(state);
+  return row ? [row] : pendingIn(state.value ?? '').map((id) => ({ id, what: pending }));
+}
+
+/** Entries that the groups of a stream have handed out and not heard of since. */
+function pendingIn(value: string): string[] {
+  if (!value.startsWith('{"length":')) return [];
+  const { groups } = JSON.parse(value) as { groups?: { pending: { id: string }[] }[] };
+  return [...new Set((groups ?? []).flatMap((group) => group.pending.map(({ id }) => id)))];
+}
 
 /**
  * Judges by the servers' last word whether anything is left that nobody finished: a prepared transaction, a message that
@@ -19,12 +70,8 @@ import { waitsOf } from './waits.ts';
 export function judgeUnfinished(events: readonly HistoryEvent[], openIn?: OpenIn): Judgement {
   const [oldest, ...others] = leftOpen(events, openIn);
   if (!oldest) {
-    return {
-      outcome: 'holds',
-      name: 'nothing-left-open',
-      sentence: text('Nothing is left unfinished.', '收尾干净，没有残留。'),
-      operations: [],
-    };
+    const sentence = text('Nothing is left unfinished.', '收尾干净，没有残留。');
+    return passed('nothing-left-open', sentence);
   }
   const end = events.at(-1)?.time ?? oldest.since;
   const { id, what, since, service } = oldest;
@@ -36,7 +83,6 @@ export function judgeUnfinished(events: readonly HistoryEvent[], openIn?: OpenIn
   );
   const rest = count > 0 ? more : text('', '');
   const operations = operationsOf(events);
-  const begun = beginning(operations, oldest);
   const cause = inItsWay(events, oldest);
   return {
     outcome: 'violated',
@@ -46,8 +92,7 @@ export function judgeUnfinished(events: readonly HistoryEvent[], openIn?: OpenIn
       `${where} 里还留着${what['zh-cn']}（${id}），没有人收尾。${rest['zh-cn']}`,
     ),
     ...(cause ? { cause } : {}),
-    operations: begun?.invoke.parent === undefined ? [] : [begun.invoke.parent],
-    ...(begun ? blame(operations, begun.invoke.op) : {}),
+    ...blameCommands(operations, beginning(operations, oldest)),
     interval: { from: since, to: end },
   };
 }
@@ -57,7 +102,7 @@ function inItsWay(events: readonly HistoryEvent[], { id, service, since }: Left)
   const waits = waitsOf(events).filter(
     (wait) => wait.service === service && wait.to > since && wait.behind.includes(id),
   );
-  const [longest] = waits.toSorted((a, b) => b.to - b.from - (a.to - a.from));
+  const longest = longestWait(waits);
   if (!longest) return undefined;
   const { process, target } = longest;
   const length = formatDuration(longest.to - longest.from);

@@ -1,11 +1,12 @@
 /** Judges what a client says of its own lease: whoever relies on that word works for as long as it says. */
+
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { blame } from './explanation.ts';
 import { type Acquisition, acquisitionsOf } from './grants.ts';
 import { operationsByProcess } from './history-indexes.ts';
-import { type GroupedIndex, IntervalIndex } from './interval-index.ts';
+import { type GroupedIndex, type IntervalIndex, indexByTime } from './interval-index.ts';
 import type { Judgement } from './judgement.ts';
 import { lastCommandOf, type Operation, operationsOf, statesOf } from './operations.ts';
 
@@ -15,20 +16,17 @@ const margin = 250e6;
 /** A lease that is counted from after the request that won it, and so outlasts what the server has granted; undefined: none is. */
 export function judgeValidity(events: readonly HistoryEvent[], key: string): Judgement | undefined {
   const operations = operationsOf(events);
-  const samples = new IntervalIndex(
-    statesOf(events, key).filter(({ cause }) => cause === 'seen'),
-    ({ time }) => time,
-  );
+  const states = indexByTime(statesOf(events, key), ({ cause }) => cause);
   const invokedBy = operationsByProcess(operations);
   for (const acquisition of acquisitionsOf(events, key)) {
     const { invoke, completion, grant } = acquisition;
     const { lease } = completion;
     const command = lastCommandOf(operations, invoke.op);
-    const sent = operations.get(command ?? -1)?.invoke.time;
+    const sent = operations.get(command)?.invoke.time;
     if (!lease || !grant || sent === undefined) continue;
     const isFromReply = lease.from - sent > margin;
     // Its last request may have made the lease longer, and the server's word for that may be missing: then it has to be asked.
-    const end = isFromReply ? grant.leaseEnd : lease.stated && endAsAsked(samples, invokedBy, acquisition);
+    const end = isFromReply ? grant.leaseEnd : lease.stated && endAsAsked(states('seen'), invokedBy, acquisition);
     const beyond = end === undefined ? 0 : lease.from + lease.length - end;
     if (beyond <= margin) continue;
     const [{ process }, longer] = [invoke, formatDuration(beyond)];

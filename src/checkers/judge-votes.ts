@@ -1,18 +1,25 @@
 /** Whether a client that has no lock, or has given it back, left a vote behind on some server. */
+
 import { formatDuration } from '../protocol/duration.ts';
-import type { Completion, HistoryEvent, ServerState } from '../protocol/history.ts';
+import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import type { Stretch } from './disturbance.ts';
 import { blame } from './explanation.ts';
 import { activeFaults, operationsByProcess, statesByService } from './history-indexes.ts';
 import type { IntervalIndex } from './interval-index.ts';
 import type { Judgement } from './judgement.ts';
-import { childrenOf, lastCommandOf, type Operation, type Operations, operationsOf } from './operations.ts';
+import {
+  type Completed,
+  childrenOf,
+  lastCommandOf,
+  type Operation,
+  type Operations,
+  operationsOf,
+} from './operations.ts';
+import { listing } from './sentences.ts';
 
 /** So long after its end what an operation has undone may still be told of, ns. */
 const slack = 250e6;
-
-type Ended = Operation & { readonly completion: Completion };
 
 /** A stretch in which a server kept the key for a client that had nothing to do with it any more. */
 interface Leftover {
@@ -34,7 +41,7 @@ export function judgeVotes(
   const operations = operationsOf(events);
   const dead = new Set(events.flatMap((event) => (event.type === 'life' && event.phase === 'exit' ? [event.of] : [])));
   const ended = [...operations.values()].filter(
-    (operation): operation is Ended =>
+    (operation): operation is Completed =>
       operation.invoke.key === key && isGivenUp(operation) && !dead.has(operation.invoke.process),
   );
   const acquiresOf = operationsByProcess(operations, 'acquire');
@@ -53,7 +60,7 @@ export function judgeVotes(
     });
     if (left.length === 0) continue;
     const until = Math.max(...left.map((leftover) => leftover.until));
-    const where = namesOf(left.map(({ server }) => server));
+    const where = listing(left.map(({ server }) => server));
     const length = formatDuration(until - span.from);
     const released = invoke.operation === 'release';
     return {
@@ -104,10 +111,4 @@ function keptUntil(states: IntervalIndex<ServerState>, process: string, { from, 
 function isUnheard(operations: Operations, op: number, server: string): boolean {
   const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.service === server);
   return last !== undefined && last.completion?.type !== 'ok';
-}
-
-function namesOf(servers: readonly string[]): ReturnType<typeof text> {
-  const [last, ...others] = servers.toReversed();
-  if (others.length === 0) return text(last ?? '', last ?? '');
-  return text(`${others.toReversed().join(', ')} and ${last}`, `${others.toReversed().join('、')} 和 ${last}`);
 }

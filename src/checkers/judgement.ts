@@ -1,4 +1,5 @@
-import type { Verdict } from '../protocol/history.ts';
+import type { HistoryEvent, Verdict } from '../protocol/history.ts';
+import type { Text } from '../protocol/text.ts';
 
 /** What a checker concludes: the part of a verdict that follows from the history alone. */
 export interface Judgement
@@ -6,4 +7,14 @@ export interface Judgement
   readonly outcome: 'holds' | 'violated' | 'unknown';
   /** What was found, in the field's words: 'held-by-two'. One finding has one name in all labs, however its sentence is put. */
   readonly name: string;
+}
+
+export type LockChecker = (events: readonly HistoryEvent[], key: string) => Judgement;
+
+export function passed(name: string, sentence: Text, operations: number[] = []): Judgement {
+  return { outcome: 'holds', name, sentence, operations };
+}
+
+export function inconclusive(name: string, sentence: Text, operations: number[] = []): Judgement {
+  return { outcome: 'unknown', name, sentence, operations };
 }

@@ -1,7 +1,8 @@
 /** Whose a value is that nobody had sent: a script has made it, and only the reply tells its client. */
+
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
 import { memoized } from './interval-index.ts';
-import { isWrite, keyOf, latestEffect, type Operation, operationsOf, wasRefused } from './operations.ts';
+import { isUnanswered, isWrite, keyOf, type Operation, operationsOf, wasRefused } from './operations.ts';
 
 /** The history, with each value of `key` that names nobody given to the one process whose command can have made it. */
 export function withMakers(events: readonly HistoryEvent[], key: string): readonly HistoryEvent[] {
@@ -16,7 +17,7 @@ export function withMakers(events: readonly HistoryEvent[], key: string): readon
   const answered = writes.filter(({ completion }) => completion?.type === 'ok');
   const byReply = Map.groupBy(answered, ({ completion }) => String(completion?.value));
   const toldOf = memoized((value: string) => firstWrites(byReply.get(value) ?? []));
-  const unheard = firstWrites(writes.filter((write) => latestEffect(write) === Number.POSITIVE_INFINITY));
+  const unheard = firstWrites(writes.filter(isUnanswered));
   return events.map((event) =>
     isNameless(event) ? { ...event, owner: makerOf(event, toldOf(event.value ?? ''), unheard) } : event,
   );

@@ -1,11 +1,13 @@
 /** Reading a history by operation instead of by event. */
-import type { Completion, HistoryEvent, Invoke, ServerState, SourceLine } from '../protocol/history.ts';
+import type { Completion, HistoryEvent, Invoke, Life, ServerState, SourceLine } from '../protocol/history.ts';
 
 export interface Operation {
   readonly invoke: Invoke;
   /** undefined: it was never heard of again. */
   readonly completion: Completion | undefined;
 }
+
+export type Completed = Operation & { readonly completion: Completion };
 
 export type Operations = ReadonlyMap<number, Operation>;
 
@@ -20,6 +22,22 @@ export function operationsOf(events: readonly HistoryEvent[]): Operations {
     }
   }
   return operations;
+}
+
+export function operationsNamed(operations: Operations, name: string, key: string): Operation[] {
+  return [...operations.values()].filter(({ invoke }) => invoke.operation === name && invoke.key === key);
+}
+
+/** The acquires of `key` that reported success, in order of completion. */
+export function successfulAcquires(operations: Operations, key: string): Completed[] {
+  return operationsNamed(operations, 'acquire', key)
+    .filter((operation): operation is Completed => operation.completion?.type === 'ok')
+    .sort((a, b) => a.completion.time - b.completion.time);
+}
+
+/** Whether the response was lost or is still outstanding. */
+export function isUnanswered({ completion }: Operation): boolean {
+  return completion === undefined || completion.type === 'info';
 }
 
 /** The latest time (ns) at which an operation can have taken effect: a request without an answer may still be under way. */
@@ -87,9 +105,20 @@ export function keyOf(operations: Operations, operation: Operation): string | un
   return key === undefined || (asked && key.endsWith(asked)) ? asked : key;
 }
 
+/** An observer has its own connection, so it can report a change this much later than a client does, in ns. */
+export const observerLag = 250e6;
+
 /** What servers said of a key, in order. */
 export function statesOf(events: readonly HistoryEvent[], key: string): ServerState[] {
   return events.filter((event) => event.type === 'state' && event.key === key) as ServerState[];
+}
+
+/** The first exit of an operation's process at or after its invocation. */
+export function exitAfter(events: readonly HistoryEvent[], { process, time }: Invoke): Life | undefined {
+  return events.find(
+    (event): event is Life =>
+      event.type === 'life' && event.of === process && event.phase === 'exit' && event.time >= time,
+  );
 }
 
 /** Whether `process` was frozen at `time` (ns), by the faults of the history. */

@@ -1,5 +1,6 @@
 /** Reads from a history which znodes stood in the queue for a lock: by the server's word, whatever clients say. */
 import type { HistoryEvent, ServerState } from '../protocol/history.ts';
+import { type GroupedIndex, indexByGroup } from './interval-index.ts';
 
 /** A znode that stood in the queue, or that was the lock itself. Times are ns of the run. */
 export interface QueueNode {
@@ -33,6 +34,17 @@ export function queueOf(events: readonly HistoryEvent[], key: string): QueueNode
     }
   }
   return nodes;
+}
+
+export function queueNodesByOwner(
+  events: readonly HistoryEvent[],
+  key: string,
+): GroupedIndex<string | null, QueueNode> {
+  return indexByGroup(
+    queueOf(events, key),
+    ({ owner }) => owner,
+    ({ from }) => from,
+  );
 }
 
 /** A queue is told under its own path, too: with the path of the first in line for a value. */

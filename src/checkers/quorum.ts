@@ -43,23 +43,18 @@ export function asOneServer(
   return [...others, ...told].sort((a, b) => a.time - b.time || a.index - b.index);
 }
 
-interface Majority {
-  readonly vote: Vote;
-  readonly leaseEnd: number;
-}
-
 function majorityStates(states: readonly ServerState[], key: string, servers: readonly string[]): ServerState[] {
   const votes = new Map<string, Vote>();
   /** Votes that were given back a moment ago, and when. */
   const returned = new Map<string, { readonly vote: Vote; readonly at: number }>();
   const told: ServerState[] = [];
   /** As it was told last. */
-  let before: Majority | undefined;
+  let before: Vote | undefined;
 
   const tell = (time: number, index: number, cause: string): void => {
     const now = majorityOf(votes, servers);
     const group = { type: 'state', index, time, service: groupName(servers), key } as const;
-    const passes = now === undefined || ownerOf(now.vote) !== (before && ownerOf(before.vote));
+    const passes = now === undefined || ownerOf(now) !== (before && ownerOf(before));
     const moves = now !== undefined && before !== undefined && Math.abs(now.leaseEnd - before.leaseEnd) > same;
     if (before && passes) told.push({ ...group, value: null, owner: null, left: null, cause });
     if (now && passes) told.push({ ...group, ...wordOf(now, time), cause: cause === 'seen' ? cause : 'set' });
@@ -86,15 +81,7 @@ function majorityStates(states: readonly ServerState[], key: string, servers: re
     votes.set(service, { value, owner, leaseEnd: left === null ? Number.POSITIVE_INFINITY : time + left });
     returned.delete(service);
     // Who gives the lock back as soon as it has it may be heard to do so on one server before it is heard to get it on another.
-    const late = [...returned].filter(
-      ([
-        ,
-        {
-          vote: { value: before },
-          at,
-        },
-      ]) => before === value && time - at <= skew,
-    );
+    const late = [...returned].filter(([, { vote, at }]) => vote.value === value && time - at <= skew);
     if (majorityOf(votes, servers) === undefined && late.length > 0) {
       for (const [server, { vote: before }] of late) votes.set(server, before);
       if (majorityOf(votes, servers)) {
@@ -110,19 +97,19 @@ function majorityStates(states: readonly ServerState[], key: string, servers: re
   return told;
 }
 
-function wordOf({ vote, leaseEnd }: Majority, time: number): Pick<ServerState, 'value' | 'owner' | 'left'> {
+function wordOf({ value, owner, leaseEnd }: Vote, time: number): Pick<ServerState, 'value' | 'owner' | 'left'> {
   const left = Number.isFinite(leaseEnd) ? Math.max(0, Math.round(leaseEnd - time)) : null;
-  return { value: vote.value, owner: vote.owner, left };
+  return { value, owner, left };
 }
 
 /** Whom a majority has the key for, and when it ceases to be one. */
-function majorityOf(votes: ReadonlyMap<string, Vote>, servers: readonly string[]): Majority | undefined {
+function majorityOf(votes: ReadonlyMap<string, Vote>, servers: readonly string[]): Vote | undefined {
   const quorum = quorumOf(servers.length);
   const byOwner = Map.groupBy(votes.values(), ownerOf);
   for (const own of byOwner.values()) {
     const ends = own.map(({ leaseEnd }) => leaseEnd).sort((a, b) => b - a);
     const [vote, leaseEnd] = [own[0], ends[quorum - 1]];
-    if (vote && leaseEnd !== undefined) return { vote, leaseEnd };
+    if (vote && leaseEnd !== undefined) return { ...vote, leaseEnd };
   }
   return undefined;
 }

@@ -1,22 +1,27 @@
 /** Finds the command that took a lock's key away from its holder, and says how it came to do so. */
+
 import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
-import type { Explanation } from './explanation.ts';
-import { blame } from './explanation.ts';
+import type { Stretch } from './disturbance.ts';
+import { blame, type Explanation } from './explanation.ts';
 import type { Hold } from './mutual-exclusion.ts';
-import type { Operation, Operations } from './operations.ts';
-import { childrenOf, keyOf, latestEffect, parentOf, statesOf, wasFrozen, wasRefused } from './operations.ts';
+import {
+  childrenOf,
+  keyOf,
+  latestEffect,
+  type Operation,
+  type Operations,
+  operationsNamed,
+  parentOf,
+  statesOf,
+  wasFrozen,
+  wasRefused,
+} from './operations.ts';
 import { commandName } from './sentences.ts';
 
-/** A time in which something happened, both ends included; ns. */
-export interface Window {
-  readonly from: number;
-  readonly to: number;
-}
-
 /** The only operation that can have removed `key` within the window; undefined when there is none, or more than one. */
-export function findRemoval(operations: Operations, key: string, window: Window): Operation | undefined {
+export function findRemoval(operations: Operations, key: string, window: Stretch): Operation | undefined {
   const possible: Operation[] = [];
   for (const operation of operations.values()) {
     if (operation.invoke.time > window.to || latestEffect(operation) < window.from) continue;
@@ -45,7 +50,7 @@ export function explainRemoval(
   key: string,
   removal: Operation,
   victim: Hold,
-  window: Window,
+  window: Stretch,
 ): Explanation {
   const { process, operation, op, time } = removal.invoke;
   const command = commandName(operation);
@@ -68,11 +73,13 @@ function explainRight(
   operations: Operations,
   key: string,
   removal: Operation,
-  window: Window,
+  window: Stretch,
 ): { en: string; 'zh-cn': string } {
   const { process, time } = removal.invoke;
   const nothing = text('', '');
-  const last = lastAcquire(operations, key, removal);
+  const last = operationsNamed(operations, 'acquire', key).findLast(
+    ({ invoke }) => invoke.process === process && invoke.index < removal.invoke.index,
+  );
   if (last === undefined || last.completion?.type === 'fail') {
     return text(`: ${process} itself had not got the lock`, `：${process} 自己根本没有拿到锁`);
   }
@@ -93,16 +100,6 @@ function explainRight(
   return text(
     `: it was so long on its way that ${process}'s own lease had run out`,
     `：它在路上耽搁太久，到达时 ${process} 自己的租约已经到期`,
-  );
-}
-
-function lastAcquire(operations: Operations, key: string, removal: Operation): Operation | undefined {
-  return [...operations.values()].findLast(
-    ({ invoke }) =>
-      invoke.operation === 'acquire' &&
-      invoke.key === key &&
-      invoke.process === removal.invoke.process &&
-      invoke.index < removal.invoke.index,
   );
 }
 

@@ -5,9 +5,10 @@
  * later one. It is the order that fencing tokens keep; see Martin Kleppmann, "How to do distributed locking",
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
  */
+
 import type { Completion, HistoryEvent, ServerState } from '../protocol/history.ts';
-import { indexByGroup } from './interval-index.ts';
-import { type Operation, operationsOf } from './operations.ts';
+import { indexByTime } from './interval-index.ts';
+import { type Operation, operationsNamed, operationsOf } from './operations.ts';
 import type { Turn } from './turns.ts';
 
 /** What a lock protects: one row of a store that tells of each change by itself, in the order in which it took them. */
@@ -50,7 +51,9 @@ export function takenBy(
   store: Store,
   turns: readonly Turn[],
 ): readonly Taken[] {
-  const writes = new Map(writesOf(events, key).map((write) => [String(write.invoke.value), write]));
+  const writes = new Map(
+    operationsNamed(operationsOf(events), 'write', key).map((write) => [String(write.invoke.value), write]),
+  );
   const turnOf = turnFinder(events, key, turns);
   const taken: Taken[] = [];
   let before: string | undefined;
@@ -88,16 +91,11 @@ export function askedOf(
 ): Asked[] {
   const turnOf = turnFinder(events, key, turns);
   const ops = new Set(taken.map(({ write }) => write.invoke.op));
-  return writesOf(events, key).map((write) => ({
+  return operationsNamed(operationsOf(events), 'write', key).map((write) => ({
     write,
     turn: turnOf(write),
     taken: ops.has(write.invoke.op),
   }));
-}
-
-function writesOf(events: readonly HistoryEvent[], key: string): Operation[] {
-  const isWrite = ({ invoke }: Operation): boolean => invoke.operation === 'write' && invoke.key === key;
-  return [...operationsOf(events).values()].filter(isWrite);
 }
 
 /** The turn in whose name a process writes: that of the acquire which it was told last that it had won. */
@@ -109,11 +107,7 @@ function turnFinder(
   const acquired = events.filter(
     (event): event is Completion => event.type === 'ok' && event.operation === 'acquire' && event.key === key,
   );
-  const wonBy = indexByGroup(
-    acquired,
-    ({ process }) => process,
-    ({ time }) => time,
-  );
+  const wonBy = indexByTime(acquired, ({ process }) => process);
   const turnsByAcquire = Map.groupBy(turns, ({ op }) => op);
   return ({ invoke }) => {
     const won = wonBy(invoke.process).findLast({ to: invoke.time });

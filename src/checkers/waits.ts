@@ -25,7 +25,7 @@ interface Told {
 /** All waits that servers told of, in the order of their beginning. */
 export function waitsOf(events: readonly HistoryEvent[]): Wait[] {
   const waits: Wait[] = [];
-  const open = new Map<string, Omit<Wait, 'behind'> & { readonly behind: Set<string> }>();
+  const open = new Map<string, Omit<Wait, 'behind' | 'to' | 'over'> & { readonly behind: Set<string> }>();
   const end = (id: string, to: number, over: boolean): void => {
     const wait = open.get(id);
     open.delete(id);
@@ -46,17 +46,13 @@ export function waitsOf(events: readonly HistoryEvent[]): Wait[] {
       for (const blocker of blockedBy.flatMap(({ name, prepared }) => prepared ?? name ?? [])) behind.add(blocker);
       // The server tells since when the longest of a process's waits is.
       const from = before?.from ?? (told.length === 1 ? (event.since ?? time) : time);
-      open.set(id, {
-        process,
-        service,
-        target,
-        behind,
-        from,
-        to: from,
-        over: false,
-      });
+      open.set(id, { process, service, target, behind, from });
     }
   }
   for (const id of [...open.keys()]) end(id, events.at(-1)?.time ?? 0, false);
   return waits.sort((a, b) => a.from - b.from);
+}
+
+export function longestWait(waits: readonly Wait[]): Wait | undefined {
+  return waits.toSorted((a, b) => b.to - b.from - (a.to - a.from))[0];
 }

@@ -5,7 +5,7 @@ import { text } from '../protocol/text.ts';
 import { fenceOfTurn } from './explain-stale.ts';
 import type { Judgement } from './judgement.ts';
 import { checkMutualExclusion, type Overlap } from './mutual-exclusion.ts';
-import { operationsOf } from './operations.ts';
+import { childrenOf, operationsOf } from './operations.ts';
 import type { Asked, Store, Taken } from './store-writes.ts';
 import type { Turn } from './turns.ts';
 
@@ -52,8 +52,7 @@ export function orderKept(events: readonly HistoryEvent[], key: string, store: S
 function ending(events: readonly HistoryEvent[], store: Store, { write, turn }: Asked): Found {
   const { op, process } = write.invoke;
   const operations = operationsOf(events);
-  const sent = [...operations.values()].some(({ invoke }) => invoke.parent === op);
-  if (!sent) {
+  if (childrenOf(operations, op).length === 0) {
     const sentence = text(
       `before it wrote, ${process} noticed that its lock was gone, and wrote nothing.`,
       `${process} 在写之前发现锁已经丢了，什么也没写。`,

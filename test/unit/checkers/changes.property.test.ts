@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import fc from 'fast-check';
 import { changesOf, lastStates } from '../../../src/checkers/changes.ts';
-import { leftOpen } from '../../../src/checkers/unfinished.ts';
+import { leftOpen } from '../../../src/checkers/judge-unfinished.ts';
 import { text } from '../../../src/protocol/text.ts';
 import { ServicesScript } from './services-script.ts';
 import { loadTwin } from './twin.ts';
 
 type Changes = typeof import('../../../src/checkers/changes.ts');
-type Unfinished = typeof import('../../../src/checkers/unfinished.ts');
+type Unfinished = typeof import('../../../src/checkers/judge-unfinished.ts');
 
-const folder = resolve(import.meta.dirname, '../../../src/checkers');
 const runs = { numRuns: 1_500, seed: 42 };
 
 /** What one word of a server says; `asked`: an operation begins instead. */
@@ -108,10 +106,10 @@ describe('the servers’ words, against the oracle', () => {
   ];
   for (const [name, original, bug] of bugs) {
     it(`would notice a reader that ${name}`, async () => {
-      const twin = await loadTwin<Changes>(`${folder}/changes.ts`, original, bug);
+      const mutant = await loadTwin<Changes>(import.meta.resolve('../../../src/checkers/changes.ts'), original, bug);
       assert.ok(
         fc.check(
-          fc.property(plan, (words) => agrees(twin, words)),
+          fc.property(plan, (words) => agrees(mutant, words)),
           runs,
         ).failed,
       );
@@ -125,10 +123,14 @@ describe('the servers’ words, against the oracle', () => {
   ];
   for (const [name, original, bug] of others) {
     it(`would notice what finds open things and ${name}`, async () => {
-      const twin = await loadTwin<Unfinished>(`${folder}/unfinished.ts`, original, bug);
+      const mutant = await loadTwin<Unfinished>(
+        import.meta.resolve('../../../src/checkers/judge-unfinished.ts'),
+        original,
+        bug,
+      );
       assert.ok(
         fc.check(
-          fc.property(plan, (words) => finds(twin, words)),
+          fc.property(plan, (words) => finds(mutant, words)),
           runs,
         ).failed,
       );

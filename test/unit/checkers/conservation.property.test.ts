@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import fc from 'fast-check';
-import { checkConservation } from '../../../src/checkers/conservation.ts';
+import { checkConservation } from '../../../src/checkers/judge-conservation.ts';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { ServicesScript } from './services-script.ts';
 import { loadTwin } from './twin.ts';
 
-type Checker = typeof import('../../../src/checkers/conservation.ts');
+type Checker = typeof import('../../../src/checkers/judge-conservation.ts');
 
-const file = resolve(import.meta.dirname, '../../../src/checkers/conservation.ts');
+const file = import.meta.resolve('../../../src/checkers/judge-conservation.ts');
 const runs = { numRuns: 2_000, seed: 42 };
 const held = ({ value }: { value: string | null }) => (value === 'no money' ? undefined : Number(value));
 
@@ -120,10 +119,10 @@ describe('the conservation of money, against the oracle', () => {
   ];
   for (const [name, original, bug] of bugs) {
     it(`would notice a checker that ${name}`, async () => {
-      const twin = await loadTwin<Checker>(file, original, bug);
+      const mutant = await loadTwin<Checker>(file, original, bug);
       assert.ok(
         fc.check(
-          fc.property(plan, (one) => agrees(twin, one)),
+          fc.property(plan, (one) => agrees(mutant, one)),
           runs,
         ).failed,
       );

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import fc from 'fast-check';
 import type { Found, Wanted } from '../../../src/checkers/effects.ts';
 import { findMiscount } from '../../../src/checkers/judge-exactly-once.ts';
@@ -8,7 +7,6 @@ import { loadTwin } from './twin.ts';
 
 type Once = typeof import('../../../src/checkers/judge-exactly-once.ts');
 
-const folder = resolve(import.meta.dirname, '../../../src/checkers');
 const runs = { numRuns: 2_000, seed: 42 };
 
 const effect = fc.record({
@@ -85,8 +83,12 @@ describe('effects, against the oracle', () => {
     });
   };
   const once = (original: string, bug: string) => async () => {
-    const twin = await loadTwin<Once>(`${folder}/judge-exactly-once.ts`, original, bug);
-    return (one: Plan): boolean => countsRight(twin, one);
+    const mutant = await loadTwin<Once>(
+      import.meta.resolve('../../../src/checkers/judge-exactly-once.ts'),
+      original,
+      bug,
+    );
+    return (one: Plan): boolean => countsRight(mutant, one);
   };
   catches('wants what nobody knows to be wanted', once('certain && !first', '!first'));
   catches(

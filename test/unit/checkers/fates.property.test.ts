@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import fc from 'fast-check';
-import type { Transactions } from '../../../src/checkers/fates.ts';
-import { fatesOf } from '../../../src/checkers/fates.ts';
-import { judgeAtomicity } from '../../../src/checkers/judge-atomicity.ts';
+import type { Transactions } from '../../../src/checkers/judge-atomicity.ts';
+import { fatesOf, judgeAtomicity } from '../../../src/checkers/judge-atomicity.ts';
 import { ServicesScript } from './services-script.ts';
 import { loadTwin } from './twin.ts';
 
-type Checker = typeof import('../../../src/checkers/fates.ts');
+type Checker = typeof import('../../../src/checkers/judge-atomicity.ts');
 
-const folder = resolve(import.meta.dirname, '../../../src/checkers');
 const runs = { numRuns: 2_000, seed: 42 };
 const branches = ['orders', 'accounts'];
 const names = ['t-1', 't-2'];
@@ -142,10 +139,14 @@ describe('the fates of transactions, against the oracle', () => {
   ];
   for (const [name, original, bug] of bugs) {
     it(`would notice a checker that ${name}`, async () => {
-      const twin = await loadTwin<Checker>(`${folder}/fates.ts`, original, bug);
+      const mutant = await loadTwin<Checker>(
+        import.meta.resolve('../../../src/checkers/judge-atomicity.ts'),
+        original,
+        bug,
+      );
       assert.ok(
         fc.check(
-          fc.property(plan, (moves) => agrees(twin, moves)),
+          fc.property(plan, (moves) => agrees(mutant, moves)),
           runs,
         ).failed,
       );

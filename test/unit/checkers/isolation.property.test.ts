@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import fc from 'fast-check';
-import type { Isolation } from '../../../src/checkers/isolation.ts';
-import { anomaliesOf } from '../../../src/checkers/isolation.ts';
+import type { Isolation } from '../../../src/checkers/judge-isolation.ts';
+import { anomaliesOf } from '../../../src/checkers/judge-isolation.ts';
 import { ServicesScript } from './services-script.ts';
 import { loadTwin } from './twin.ts';
 
-type Checker = typeof import('../../../src/checkers/isolation.ts');
+type Checker = typeof import('../../../src/checkers/judge-isolation.ts');
 
-const file = resolve(import.meta.dirname, '../../../src/checkers/isolation.ts');
+const file = import.meta.resolve('../../../src/checkers/judge-isolation.ts');
 const runs = { numRuns: 2_500, seed: 42 };
 
 const isolation: Isolation = {
@@ -117,10 +116,10 @@ describe('anomalies of sagas, against the oracle', () => {
   ];
   for (const [name, original, bug] of bugs) {
     it(`would notice a checker that ${name}`, async () => {
-      const twin = await loadTwin<Checker>(file, original, bug);
+      const mutant = await loadTwin<Checker>(file, original, bug);
       assert.ok(
         fc.check(
-          fc.property(plan, (writes) => agrees(twin, writes)),
+          fc.property(plan, (writes) => agrees(mutant, writes)),
           runs,
         ).failed,
       );

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Transactions } from '../../../src/checkers/fates.ts';
+import type { Transactions } from '../../../src/checkers/judge-atomicity.ts';
 import { judgeAtomicity } from '../../../src/checkers/judge-atomicity.ts';
 import { found } from './found.ts';
 import { ServicesScript } from './services-script.ts';

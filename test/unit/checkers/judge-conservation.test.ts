@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Money } from '../../../src/checkers/conservation.ts';
+import type { Money } from '../../../src/checkers/judge-conservation.ts';
 import { judgeConservation } from '../../../src/checkers/judge-conservation.ts';
 import { formatMoney } from '../../../src/protocol/money.ts';
 import { found } from './found.ts';

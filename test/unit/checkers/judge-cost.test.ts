@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { judgeCost } from '../../../src/checkers/judge-cost.ts';
-import { lockCost } from '../../../src/checkers/lock-cost.ts';
+import { judgeCost, lockCost } from '../../../src/checkers/judge-cost.ts';
 import { found } from './found.ts';
 import { key, Script } from './script.ts';
 

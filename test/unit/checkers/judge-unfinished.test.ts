@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { OpenIn } from '../../../src/checkers/judge-unfinished.ts';
 import { judgeUnfinished } from '../../../src/checkers/judge-unfinished.ts';
-import type { OpenIn } from '../../../src/checkers/unfinished.ts';
 import { waitsOf } from '../../../src/checkers/waits.ts';
 import { text } from '../../../src/protocol/text.ts';
 import { found } from './found.ts';

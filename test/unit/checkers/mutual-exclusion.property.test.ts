@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import fc from 'fast-check';
 import type { Exclusion } from '../../../src/checkers/mutual-exclusion.ts';
 import { checkMutualExclusion } from '../../../src/checkers/mutual-exclusion.ts';
@@ -10,7 +9,7 @@ import { loadTwin } from './twin.ts';
 
 type Checker = typeof checkMutualExclusion;
 
-const file = resolve(import.meta.dirname, '../../../src/checkers/mutual-exclusion.ts');
+const file = import.meta.resolve('../../../src/checkers/mutual-exclusion.ts');
 const runs = { numRuns: 2_500, seed: 42 };
 
 /** The checker says what the oracle says, and its proof is one: two holds of two processes, the earliest, the shortest. */
@@ -72,12 +71,12 @@ describe('mutual exclusion, against the oracle', () => {
   ];
   for (const [name, original, bug] of bugs) {
     it(`would notice a checker that ${name}`, async () => {
-      const twin = await loadTwin<{ checkMutualExclusion: Checker }>(file, original, bug);
+      const mutant = await loadTwin<typeof import('../../../src/checkers/mutual-exclusion.ts')>(file, original, bug);
       const result = fc.check(
-        fc.property(smallHistory, (events) => agrees(twin.checkMutualExclusion, events)),
+        fc.property(smallHistory, (events) => agrees(mutant.checkMutualExclusion, events)),
         runs,
       );
-      assert.ok(result.failed, 'no history told the twin from the original');
+      assert.ok(result.failed, 'no history told the mutant from the original');
     });
   }
 });

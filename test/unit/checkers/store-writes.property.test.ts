@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import fc from 'fast-check';
 import { findStale, takenBy } from '../../../src/checkers/store-writes.ts';
 import type { Turn } from '../../../src/checkers/turns.ts';
@@ -8,7 +7,7 @@ import { loadTwin } from './twin.ts';
 
 type Checker = typeof import('../../../src/checkers/store-writes.ts');
 
-const file = resolve(import.meta.dirname, '../../../src/checkers/store-writes.ts');
+const file = import.meta.resolve('../../../src/checkers/store-writes.ts');
 const runs = { numRuns: 2_500, seed: 42 };
 const key = 'order-42';
 const store = { row: 'row', read: (value: string) => ({ value, fence: undefined }) };
@@ -117,16 +116,16 @@ describe('the order of writes, against the oracle', () => {
     ['compares with the last write only when it is of the same process', 'rank < newest', 'rank < newest - 1'],
     ['takes writes of one turn for late', 'rank < newest', 'rank <= newest'],
     ['takes the first turn of a process for all its turns', '.findLast({ to', '.find({ to'],
-    ['mixes up processes', 'wonBy(invoke.process)', 'indexByGroup(acquired, () => 0, ({ time }) => time)(0)'],
+    ['mixes up processes', 'wonBy(invoke.process)', 'indexByTime(acquired, () => 0)(0)'],
   ];
   for (const [name, original, bug] of bugs) {
     it(`would notice a checker that ${name}`, async () => {
-      const twin = await loadTwin<Checker>(file, original, bug);
+      const mutant = await loadTwin<Checker>(file, original, bug);
       const result = fc.check(
-        fc.property(plan, (one) => agrees(twin, one)),
+        fc.property(plan, (one) => agrees(mutant, one)),
         runs,
       );
-      assert.ok(result.failed, 'no history told the twin from the original');
+      assert.ok(result.failed, 'no history told the mutant from the original');
     });
   }
 });

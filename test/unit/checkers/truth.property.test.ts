@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { judgeExclusion } from '../../../src/checkers/judge-exclusion.ts';
+import { findUnknownGrants } from '../../../src/checkers/judge-self-wait.ts';
 import type { Judgement } from '../../../src/checkers/judgement.ts';
-import { findUnknownGrants } from '../../../src/checkers/self-wait.ts';
 import type { Change, Simulation } from './simulated-redis.ts';
 import { key, simulation } from './simulated-redis.ts';
 

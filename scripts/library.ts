@@ -1,45 +1,40 @@
-/** What others import of the package: patterns, checkers and the reader of histories, as JavaScript with its types, in lib/. */
+/** Compiles the modules of src/public-api/ and their dependencies to JavaScript and type declarations in lib/. */
 import { execFile } from 'node:child_process';
 import { glob, readFile, rm, writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { root } from './setup/places.ts';
 
 const lib = join(root, 'lib');
+const polyfillModule = join(root, 'src/older-node.ts'.replace(/^src(.*)ts$/, 'lib$1js'));
 
-/** What Node 20 lacks, with the function of src/older-node.ts that does the same: nobody wants a library to change `Promise`. */
-const lacking = { 'Promise.withResolvers': 'withResolvers', 'Map.groupBy': 'groupBy' };
+/** Functions that Node 20 lacks, and their replacements. A library must not patch globals such as `Promise`. */
+const polyfills = { 'Promise.withResolvers': 'withResolvers', 'Map.groupBy': 'groupBy' };
 
 export async function writeLibrary(): Promise<void> {
   await rm(lib, { recursive: true, force: true });
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
   await promisify(execFile)(process.execPath, [compiler, '-p', join(root, 'scripts', 'library.json')]);
-  for await (const file of glob(join(lib, '*', '*.{js,d.ts}'))) await finish(file);
-  // Several patterns have a type of the same name, as `Session`; no two checkers have.
-  await writeIndex('patterns', (name) => `export * as ${camelCase(name)} from './${name}.js';`);
-  await writeIndex('checkers', (name) => `export * from './${name}.js';`);
-}
-
-/** Brings a file to what any compiler and any Node from 20 on takes. */
-async function finish(file: string): Promise<void> {
-  let code = await readFile(file, 'utf8');
-  if (file.endsWith('.d.ts')) code = code.replace(/(from '\.[^']*)\.ts'/g, "$1.js'");
-  for (const [call, substitute] of Object.entries(lacking)) {
-    if (!code.includes(`${call}(`)) continue;
-    const afterHeader = /^(\/\*\*.*?\*\/\n)?/s;
-    code = code.replace(afterHeader, `$&import { ${substitute} } from '../older-node.js';\n`);
-    code = code.replaceAll(`${call}(`, `${substitute}(`);
+  for await (const file of glob(join(lib, '**', '*.{js,d.ts}'))) {
+    const rewrite = file.endsWith('.js') ? importPolyfills : rewriteDeclarations;
+    await writeFile(file, rewrite(await readFile(file, 'utf8'), file));
   }
-  await writeFile(file, code);
 }
 
-async function writeIndex(folder: string, line: (name: string) => string): Promise<void> {
-  const names: string[] = [];
-  for await (const file of glob(join(lib, folder, '*.js'))) names.push(basename(file, '.js'));
-  const code = `${names.sort().map(line).join('\n')}\n`;
-  await Promise.all(['js', 'd.ts'].map((ending) => writeFile(join(lib, folder, `index.${ending}`), code)));
+function importPolyfills(code: string, file: string): string {
+  const specifier = `./${relative(dirname(file), polyfillModule).replaceAll(sep, '/')}`.replace('./../', '../');
+  const afterHeader = /^(\/\*\*.*?\*\/\n)?/s;
+  for (const [call, name] of Object.entries(polyfills)) {
+    if (!code.includes(`${call}(`)) continue;
+    code = code.replace(afterHeader, `$&import { ${name} } from '${specifier}';\n`).replaceAll(`${call}(`, `${name}(`);
+  }
+  return code;
 }
 
-function camelCase(name: string): string {
-  return name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
+function rewriteDeclarations(code: string, file: string): string {
+  const portable = code.replace(/(from '\.[^']*)\.ts'/g, "$1.js'");
+  if (!basename(file).startsWith('deprecated-')) return portable;
+  // TypeScript ignores the tag on an export statement, so each exported name needs its own.
+  const tag = '/** @deprecated Internal to Distributed Lab. See docs/package.md for the supported exports. */';
+  return portable.replace(/(?<=^export (?:type )?\{)[^}]+/gm, (names) => names.replace(/\w[^,]*/g, `\n${tag}\n$&`));
 }

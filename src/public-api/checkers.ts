@@ -1,0 +1,41 @@
+/** The exports of `distributed-lab/checkers`. A published name is never changed or removed. */
+
+export { allOf, inTurn } from '../checkers/all-of.ts';
+export { judgeBrokenOff } from '../checkers/broken-off.ts';
+export { type Change, changesOf, lastStates } from '../checkers/changes.ts';
+export { answered, committed, type Effect, type EffectIn, type Wanted, type WantedIn } from '../checkers/effects.ts';
+export { type BranchWord, judgeAtomicity, type Transactions } from '../checkers/judge-atomicity.ts';
+export { judgeBlocked } from '../checkers/judge-blocked.ts';
+export { judgeComeback } from '../checkers/judge-comeback.ts';
+export { judgeConservation, type Money } from '../checkers/judge-conservation.ts';
+export { type CostOptions, judgeCost } from '../checkers/judge-cost.ts';
+export { type ExactlyOnceOptions, judgeExactlyOnce } from '../checkers/judge-exactly-once.ts';
+export { judgeExclusion } from '../checkers/judge-exclusion.ts';
+export { type HerdOptions, judgeHerd } from '../checkers/judge-herd.ts';
+export { type Isolation, type IsolationOptions, judgeIsolation, type SagaStep } from '../checkers/judge-isolation.ts';
+export { judgeKept } from '../checkers/judge-kept.ts';
+export { judgeKeyOrder } from '../checkers/judge-key-order.ts';
+export { judgeLock } from '../checkers/judge-lock.ts';
+export { judgeLockUnderFaults, type Patience } from '../checkers/judge-lock-under-faults.ts';
+export { judgeOrder } from '../checkers/judge-order.ts';
+export { judgeOrphan } from '../checkers/judge-orphan.ts';
+export { judgePoison, type PoisonOptions } from '../checkers/judge-poison.ts';
+export { judgeQuorum, judgeQuorumUnderFaults } from '../checkers/judge-quorum.ts';
+export { judgeRecovery, type RecoveryOptions } from '../checkers/judge-recovery.ts';
+export { judgeRefusal } from '../checkers/judge-refusal.ts';
+export { judgeSelfWait } from '../checkers/judge-self-wait.ts';
+export { judgeSessionEnd, type SessionEndOptions } from '../checkers/judge-session-end.ts';
+export { judgeStopped } from '../checkers/judge-stopped.ts';
+export { judgeStranded } from '../checkers/judge-stranded.ts';
+export { judgeUnfinished, type Open, type OpenIn } from '../checkers/judge-unfinished.ts';
+export { judgeValidity } from '../checkers/judge-validity.ts';
+export { judgeVotes } from '../checkers/judge-votes.ts';
+export { judgeWrites, type WritesOptions } from '../checkers/judge-writes.ts';
+export type { Judgement } from '../checkers/judgement.ts';
+export { byLeader } from '../checkers/leader.ts';
+export { checkMutualExclusion, type Exclusion, type Hold, type Overlap } from '../checkers/mutual-exclusion.ts';
+export { type Operation, type Operations, operationsOf, statesOf } from '../checkers/operations.ts';
+export type { Store } from '../checkers/store-writes.ts';
+export { type Turn, type TurnsOf, turnsAtOneServer } from '../checkers/turns.ts';
+// biome-ignore lint/performance/noReExportAll: that module is an explicit list too
+export * from './deprecated-checkers.ts';

@@ -3,8 +3,10 @@
  * Callers pass separate lines, so a line break in a user's text can never start a line of its own.
  */
 import type { Text } from '../protocol/text.ts';
+import { printable, printableLines } from '../redaction/printable.ts';
+import { processRedactor, redact } from '../redaction/secrets.ts';
 import type { Failure } from './failure.ts';
-import { printable, safeJson, safeLine, safeText, wrap } from './terminal-text.ts';
+import { wrap } from './terminal-text.ts';
 import { language } from './usage.ts';
 
 /** `verbatim` is escaped but not redacted. It is for a path or address that the user needs to open. */
@@ -13,6 +15,8 @@ export type Line = string | { readonly verbatim: string };
 /** Outside a terminal, the minimum time between two progress updates. */
 const updateIntervalMs = 3000;
 const eraseLine = '\r\x1b[K';
+/** JSON fields with a path that scripts open. */
+const pathFields = ['file', 'history', 'page', 'path', 'folder', 'junit'];
 
 let mode = { json: false, progress: false };
 let progressShown = false;
@@ -41,7 +45,7 @@ export function indented(...lines: readonly (Line | undefined)[]): Line[] {
 }
 
 export function formatLine(line: Line): string {
-  return typeof line === 'string' ? safeLine(line) : printable(line.verbatim);
+  return printable(typeof line === 'string' ? redact(line) : line.verbatim);
 }
 
 export function formatLines(lines: readonly Line[]): string {
@@ -50,7 +54,7 @@ export function formatLines(lines: readonly Line[]): string {
 
 /** @param keptFields fields to leave unredacted, in addition to those that hold paths */
 export function formatJson(value: object, keptFields: readonly string[] = []): string {
-  return `${safeJson(value, keptFields)}\n`;
+  return `${printable(JSON.stringify(processRedactor().json(value, [...pathFields, ...keptFields])))}\n`;
 }
 
 /** A message for stderr, in the chosen format. */
@@ -83,7 +87,7 @@ export function warn(message: Text): void {
 export function printFailure(failure: Failure): void {
   // Compiler output and stacks need their line breaks. The margin keeps them from passing for a verdict.
   const blocks = [failure.message, failure.next, failure.stack].map((part) =>
-    part ? `${safeText(part).replaceAll('\n', '\n  | ')}\n` : '',
+    part ? `${printableLines(redact(part)).replaceAll('\n', '\n  | ')}\n` : '',
   );
   write(process.stderr, mode.json ? formatJson({ type: 'error', ...failure }) : blocks.join(''));
 }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import JSON5 from 'json5';
-import { HumanError } from '../protocol/errors.ts';
+import { errorMessage, HumanError } from '../protocol/errors.ts';
 import { parseSettings, type Settings } from '../protocol/settings.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { savedText } from '../saved-text.ts';
@@ -106,7 +106,7 @@ async function readOwnSettings(file: string): Promise<Tree> {
     );
   } catch (cause) {
     if (cause instanceof HumanError) throw cause;
-    const why = (cause instanceof Error ? cause.message : String(cause)).replace(/^JSON5: /, '');
+    const why = errorMessage(cause).replace(/^JSON5: /, '');
     throw unreadable(text(why, why), advice, { cause });
   }
 }

@@ -1,26 +1,4 @@
-/** Prepares users' text for a terminal. */
-import { printable, printableLines } from '../redaction/printable.ts';
-import { processRedactor, redact } from '../redaction/secrets.ts';
-
-export { printable, printableLines };
-
-/** JSON fields with a path that scripts open. */
-const pathFields = ['file', 'history', 'page', 'path', 'folder', 'junit'];
-
-/** One redacted line. Line breaks are escaped, so the text cannot imitate a line of the report. */
-export function safeLine(raw: string): string {
-  return printable(redact(raw));
-}
-
-/** Redacted text that may have several lines. */
-export function safeText(raw: string): string {
-  return printableLines(redact(raw));
-}
-
-/** Redacted JSON on one line. Fields that hold paths, and `keptFields`, are not redacted. */
-export function safeJson(value: object, keptFields: readonly string[] = []): string {
-  return printable(JSON.stringify(processRedactor().json(value, [...pathFields, ...keptFields])));
-}
+/** Measures and wraps text for a terminal. */
 
 /** Characters from the CJK blocks onward count as two columns. */
 export function widthOf(part: string): number {

@@ -3,7 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { HumanError } from '../protocol/errors.ts';
+import { serialQueue } from '../platform/serial-queue.ts';
+import { errorMessage, HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { encodingOf, guessEncoding, sourceText } from '../saved-text.ts';
 import { checkNesting, readUserFile } from '../user-files.ts';
@@ -15,7 +16,7 @@ import { type Recovered, recoverProgress } from './progress-recovery.ts';
 export class ProgressFile {
   readonly #workspace: string;
   readonly #setAside: (damaged: HumanError) => void;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #enqueue = serialQueue();
 
   /**
    * @param workspace an absolute path
@@ -33,7 +34,7 @@ export class ProgressFile {
 
   /** What was done in a lab. @throws HumanError 'no-progress' when the file cannot be read; 'outside-workspace', 'file-too-large', 'file-too-deep' */
   async read(lab: string): Promise<LabProgress> {
-    return this.#inTurn(async () => labOf((await this.#read()).progress, lab));
+    return this.#enqueue(async () => labOf((await this.#read()).progress, lab));
   }
 
   /**
@@ -42,7 +43,7 @@ export class ProgressFile {
    * @throws HumanError as {@link read}
    */
   async change(lab: string, by: (before: LabProgress) => LabProgress): Promise<LabProgress> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const { progress: all, hasExtras } = await this.#read();
       const before = labOf(all, lab);
       const after = by(before);
@@ -53,7 +54,7 @@ export class ProgressFile {
 
   /** Forgets what was done in a lab. @throws HumanError as {@link read} */
   async forget(lab: string): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#enqueue(async () => {
       const { progress: all, hasExtras } = await this.#read();
       if (!Object.hasOwn(all.labs, lab)) return;
       const { [lab]: _, ...labs } = all.labs;
@@ -108,12 +109,6 @@ export class ProgressFile {
       throw unusable(this.#file, error);
     }
   }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#last.then(work, work);
-    this.#last = done.catch(() => undefined);
-    return done;
-  }
 }
 
 function labOf({ labs }: Progress, lab: string): LabProgress {
@@ -146,7 +141,7 @@ function extrasDropped(kept: string): HumanError {
 }
 
 function unusable(file: string, cause: unknown): HumanError {
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = errorMessage(cause);
   return new HumanError(
     'no-progress',
     text(`Your progress cannot be kept in ${file}: ${why}.`, `无法把进度保存到 ${file}：${why}。`),

@@ -5,7 +5,7 @@ import { copyFile, mkdir, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import { extensionOf } from '../languages.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
-import { HumanError } from '../protocol/errors.ts';
+import { errorMessage, HumanError } from '../protocol/errors.ts';
 import type { Language } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import { commentsIn } from './comments.ts';
@@ -183,7 +183,7 @@ function notAFile(file: string): HumanError {
 }
 
 function notWritable(folder: string, cause: unknown): HumanError {
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = errorMessage(cause);
   return new HumanError(
     'not-writable',
     text(`The exercise cannot be put into ${folder}: ${why}.`, `无法把练习放进 ${folder}：${why}。`),

@@ -4,6 +4,7 @@ import { parse } from 'node:path';
 import * as vscode from 'vscode';
 import { exerciseFile } from '../exercises/places.ts';
 import type { Given } from '../exercises/put.ts';
+import { serialQueue } from '../platform/serial-queue.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
@@ -11,7 +12,8 @@ import { languageNow } from './language.ts';
 
 export class Exercises {
   readonly #dist: string;
-  #last: Promise<unknown> = Promise.resolve();
+  /** The panel, a code lens and the tests may request the same file at once. */
+  readonly #enqueue = serialQueue();
 
   /** @param dist the package's dist folder */
   constructor(dist: string) {
@@ -26,7 +28,7 @@ export class Exercises {
   async ensure(lab: LabInfo): Promise<vscode.Uri> {
     const { putExercise } = await import('../exercises/put.ts');
     const workspace = await this.workspace(lab);
-    const { file } = await this.#inTurn(() => putExercise(workspace, lab, this.#given()));
+    const { file } = await this.#enqueue(() => putExercise(workspace, lab, this.#given()));
     return vscode.Uri.file(file);
   }
 
@@ -45,7 +47,7 @@ export class Exercises {
   async beginAgain(lab: LabInfo): Promise<string> {
     const { beginAgain } = await import('../exercises/put.ts');
     const workspace = await this.workspace(lab);
-    return this.#inTurn(() => beginAgain(workspace, lab, this.#given()));
+    return this.#enqueue(() => beginAgain(workspace, lab, this.#given()));
   }
 
   /**
@@ -63,13 +65,6 @@ export class Exercises {
 
   #given(): Given {
     return { labs: `${this.#dist}/labs`, types: `${this.#dist}/types`, language: languageNow() };
-  }
-
-  /** One at a time: the panel, a lens and the tests may want the same file at once. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#last.then(work, work);
-    this.#last = done.catch(() => undefined);
-    return done;
   }
 }
 

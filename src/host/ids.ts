@@ -1,7 +1,6 @@
 /** Every id that package.json and the code both name. A unit test keeps the two alike. */
 import { allKinds, commonKinds } from '../protocol/servers.ts';
 
-export const extensionId = 'distributed-lab.distributed-lab';
 export const section = 'distributedLab';
 /** Scheme of the read-only documents: the labs' code and what the doctor found. */
 export const scheme = 'distributed-lab';

@@ -1,6 +1,5 @@
 import * as vscode from 'vscode';
-import { HumanError } from '../protocol/errors.ts';
-import { text } from '../protocol/text.ts';
+import { cancelledError } from '../protocol/errors.ts';
 import type { AskOptions } from './lab-process.ts';
 import { say } from './messages.ts';
 
@@ -13,7 +12,7 @@ export function withProgress<T>(
   const cancellable = location === vscode.ProgressLocation.Notification;
   return vscode.window.withProgress({ title, location, cancellable }, async (progress, token) => {
     const abort = new AbortController();
-    const cancelled = token.onCancellationRequested(() => abort.abort(cancelledByPerson()));
+    const cancelled = token.onCancellationRequested(() => abort.abort(cancelledError()));
     let shown = 0;
     try {
       return await work({
@@ -28,9 +27,4 @@ export function withProgress<T>(
       cancelled.dispose();
     }
   });
-}
-
-/** The reason of a signal that the person has aborted. */
-export function cancelledByPerson(): HumanError {
-  return new HumanError('cancelled', text('Cancelled.', '已取消。'));
 }

@@ -1,13 +1,14 @@
 /** The Test Explorer's labs and scenes: each scene is a test of the learner's file. Loaded when the Test Explorer asks. */
 import * as vscode from 'vscode';
 import { exerciseFile } from '../exercises/places.ts';
+import { serialQueue } from '../platform/serial-queue.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
+import { cancelledError } from '../protocol/errors.ts';
 import { redactedReport } from '../redaction/reports.ts';
 import type { Actions, Parts } from './actions.ts';
 import { debugScene } from './debug.ts';
 import { languageNow } from './language.ts';
 import { say } from './messages.ts';
-import { cancelledByPerson } from './progress.ts';
 import { onExerciseSaved } from './saves.ts';
 import { outputOf, testOutcome } from './test-outcome.ts';
 
@@ -18,7 +19,7 @@ export class Tests {
   readonly #actions: Actions;
   readonly #parts: Parts;
   /** What is asked for while something runs comes after it. */
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #enqueue = serialQueue();
 
   constructor(controller: vscode.TestController, actions: Actions, parts: Parts) {
     this.#controller = controller;
@@ -44,7 +45,7 @@ export class Tests {
   async run(request: vscode.TestRunRequest, token: vscode.CancellationToken, kind: Kind): Promise<void> {
     if (this.#controller.items.size === 0) await this.resolve();
     if (request.continuous) return this.#watch(request, token);
-    await this.#inTurn(request, token, kind);
+    await this.#queueRun(request, token, kind);
   }
 
   /** Runs the scenes of a lab whenever its exercise is saved, the latest save first. */
@@ -56,7 +57,7 @@ export class Tests {
       current?.cancel();
       current = new vscode.CancellationTokenSource();
       const again = new vscode.TestRunRequest(items, request.exclude, request.profile, true, true);
-      void this.#inTurn(again, current.token, 'run');
+      void this.#queueRun(again, current.token, 'run');
     });
     token.onCancellationRequested(() => {
       saves.dispose();
@@ -64,11 +65,11 @@ export class Tests {
     });
   }
 
-  #inTurn(request: vscode.TestRunRequest, token: vscode.CancellationToken, kind: Kind): Promise<void> {
+  #queueRun(request: vscode.TestRunRequest, token: vscode.CancellationToken, kind: Kind): Promise<void> {
     const items = this.#scenesOf(request);
     const run = this.#controller.createTestRun(request);
     for (const item of items) run.enqueued(item);
-    const done = this.#last.then(async () => {
+    return this.#enqueue(async () => {
       try {
         for (const scenes of Map.groupBy(items, ({ parent }) => parent?.id).values()) {
           // The scenes of a lab go side by side; one by itself, or with a debugger, is played in sight.
@@ -81,8 +82,6 @@ export class Tests {
         run.end();
       }
     });
-    this.#last = done.catch(() => undefined);
-    return done;
   }
 
   /** The scenes that a request names, by themselves or by their lab. */
@@ -110,7 +109,7 @@ export class Tests {
     if (token.isCancellationRequested || run.token.isCancellationRequested) return run.skipped(item);
     const abort = new AbortController();
     const subscriptions = [token, run.token].map((asked) =>
-      asked.onCancellationRequested(() => abort.abort(cancelledByPerson())),
+      asked.onCancellationRequested(() => abort.abort(cancelledError())),
     );
     const began = performance.now();
     run.started(item);

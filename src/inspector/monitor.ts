@@ -1,6 +1,7 @@
 /** Samples one server for an Inspector, reconnects when necessary, and keeps the server's record current. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { serialQueue } from '../platform/serial-queue.ts';
 import { reportOf } from '../protocol/errors.ts';
 import type { InspectedKind, ServerRecord } from '../protocol/inspector/records.ts';
 import { unlessAborted } from '../servers/limit.ts';
@@ -39,7 +40,7 @@ export class ServerMonitor {
   #lastReadMs = 0;
   #scanLimitMs: number | undefined;
   #published: Partial<ServerRecord> = {};
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #enqueue = serialQueue();
 
   constructor(inspector: Sink, server: MonitoredServer) {
     this.#inspector = inspector;
@@ -50,9 +51,7 @@ export class ServerMonitor {
 
   /** Takes a sample that begins after this call, connecting first if necessary. @throws HumanError */
   sample(): Promise<void> {
-    const sampled = this.#queue.then(() => this.#sample());
-    this.#queue = sampled.catch(() => {});
-    return sampled;
+    return this.#enqueue(() => this.#sample());
   }
 
   /** Like `sample`, but a failure appears only in the server's record. */

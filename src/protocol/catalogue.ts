@@ -3,8 +3,7 @@ import * as v from 'valibot';
 import { meanings } from './meanings.ts';
 import type { Text } from './text.ts';
 import { text } from './text.ts';
-
-const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
+import { bilingual } from './text-schema.ts';
 
 export const track = v.picklist(['locks', 'transactions', 'services']);
 export type Track = v.InferOutput<typeof track>;
@@ -40,7 +39,6 @@ export const exercise = v.object({
   /** Markdown, each telling more than the one before. */
   hints: v.array(bilingual),
 });
-export type ExerciseInfo = v.InferOutput<typeof exercise>;
 
 /** What is asked about the lab's subject in an interview. All texts are Markdown. */
 export const card = v.object({

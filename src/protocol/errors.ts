@@ -24,6 +24,14 @@ export class HumanError extends Error {
   }
 }
 
+export function cancelledError(): HumanError {
+  return new HumanError('cancelled', text('Cancelled.', '已取消。'));
+}
+
+export function errorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
 /** An error as it travels between processes. */
 export interface ErrorReport {
   readonly code: string;

@@ -6,6 +6,7 @@
 
 import * as v from 'valibot';
 import { faultKinds } from './faults.ts';
+import { bilingual } from './text-schema.ts';
 
 /**
  * Nanoseconds since the run began, on one monotonic clock shared by all processes of the machine.
@@ -13,7 +14,6 @@ import { faultKinds } from './faults.ts';
  */
 const time = v.pipe(v.number(), v.integer(), v.minValue(0));
 const index = v.pipe(v.number(), v.integer(), v.minValue(0));
-const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
 
 export const sourceLine = v.object({ file: v.string(), line: v.pipe(v.number(), v.integer(), v.minValue(1)) });
 /** A line of a client's code: `file` is relative to the folder of labs, '/'-separated ('redis-lock/naive.ts', '../patterns/redis-lock.ts'), or absolute when it is the learner's; `line` counts from 1. */
@@ -266,7 +266,6 @@ export const historyEvent = v.variant('type', [invoke, completion, watch, fault,
 
 export type Invoke = v.InferOutput<typeof invoke>;
 export type Completion = v.InferOutput<typeof completion>;
-export type WatchNotice = v.InferOutput<typeof watch>;
 export type Fault = v.InferOutput<typeof fault>;
 export type ServerState = v.InferOutput<typeof serverState>;
 export type Life = v.InferOutput<typeof life>;

@@ -2,12 +2,11 @@
 import * as v from 'valibot';
 import { catalogue } from './catalogue.ts';
 import { faultKind } from './history.ts';
-import { trialNames } from './places.ts';
+import { trialNames } from './published-faults.ts';
 import { cancelRequest, errorReport, requestId as id, response } from './requests.ts';
 import { searchExtents, searchSeconds } from './search.ts';
+import { bilingual } from './text-schema.ts';
 import { result, viewMessage } from './view.ts';
-
-const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
 
 export const faultRequest = v.object({ fault: faultKind, target: v.string(), on: v.boolean() });
 

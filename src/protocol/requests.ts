@@ -1,7 +1,6 @@
 /** The messages that every child process of the extension host uses to respond to requests. */
 import * as v from 'valibot';
-
-const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
+import { bilingual } from './text-schema.ts';
 
 export const requestId = v.pipe(v.number(), v.integer());
 

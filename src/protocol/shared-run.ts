@@ -1,12 +1,13 @@
 /** What goes with the history of a run that is given away, so that a page alone can show it. */
 import * as v from 'valibot';
 import { labInfo } from './catalogue.ts';
+import { bilingual } from './text-schema.ts';
 
 const sharedFile = v.object({
   /** As the lines of the history name it. */
   file: v.string(),
   /** Its content, with the comments of each language. */
-  code: v.object({ en: v.string(), 'zh-cn': v.string() }),
+  code: bilingual,
   /** It was changed after the run: its lines may be others. */
   isNewer: v.boolean(),
 });

@@ -18,7 +18,6 @@ export const serviceStatus = v.object({
 export type ServiceStatus = v.InferOutput<typeof serviceStatus>;
 
 export const phase = v.picklist(['closed', 'starting', 'ready', 'running', 'stopping']);
-export type Phase = v.InferOutput<typeof phase>;
 
 export const outcome = v.picklist(['holds', 'violated', 'unknown', 'aborted']);
 

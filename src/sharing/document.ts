@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { HumanError } from '../protocol/errors.ts';
+import { errorMessage, HumanError } from '../protocol/errors.ts';
 import { type Language, type Text, text } from '../protocol/text.ts';
 import { inHtml } from './html.ts';
 
@@ -53,7 +53,7 @@ export async function writePage(path: string, html: string): Promise<void> {
   try {
     await writeFile(path, html);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     throw new HumanError(
       'page-unwritable',
       text(`The page cannot be written to ${path}: ${why}.`, `无法写入网页 ${path}：${why}。`),

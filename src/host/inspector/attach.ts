@@ -1,6 +1,7 @@
 /** Attaches the Inspector to the user's own servers, and detaches it. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
+import { serialQueue } from '../../platform/serial-queue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import { parseServerUrl, withoutPassword, withPassword } from '../../protocol/inspector/server-url.ts';
 import { text } from '../../protocol/text.ts';
@@ -18,7 +19,7 @@ export class AttachActions {
   readonly #saved: SavedServers;
   /** URLs without passwords, by server ID. */
   readonly #attached = new Map<string, string>();
-  #lastAttempt: Promise<unknown> = Promise.resolve();
+  readonly #enqueue = serialQueue();
   #failedUrl = '';
 
   constructor(session: InspectorSession, panel: InspectorPanel, saved: SavedServers) {
@@ -47,10 +48,8 @@ export class AttachActions {
 
   /** Asks for the password until the server accepts it or the user cancels. */
   async #logIn(url: string): Promise<void> {
-    const attempt = this.#lastAttempt.then(() => this.#connect(url));
-    this.#lastAttempt = attempt.catch(() => {});
     try {
-      await attempt;
+      await this.#enqueue(() => this.#connect(url));
     } catch (error) {
       if (!(error instanceof HumanError && error.code === 'access-denied')) throw error;
       const tried = parseServerUrl(url);

@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import * as v from 'valibot';
-import { HumanError, reportOf } from '../../protocol/errors.ts';
+import { cancelledError, HumanError, reportOf } from '../../protocol/errors.ts';
 import type { InspectorStatus } from '../../protocol/inspector/panel.ts';
 import { type EventBatch, eventBatch, type InspectorRequest } from '../../protocol/inspector/process.ts';
 import type { ServerRecord, Snapshot } from '../../protocol/inspector/records.ts';
@@ -103,7 +103,7 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
     } catch (error) {
       const cancelled = this.#status.phase !== 'starting' || options.signal?.aborted;
       await this.#end(cancelled ? undefined : error);
-      throw cancelled ? new HumanError('cancelled', text('Cancelled.', '已取消。')) : error;
+      throw cancelled ? cancelledError() : error;
     }
   }
 

@@ -1,5 +1,6 @@
 /** The window's folders and settings, as the Inspector may use them under Workspace Trust. */
 import * as vscode from 'vscode';
+import { serialQueue } from '../../platform/serial-queue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import { section } from '../ids.ts';
@@ -32,10 +33,10 @@ export async function ignoreKey(name: string): Promise<void> {
 }
 
 /** Each update reads the result of the previous one. */
-let lastUpdate: Promise<void> = Promise.resolve();
+const enqueue = serialQueue();
 
 function setIgnored(pattern: string, ignored: boolean): Promise<void> {
-  const update = async (): Promise<void> => {
+  return enqueue(async () => {
     const configuration = vscode.workspace.getConfiguration(patternSettings);
     const others = [configuration.get<unknown>('ignoreKeys') ?? []].flat().filter((other) => other !== pattern);
     const target = vscode.ConfigurationTarget[usesWorkspaceSettings() ? 'Workspace' : 'Global'];
@@ -46,7 +47,5 @@ function setIgnored(pattern: string, ignored: boolean): Promise<void> {
         const next = text('Save or correct the settings file and try again.', '请先保存或修正设置文件，然后重试。');
         throw new HumanError('bad-setting', cause, next);
       });
-  };
-  lastUpdate = lastUpdate.then(update, update);
-  return lastUpdate;
+  });
 }

@@ -1,5 +1,5 @@
 /** Turns a driver's error into a cause and a next step. The original is dropped, because it can contain the password. */
-import { HumanError } from '../../protocol/errors.ts';
+import { errorMessage, HumanError } from '../../protocol/errors.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { hostAndPort } from '../../protocol/inspector/server-url.ts';
 import { factsOf } from '../../protocol/servers.ts';
@@ -88,7 +88,7 @@ export function explain(
   const en = `${name} at ${hostAndPort(endpoint)}`;
   const zh = `${name}（${hostAndPort(endpoint)}）`;
   // Redis echoes the beginning of an unknown command's arguments, and that command may be AUTH.
-  const message = (error instanceof Error ? error.message : String(error)).replace(/, with args.*/s, '');
+  const message = errorMessage(error).replace(/, with args.*/s, '');
   registerPassword(password);
   const detail = redactOutput(message)
     .replace(/\p{Cc}+/gu, ' ')

@@ -1,11 +1,10 @@
 /** Messages between the Inspector webview and the extension host. No message contains a password. */
 import * as v from 'valibot';
 import { sourceLine } from '../history.ts';
+import { bilingual } from '../text-schema.ts';
 import { sandboxFault } from './controls.ts';
 import { warningNames } from './records.ts';
 import { eventList, inspection } from './state.ts';
-
-const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
 
 export const inspectorStatus = v.object({
   mode: v.picklist(['sandbox', 'attach']),

@@ -1,6 +1,7 @@
 /** Requests from the extension host to an inspector process, and their results. One process serves one session. */
 import * as v from 'valibot';
 import { requestId as id } from '../requests.ts';
+import { bilingual } from '../text-schema.ts';
 import { sandboxFault } from './controls.ts';
 import { eventList, inspectionHeader } from './state.ts';
 
@@ -35,6 +36,6 @@ export const sandboxAccess = v.object({
   connections: v.array(v.object({ server: v.string(), url: v.string(), jdbcUrl: v.optional(v.string()) })),
   variables: environment,
   /** Why a port or password differs from the usual one. */
-  notices: v.array(v.object({ en: v.string(), 'zh-cn': v.string() })),
+  notices: v.array(bilingual),
 });
 export type SandboxAccess = v.InferOutput<typeof sandboxAccess>;

@@ -1,9 +1,9 @@
 /** The things that the Inspector reports. Times are nanoseconds since the inspection began; negative times precede it. */
 import * as v from 'valibot';
 import { sourceLine } from '../history.ts';
+import { bilingual } from '../text-schema.ts';
 
 const time = v.number();
-const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
 
 export const inspectedKinds = ['redis', 'zookeeper', 'postgres', 'mariadb'] as const;
 export type InspectedKind = (typeof inspectedKinds)[number];

@@ -7,11 +7,12 @@ import { jsonDisplay, logDisplay, terminalDisplay } from '../../../src/cli/inspe
 import { Reporter } from '../../../src/cli/inspector/reporter.ts';
 import { takeLocale } from '../../../src/cli/locale.ts';
 import { splitAtSeparator } from '../../../src/cli/separator.ts';
-import { printable, wrap } from '../../../src/cli/terminal-text.ts';
+import { wrap } from '../../../src/cli/terminal-text.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';
 import type { LockRecord } from '../../../src/protocol/inspector/records.ts';
 import { inspectionReport, type ReportInput, type ReportLine } from '../../../src/protocol/inspector/report.ts';
 import { text } from '../../../src/protocol/text.ts';
+import { printable } from '../../../src/redaction/printable.ts';
 
 const seeded = { seed: 1 };
 const lock: LockRecord = {

@@ -7,7 +7,6 @@ import { earlierName, folderName } from '../../../src/exercises/places.ts';
 import {
   commands,
   contexts,
-  extensionId,
   inspectorCommands,
   inspectorPanelTypes,
   panelType,
@@ -53,13 +52,14 @@ interface Manifest {
 
 const manifest = json<Manifest>('package.json');
 const { contributes } = manifest;
+const extensionId = 'distributed-lab.distributed-lab';
 const commandIds = [...Object.values(commands), ...Object.values(inspectorCommands)];
 const english = json<Record<string, string>>('package.nls.json');
 const chinese = json<Record<string, string>>('package.nls.zh-cn.json');
 const sources = globSync('src/{extension.ts,host/**/*.ts}', { cwd: root }).map((file) => read(file));
 
 describe('package.json', () => {
-  it('has the name that the code says', () => {
+  it('keeps the published extension ID', () => {
     assert.equal(`${manifest.publisher}.${manifest.name}`, extensionId);
   });
 

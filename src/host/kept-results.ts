@@ -6,11 +6,12 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { serialQueue } from '../platform/serial-queue.ts';
 import type { Results } from './session.ts';
 
 export class KeptResults {
   readonly #file: string;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #enqueue = serialQueue();
 
   /** @param workspace whatever names it */
   constructor(folder: string, workspace: string) {
@@ -30,12 +31,10 @@ export class KeptResults {
   /** Writes them whole or not at all, after those that were given before. @throws what the disk says */
   write(results: Results): Promise<void> {
     const part = `${this.#file}.${process.pid}`;
-    const written = this.#writing.then(async () => {
+    return this.#enqueue(async () => {
       await mkdir(dirname(part), { recursive: true });
       await writeFile(part, JSON.stringify(results));
       await rename(part, this.#file);
     });
-    this.#writing = written.catch(() => {});
-    return written;
   }
 }

@@ -1,6 +1,7 @@
-/** What a search has tried, line by line of the learner's file. Pure; `fault-map.ts` gives it to VS Code. */
+/** Groups the results of a search by line of the user's file, for display in the editor's gutter. */
 import type { SourceLine } from '../protocol/history.ts';
-import { placeWords, type TrialName, type TriedPlace, trialWords } from '../protocol/places.ts';
+import { placeWords, type TriedPlace } from '../protocol/places.ts';
+import { trialWords } from '../protocol/published-faults.ts';
 import { type Text, text } from '../protocol/text.ts';
 
 /** A place on a line, with its number in what the search has told. */
@@ -25,12 +26,11 @@ export interface LineMark {
 export function marksIn(file: string, places: readonly TriedPlace[], blamed?: SourceLine): readonly LineMark[] {
   const own = places.flatMap((place, i) => (place.line?.file === file ? [{ ...place, place: i }] : []));
   return [...Map.groupBy(own, ({ line }) => (line?.line ?? 1) - 1)].map(([line, at]) => {
-    const breaking = at.flatMap((place) => failuresAt(place));
     // What broke is what somebody looks for.
     const places = at.toSorted((a, b) => Number(hasBroken(b)) - Number(hasBroken(a)));
     const isOver = at.every(({ trials }) => trials.every(({ outcome }) => outcome === 'holds'));
-    const isWrong = breaking.length > 0 || (blamed?.file === file && blamed.line === line + 1);
-    return { line, places, state: isWrong ? 'broke' : isOver ? 'held' : 'open', short: shortOf(breaking) };
+    const isWrong = at.some(hasBroken) || (blamed?.file === file && blamed.line === line + 1);
+    return { line, places, state: isWrong ? 'broke' : isOver ? 'held' : 'open', short: failureSummary(at) };
   });
 }
 
@@ -38,23 +38,15 @@ function hasBroken({ trials }: TriedPlace): boolean {
   return trials.some(({ outcome }) => outcome === 'broke');
 }
 
-interface Failure {
-  readonly place: Numbered;
-  readonly trial: TrialName;
-}
-
-function failuresAt(place: Numbered): Failure[] {
-  return place.trials.flatMap(({ name, outcome }) => (outcome === 'broke' ? [{ place, trial: name }] : []));
-}
-
-/** The first that broke, and how many more did. */
-function shortOf([first, ...others]: readonly Failure[]): Text | undefined {
+/** Describes the first failure and counts the others. */
+function failureSummary(points: readonly TriedPlace[]): Text | undefined {
+  const results = points.flatMap((point) => point.trials.map((result) => ({ ...point, ...result })));
+  const [first, ...others] = results.filter(({ outcome }) => outcome === 'broke');
   if (!first) return undefined;
-  const { place, trial } = first;
-  const [where, what] = [placeWords(place), trialWords[trial]];
+  const [where, what] = [placeWords(first), trialWords[first.name]];
   const more = others.length > 0 ? text(` and ${others.length} more`, `，另有 ${others.length} 处`) : text('', '');
   return text(
-    `breaks when ${place.process} ${what.en} (${where.en})${more.en}`,
-    `${place.process} ${what['zh-cn']}时出错（${where['zh-cn']}）${more['zh-cn']}`,
+    `breaks when ${first.process} ${what.en} (${where.en})${more.en}`,
+    `${first.process} ${what['zh-cn']}时出错（${where['zh-cn']}）${more['zh-cn']}`,
   );
 }

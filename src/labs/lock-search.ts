@@ -14,25 +14,26 @@ import type { Trial, Trials } from '../engine/search/trial.ts';
 import type { Workload } from '../engine/search/workload.ts';
 import type { Stage } from '../engine/stage.ts';
 import type { HistoryEvent, Unrecorded } from '../protocol/history.ts';
+import { quorumScenarios } from '../workloads/locks/quorum-scenarios.ts';
 import { aftermathOf } from './lock-aftermath.ts';
 import {
   diesAhead,
+  type LockSetup,
   lateGrants,
   lateTurns,
   lateWrite,
   longWait,
-  majorityDown,
   manyTurns,
-  minorityDown,
-  partition,
   releaseLost,
   slowWork,
-  type Take,
+  takeTurn,
   unused,
+  workMs,
   writeBeside,
 } from './lock-situations.ts';
-import { type Stillness, untilStandstill } from './lock-standstill.ts';
+import { untilStandstill } from './lock-standstill.ts';
 import { rounds, type Task, Turns } from './lock-turns.ts';
+import { linkTargets, selfTargets } from './service-search.ts';
 import { away, sessionInDoubt } from './session-situations.ts';
 
 export interface LockSearch {
@@ -64,8 +65,6 @@ export interface Protected extends WritesOptions {
 const processes = ['A', 'B', 'C'];
 /** Length of the lease, ms: short, so that many schedules can be tried; long against what a busy machine adds. */
 const lease = 600;
-/** What a holder has to do, ms. */
-const work = { least: 60, most: 160 };
 /** Longer than any pause between two tries of a client, ms. */
 const slack = 2500;
 /** A waiter has so long to find that a lock is its own, ms. */
@@ -80,11 +79,8 @@ export function lockSearch(search: LockSearch): Workload {
   /** For so long a holder that is not heard keeps the lock, ms. */
   const kept = sessionTimeout ?? lease;
   const asked = sessionTimeout === undefined ? lease : 0;
-  const brief: Task = { ms: work.least, lease: asked };
-  const take: Take = (stage, name) =>
-    new Turns(stage, key, { client: stage.client(name), tasks: [brief], writes }).takeOnce();
-  const stillness = { key, service: services[0] ?? '', quiet: kept + slack };
-  const racing = wakes ? { ...stillness, quiet: toWake + 100 } : stillness;
+  const lock = { key, service: services[0] ?? '', quiet: kept + slack, lease: asked, writes };
+  const longLease = { ...lock, lease: 2 * asked };
   return {
     processes: clients('lock', ...processes),
     watch: [key, ...(protects ? [protects.watch] : []), ...(follower ? ['replication'] : [])],
@@ -95,21 +91,17 @@ export function lockSearch(search: LockSearch): Workload {
     ],
     trials: trialsOn(services, kept, sessionTimeout !== undefined),
     // Of several servers each gets a command at once, and the bound would be over before anything is decided.
-    ...(services.length === 1 ? { race: raceFor(racing, { ms: work.least, lease: 2 * asked }, writes) } : {}),
+    ...(services.length === 1 ? { race: raceFor(wakes ? { ...longLease, quiet: toWake + 100 } : longLease) } : {}),
     situations: [
-      ...(follower ? [] : [longWait(stillness, asked > 0, take)]),
-      ...(services.length > 1 ? [partition, minorityDown, majorityDown].map((make) => make(key, services, lease)) : []),
-      ...(sessionTimeout === undefined
-        ? []
-        : [sessionInDoubt, away].map((make) => make(stillness, sessionTimeout, writes))),
-      ...(services.length === 1 && asked > 0 && !follower ? lateGrants(stillness, 2 * asked) : []),
-      ...(asked > 0 && !follower
-        ? [diesAhead(stillness, asked, take), releaseLost(stillness, services, asked, take)]
-        : []),
-      ...(protects && asked > 0 ? [unused(stillness, take)] : []),
-      ...(protects ? [lateWrite(stillness, protects.service, take), writeBeside(stillness, asked, take)] : []),
-      ...(protects || asked === 0 ? [...lateTurns(stillness, take), manyTurns(stillness, brief, writes)] : []),
-      ...(protects && asked > 0 && !follower ? slowWork(stillness, asked, protects) : []),
+      ...(follower ? [] : [longWait(lock)]),
+      ...(services.length > 1 ? quorumScenarios(key, services, lease) : []),
+      ...(sessionTimeout === undefined ? [] : [sessionInDoubt, away].map((make) => make(lock, sessionTimeout))),
+      ...(services.length === 1 && asked > 0 && !follower ? lateGrants(longLease) : []),
+      ...(asked > 0 && !follower ? [diesAhead(lock), releaseLost(lock, services)] : []),
+      ...(protects && asked > 0 ? [unused(lock)] : []),
+      ...(protects ? [lateWrite(lock, protects.service), writeBeside(lock)] : []),
+      ...(protects || asked === 0 ? [...lateTurns(lock), manyTurns(lock)] : []),
+      ...(protects && asked > 0 && !follower ? slowWork(lock, protects) : []),
     ],
     async play(stage, random, faults) {
       const calm = faults.length === 0;
@@ -125,7 +117,7 @@ export function lockSearch(search: LockSearch): Workload {
         (client) => new Turns(stage, key, { client, tasks: tasksFor(client.name), writes, atLeast }),
       );
       const done = (): boolean => turns.every(({ enough }) => enough);
-      await untilStandstill(stage, stillness, async (standstill) => {
+      await untilStandstill(stage, lock, async (standstill) => {
         const taking: Promise<void>[] = [];
         for (const [i, one] of turns.entries()) {
           const stepped = firstStep(stage, asked === 0 ? isInLine(processes[i]) : isAnswer);
@@ -142,19 +134,17 @@ export function lockSearch(search: LockSearch): Workload {
 }
 
 /** A and B come for the lock at once. */
-function raceFor(stillness: Stillness, task: Task, writes: boolean): Race {
+function raceFor(lock: LockSetup): Race {
   return {
     rivals: [{ process: 'A' }, { process: 'B' }],
     // A queue takes more commands than a lease does.
-    commands: task.lease === 0 ? 5 : 3,
+    commands: lock.lease === 0 ? 5 : 3,
     alike: true,
     play: (stage) =>
-      untilStandstill(stage, stillness, async () => {
-        const take = (name: string): Promise<void> =>
-          new Turns(stage, stillness.key, { client: stage.client(name), tasks: [task], writes }).takeOnce();
+      untilStandstill(stage, lock, async () => {
         // What is done only the first time, as a script that is loaded, is done by then.
-        await take('C');
-        await Promise.all(['A', 'B'].map(take));
+        await takeTurn(stage, lock, 'C');
+        await Promise.all(['A', 'B'].map((name) => takeTurn(stage, lock, name)));
       }),
   };
 }
@@ -175,7 +165,7 @@ function judge(events: readonly HistoryEvent[], search: LockSearch, quiet: numbe
 
 /** How long the work of each round takes, ms. */
 function tasksOf(random: Random): number[] {
-  return Array.from({ length: rounds.most }, () => Math.round(work.least + random() * (work.most - work.least)));
+  return Array.from({ length: rounds.most }, () => Math.round(workMs.least + random() * (workMs.most - workMs.least)));
 }
 
 type Step = (event: Unrecorded) => boolean;
@@ -206,32 +196,31 @@ const acquires: MomentRange = { when: 'begins', operation: 'acquire', upTo: roun
 const holds: MomentRange = { when: 'succeeds', operation: 'acquire', upTo: rounds.least };
 const releases: MomentRange = { when: 'begins', operation: 'release', upTo: rounds.least };
 const sends: MomentRange = { when: 'sends', upTo: 8 };
-const freed: MomentRange = { when: 'others', operation: 'release', upTo: 3 };
+const freed: MomentRange = { when: 'other-succeeds', operation: 'release', upTo: 3 };
 const granted: MomentRange = { when: 'granted', upTo: 1 };
 const lost: MomentRange = { when: 'lost', upTo: 1 };
-const others: MomentRange = { when: 'others', operation: 'acquire', upTo: 1 };
+const others: MomentRange = { when: 'other-succeeds', operation: 'acquire', upTo: 1 };
 const writes: MomentRange = { when: 'begins', operation: 'write', upTo: rounds.least };
-const written: MomentRange = { when: 'others', operation: 'write', upTo: 1 };
+const written: MomentRange = { when: 'other-succeeds', operation: 'write', upTo: 1 };
+const clientTargets = selfTargets(processes);
 const anywhere = [acquires, holds, releases, sends];
 
 /** @param kept a fault lasts no longer than twice that, ms: the lock has gone by then, and somebody else may be in */
 function faultsOn(services: readonly string[], survivesRestart: boolean, kept: number): FaultRange[] {
-  const clients = processes.map((process) => ({ target: process, processes: [process] }));
-  const links = processes.flatMap((process) =>
-    services.map((service) => ({ target: `${process}>${service}`, processes: [process] })),
-  );
+  const links = linkTargets(processes, services);
   const nodes = services.map((target) => ({ target, processes }));
   const outlasted = { moments: [lost, others, others], most: 2 * kept };
+  const severAt = (trigger: MomentRange, most: number) => ({ moments: [trigger], most, sever: true }) as const;
   const faults: FaultRange[] = [
-    { kind: 'freeze', targets: clients, from: anywhere, until: outlasted, weight: 4 },
+    { kind: 'freeze', targets: clientTargets, from: anywhere, until: outlasted, weight: 4 },
     { kind: 'cut', targets: links, from: anywhere, until: outlasted, weight: 3 },
     { kind: 'hold', targets: links, from: anywhere, until: outlasted, weight: 3 },
     // The reply to what it asked for, until the server has done it. While it waits, the lock comes to it when another gives it back.
-    { kind: 'lose', targets: links, from: [acquires, freed], until: { moments: [granted], most: kept }, weight: 4 },
-    { kind: 'lose', targets: links, from: [releases], until: { moments: [lost], most: 2 * kept }, weight: 2 },
+    { kind: 'hold', targets: links, from: [acquires, freed], until: severAt(granted, kept), weight: 4 },
+    { kind: 'hold', targets: links, from: [releases], until: severAt(lost, 2 * kept), weight: 2 },
     { kind: 'delay', targets: links, from: anywhere, until: outlasted, weight: 1 },
     { kind: 'sever', targets: links, from: [...anywhere, { ...granted, upTo: rounds.least }], weight: 2 },
-    { kind: 'kill', targets: clients, from: [...anywhere, { ...granted, upTo: rounds.least }], weight: 2 },
+    { kind: 'kill', targets: clientTargets, from: [...anywhere, { ...granted, upTo: rounds.least }], weight: 2 },
   ];
   if (!survivesRestart) return faults;
   faults.push({ kind: 'restart', targets: nodes, from: anywhere, weight: 1 });
@@ -240,8 +229,8 @@ function faultsOn(services: readonly string[], survivesRestart: boolean, kept: n
   return faults;
 }
 
-const othersGot = { when: 'others', operation: 'acquire', nth: 1 } as const;
-const othersGave = { when: 'others', operation: 'release', nth: 1 } as const;
+const othersGot = { when: 'other-succeeds', operation: 'acquire', nth: 1 } as const;
+const othersGave = { when: 'other-succeeds', operation: 'release', nth: 1 } as const;
 const gives = ({ during }: Place): boolean => during === 'release';
 const takes = (place: Place): boolean => !gives(place);
 const waits = ({ process }: Place): boolean => process === 'B';
@@ -252,16 +241,16 @@ const changes = ({ operation }: Place): boolean => !/^zookeeper\.(children|exist
  * @param kept whoever has the lock keeps it for so long when it is not heard, ms
  */
 function trialsOn(services: readonly string[], kept: number, hasSession: boolean): Trials {
-  const links = processes.flatMap((process) => services.map((service) => `${process}>${service}`));
+  const links = linkTargets(processes, services).map(({ target }) => target);
   // Of several servers each is sent the same.
   const ends = services.length > 1 ? { services: services.filter((_, i) => i % (services.length - 1) === 0) } : {};
   const ofSessions = (trial: Trial): Trial[] => (hasSession ? [trial] : []);
-  const answerLost: Trial = { name: 'answer-lost', links, until: { replies: 1, most: kept } };
+  const answerLost: Trial = { id: 'hold:discard-once', targets: links, until: { replies: 1, most: kept } };
   const ofOneLease: Trial[] = [
     { ...answerLost, tells: takes },
     // It hears of it when another is in: whatever it does then, it does to that one's lock.
     { ...answerLost, until: { moment: othersGot, most: kept }, tells: gives },
-    { name: 'answers-lost', links, until: { replies: 9, most: 4 * kept }, tells: takes },
+    { id: 'hold:discard-repeatedly', targets: links, until: { replies: 9, most: 4 * kept }, tells: takes },
   ];
   return {
     visited: [
@@ -271,29 +260,28 @@ function trialsOn(services: readonly string[], kept: number, hasSession: boolean
     each: [
       ...(hasSession || services.length > 1 ? [answerLost] : ofOneLease),
       // No lease ends what a lost request leaves behind. A question that is lost is as good as its answer.
-      ...ofSessions({ name: 'requests-lost', links, until: { most: kept / 10 }, tells: changes }),
-      { name: 'clock-ahead' },
-      { name: 'clock-behind' },
-      { name: 'stands-still', until: { moment: othersGot, most: 2 * kept } },
+      ...ofSessions({ id: 'cut:discard', targets: links, until: { most: kept / 10 }, tells: changes }),
+      { id: 'clock-ahead' },
+      { id: 'clock-behind' },
+      { id: 'freeze:long', until: { moment: othersGot, most: 2 * kept } },
       // Whom it waits for goes while it looks.
-      ...ofSessions({ name: 'pauses', until: { moment: othersGave, most: kept / 2 }, tells: waits }),
-      { name: 'dies' },
+      ...ofSessions({ id: 'freeze:short', until: { moment: othersGave, most: kept / 2 }, tells: waits }),
+      { id: 'kill' },
       // When it is heard again, the server still has what the client has given up.
-      ...ofSessions({ name: 'edge-silence', links, until: { most: 1.05 * kept }, tells: waits }),
-      { name: 'silence', links, until: { most: kept / 2 } },
-      { name: 'long-silence', links, until: { most: 2 * kept } },
+      ...ofSessions({ id: 'cut:until-expiry', targets: links, until: { most: 1.05 * kept }, tells: waits }),
+      { id: 'cut:short', targets: links, until: { most: kept / 2 } },
+      { id: 'cut:long', targets: links, until: { most: 2 * kept } },
     ],
   };
 }
 
 /** A store answers late, or gets late what was sent to it: past the lease, and past the next holder's write. */
 function faultsOnStore(store: string, kept: number): FaultRange[] {
-  const clients = processes.map((process) => ({ target: process, processes: [process] }));
-  const links = processes.map((process) => ({ target: `${process}>${store}`, processes: [process] }));
+  const links = linkTargets(processes, [store]);
   const from = [holds, writes];
   const until = { moments: [lost, written, written], most: 2 * kept };
   return [
-    { kind: 'freeze', targets: clients, from, until, weight: 4 },
+    { kind: 'freeze', targets: clientTargets, from, until, weight: 4 },
     { kind: 'cut', targets: links, from, until, weight: 3 },
     { kind: 'hold', targets: links, from, until, weight: 2 },
     { kind: 'delay', targets: links, from, until, weight: 1 },

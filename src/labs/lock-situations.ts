@@ -1,4 +1,4 @@
-/** The situations of a lock's search. */
+/** Scripted scenarios for locks: pauses, expired leases and lost messages. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { judgeWrites, type WritesOptions } from '../checkers/judge-writes.ts';
 import type { Where } from '../engine/crash-point.ts';
@@ -6,7 +6,7 @@ import type { Situation } from '../engine/search/situation.ts';
 import type { Stage } from '../engine/stage.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { type Stillness, untilStandstill } from './lock-standstill.ts';
-import { type Task, Turns } from './lock-turns.ts';
+import { Turns } from './lock-turns.ts';
 import { longWhile, muchLater } from './situations.ts';
 
 /** So many commands a lock may take before it is won. */
@@ -17,48 +17,66 @@ const toReconnect = 300;
 /** So much of a long lease is left after the work, ms. */
 const toRelease = 1500;
 
-/** A client has one turn. */
-export type Take = (stage: Stage, name: string) => Promise<void>;
+/** How long a holder works, in ms. */
+export const workMs = { least: 60, most: 160 };
+
+export interface LockSetup extends Stillness {
+  /** The lease that clients request, in ms; 0 for a lock that ends with its session. */
+  readonly lease: number;
+  /** Whether each holder writes to a protected store. */
+  readonly writes: boolean;
+}
+
+type TurnSetup = Pick<LockSetup, 'key' | 'lease' | 'writes'>;
+
+/** The client acquires the lock, works for `ms` and releases it. */
+export function takeTurn(
+  stage: Stage,
+  { key, lease, writes }: TurnSetup,
+  name: string,
+  ms = workMs.least,
+): Promise<void> {
+  return new Turns(stage, key, { client: stage.client(name), tasks: [{ ms, lease }], writes }).takeOnce();
+}
 
 /** A stands still at a place until B has had its turn, or waits in vain: for a row that A has, perhaps. Nobody else comes. */
-function overtaken(id: string, words: Text, stillness: Stillness, take: Take, where: Where): Situation {
+function overtaken(id: string, words: Text, lock: LockSetup, where: Where): Situation {
   return {
     id,
     words,
     async play(stage) {
       const point = await stage.crashPoint('A', where);
-      const first = take(stage, 'A');
-      if (!(await Promise.race([untilStandstill(stage, stillness, () => first), point.there]))) return;
+      const first = takeTurn(stage, lock, 'A');
+      if (!(await Promise.race([untilStandstill(stage, lock, () => first), point.there]))) return;
       await stage.fault('freeze', 'A');
-      const second = take(stage, 'B');
-      await Promise.race([second, delay(stillness.quiet, undefined, { ref: false })]);
+      const second = takeTurn(stage, lock, 'B');
+      await Promise.race([second, delay(lock.quiet, undefined, { ref: false })]);
       await stage.heal('freeze', 'A');
       point.letGo();
-      await untilStandstill(stage, stillness, () => Promise.all([first, second]));
+      await untilStandstill(stage, lock, () => Promise.all([first, second]));
     },
   };
 }
 
-export function lateWrite(stillness: Stillness, service: string, take: Take): Situation {
+export function lateWrite(lock: LockSetup, service: string): Situation {
   const words = text('A stands still before its write until B has written.', 'A 正要写入时卡住了，直到 B 写完才继续。');
-  return overtaken('pause-before-write', words, stillness, take, { side: 'before', during: 'write', service });
+  return overtaken('pause-before-write', words, lock, { side: 'before', during: 'write', service });
 }
 
 /** The same on its way to the lock: the next holder would hide what comes of it. */
-export function lateTurns(stillness: Stillness, take: Take): Situation[] {
+export function lateTurns(lock: LockSetup): Situation[] {
   return Array.from({ length: toWin }, (_, i) => {
     const words = text(
       `A stands still after command ${i + 1} of its acquire until B has had its turn.`,
       `A 在 acquire 的第 ${i + 1} 条命令之后卡住了，直到 B 用完锁才继续。`,
     );
-    const where: Where = { side: 'after', during: 'acquire', nth: i + 1 };
-    return overtaken(`pause-in-acquire-${i + 1}`, words, stillness, take, where);
+    return overtaken(`pause-in-acquire-${i + 1}`, words, lock, { side: 'after', during: 'acquire', nth: i + 1 });
   });
 }
 
 /** Whatever A looks up for its write is B's by then. It writes twice: the first may go with a connection that has ended meanwhile. */
-export function writeBeside(stillness: Stillness, lease: number, take: Take): Situation {
-  const { key, quiet } = stillness;
+export function writeBeside(lock: LockSetup): Situation {
+  const { key, quiet, lease } = lock;
   return {
     id: 'stale-write-during-next-hold',
     words: text(
@@ -66,12 +84,12 @@ export function writeBeside(stillness: Stillness, lease: number, take: Take): Si
       'A 干活时卡住了。等它醒来写入时，B 已经写完，锁还在 B 手里。',
     ),
     play: (stage) =>
-      untilStandstill(stage, { ...stillness, quiet: 2 * quiet }, async () => {
+      untilStandstill(stage, { ...lock, quiet: 2 * quiet }, async () => {
         const a = stage.client('A');
         if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
         await stage.fault('freeze', 'A');
         const written = await stage.crashPoint('B', { side: 'before', during: 'release' });
-        const second = take(stage, 'B');
+        const second = takeTurn(stage, lock, 'B');
         await Promise.race([written.there, second, delay(quiet, undefined, { ref: false })]);
         await stage.heal('freeze', 'A');
         await a.invoke('write', key, 'A’s 1').done;
@@ -83,61 +101,60 @@ export function writeBeside(stillness: Stillness, lease: number, take: Take): Si
   };
 }
 
-/** Whoever waits, waits for as long as it takes. @param leased whether the lock has a lease; it outlasts the work */
-export function longWait(stillness: Stillness, leased: boolean, take: Take): Situation {
-  const { key } = stillness;
+/** Waiters must not give up. The lease, if there is one, outlasts the work. */
+export function longWait(lock: LockSetup): Situation {
+  const { key, lease } = lock;
   return {
     id: 'long-wait',
     words: text('A works for seconds, while B and C wait.', 'A 一干就是好几秒，B 和 C 一直在等。'),
     async play(stage) {
       const a = stage.client('A');
-      if ((await a.invoke('acquire', key, leased ? longWhile + toRelease : 0).done).type !== 'ok') return;
-      const waiting = ['B', 'C'].map((name) => take(stage, name));
+      if ((await a.invoke('acquire', key, lease > 0 ? longWhile + toRelease : 0).done).type !== 'ok') return;
+      const waiting = ['B', 'C'].map((name) => takeTurn(stage, lock, name));
       await a.invoke('work', key, longWhile).done;
-      await untilStandstill(stage, stillness, () => Promise.all([a.invoke('release', key).done, ...waiting]));
+      await untilStandstill(stage, lock, () => Promise.all([a.invoke('release', key).done, ...waiting]));
     },
   };
 }
 
 /** The numbers of a queue, and those of a fence, get a second digit. */
-export function manyTurns(stillness: Stillness, task: Task, writes: boolean): Situation {
-  const tasks = Array.from({ length: 5 }, () => task);
+export function manyTurns(lock: LockSetup): Situation {
+  const { key, lease, writes } = lock;
+  const tasks = Array.from({ length: 5 }, () => ({ ms: workMs.least, lease }));
   return {
     id: 'many-handovers',
     words: text('The lock changes hands more than ten times.', '这把锁接连换手了十几次。'),
     play: (stage) =>
-      untilStandstill(stage, stillness, () =>
-        Promise.all(
-          stage.clients.map((client) => new Turns(stage, stillness.key, { client, tasks, writes }).take(() => false)),
-        ),
+      untilStandstill(stage, lock, () =>
+        Promise.all(stage.clients.map((client) => new Turns(stage, key, { client, tasks, writes }).take(() => false))),
       ),
   };
 }
 
 /** A lease that is minutes too long shows only when nobody gives the lock back. */
-export function diesAhead(stillness: Stillness, lease: number, take: Take): Situation {
+export function diesAhead(lock: LockSetup): Situation {
   return {
     id: 'crash-with-clock-ahead',
     words: text('A’s clock is minutes ahead, and A dies with the lock.', 'A 的时钟快了几分钟，它拿着锁宕机了。'),
     play: (stage) =>
-      untilStandstill(stage, stillness, async () => {
+      untilStandstill(stage, lock, async () => {
         await stage.fault('clock-ahead', 'A');
-        await stage.client('A').invoke('acquire', stillness.key, lease).done;
+        await stage.client('A').invoke('acquire', lock.key, lock.lease).done;
         await stage.fault('kill', 'A');
-        await take(stage, 'B');
+        await takeTurn(stage, lock, 'B');
       }),
   };
 }
 
 /** Then the lease has to end the lock, and nothing may renew it any more. */
-export function releaseLost(stillness: Stillness, services: readonly string[], lease: number, take: Take): Situation {
-  const { key } = stillness;
+export function releaseLost(lock: LockSetup, services: readonly string[]): Situation {
+  const { key, lease } = lock;
   const links = services.map((service) => `A>${service}`);
   return {
     id: 'release-lost',
     words: text('A’s release never arrives, and A lives on.', 'A 释放锁的请求没有送到，而 A 还活着。'),
     play: (stage) =>
-      untilStandstill(stage, stillness, async () => {
+      untilStandstill(stage, lock, async () => {
         const a = stage.client('A');
         if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
         for (const link of links) await stage.fault('cut', link);
@@ -147,20 +164,20 @@ export function releaseLost(stillness: Stillness, services: readonly string[], l
           await stage.fault('sever', link);
           await stage.heal('cut', link);
         }
-        await Promise.all([leaving, take(stage, 'B')]);
+        await Promise.all([leaving, takeTurn(stage, lock, 'B')]);
       }),
   };
 }
 
 /** What a lock keeps from holder to holder may have a lease of its own. */
-export function unused(stillness: Stillness, take: Take): Situation {
+export function unused(lock: LockSetup): Situation {
   return {
     id: 'idle-lock',
     words: text('Nobody wants the lock for some seconds. Then A comes.', '好几秒都没人要这把锁，然后 A 来了。'),
     async play(stage) {
-      for (const name of ['B', 'C']) await untilStandstill(stage, stillness, () => take(stage, name));
+      for (const name of ['B', 'C']) await untilStandstill(stage, lock, () => takeTurn(stage, lock, name));
       await muchLater(stage);
-      await untilStandstill(stage, stillness, () => take(stage, 'A'));
+      await untilStandstill(stage, lock, () => takeTurn(stage, lock, 'A'));
     },
   };
 }
@@ -169,14 +186,13 @@ export function unused(stillness: Stillness, take: Take): Situation {
  * A writes, works for longer than its lease while B waits, and writes again: undisturbed, with one renewal that fails, and
  * after it has lost the lock once.
  */
-export function slowWork(stillness: Stillness, lease: number, options: WritesOptions): Situation[] {
-  const { key, service } = stillness;
+export function slowWork(lock: LockSetup, options: WritesOptions): Situation[] {
+  const { key, service, lease } = lock;
   const play = (stage: Stage, fails: boolean, ms = 2.5 * lease): Promise<void> =>
-    untilStandstill(stage, { ...stillness, quiet: stillness.quiet + ms }, async () => {
+    untilStandstill(stage, { ...lock, quiet: lock.quiet + ms }, async () => {
       const [a, link] = [stage.client('A'), `A>${service}`];
       if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
-      const tasks = [{ ms: 0, lease }];
-      const rival = new Turns(stage, key, { client: stage.client('B'), tasks, writes: true }).takeOnce();
+      const rival = takeTurn(stage, lock, 'B', 0);
       await a.invoke('write', key, 'A’s 1').done;
       const working = a.invoke('work', key, ms).done;
       if (fails) {
@@ -227,11 +243,11 @@ export function slowWork(stillness: Stillness, lease: number, options: WritesOpt
 }
 
 /** The reply that gives A the lock is held for a good part of the lease. Then it arrives, or goes with its connection. */
-export function lateGrants(stillness: Stillness, lease: number): Situation[] {
-  const { key, service } = stillness;
+export function lateGrants(lock: LockSetup): Situation[] {
+  const { key, service, lease } = lock;
   const link = `A>${service}`;
   const play = (stage: Stage, isLost: boolean): Promise<void> =>
-    untilStandstill(stage, stillness, async () => {
+    untilStandstill(stage, lock, async () => {
       const a = stage.client('A');
       const asking = a.invoke('acquire', key, lease);
       await stage.atGrant(asking, service, key, async () => {
@@ -257,65 +273,4 @@ export function lateGrants(stillness: Stillness, lease: number): Situation[] {
       play: (stage) => play(stage, true),
     },
   ];
-}
-
-/** So many of the servers are gone that the others are just enough. That is no reason to throw. */
-export function minorityDown(key: string, services: readonly string[], lease: number): Situation {
-  const gone = services.slice(Math.floor(services.length / 2) + 1);
-  return {
-    id: 'minority-down',
-    words: text(`${gone.length} masters are down.`, `${gone.length} 个节点宕机了。`),
-    async play(stage) {
-      for (const service of gone) await stage.fault('kill', service);
-      for (const client of stage.clients) {
-        const asking = client.invoke('acquire', key, lease);
-        if ((await asking.done).type === 'fail') continue;
-        await asking.ok();
-        await client.invoke('release', key).done;
-      }
-    },
-  };
-}
-
-/** Too few servers are left for anybody. An error comes sooner than a silence is noticed, and is no vote either. */
-export function majorityDown(key: string, services: readonly string[], lease: number): Situation {
-  const gone = services.slice(Math.floor(services.length / 2));
-  return {
-    id: 'majority-down',
-    words: text(`${gone.length} masters are down.`, `${gone.length} 个节点宕机了。`),
-    async play(stage) {
-      for (const service of gone) await stage.fault('kill', service);
-      const turns = new Turns(stage, key, {
-        client: stage.client('A'),
-        tasks: [{ ms: lease / 2, lease }],
-        writes: false,
-      });
-      await Promise.race([turns.takeOnce(), delay(2 * lease)]);
-    },
-  };
-}
-
-/** A reaches a minority of the servers, and B the others. */
-export function partition(key: string, services: readonly string[], lease: number): Situation {
-  const minority = Math.floor(services.length / 2);
-  const links = services.map((service, i) => `${i < minority ? 'B' : 'A'}>${service}`);
-  return {
-    id: 'partition',
-    words: text(
-      `A reaches ${minority} masters, and B the others.`,
-      `A 只连得上 ${minority} 个节点，B 只连得上其余的。`,
-    ),
-    async play(stage) {
-      for (const link of links) await stage.fault('cut', link);
-      const tasks = [{ ms: lease / 2, lease }];
-      const taken = Promise.all(
-        ['A', 'B'].map((name) =>
-          new Turns(stage, key, { client: stage.client(name), tasks, writes: false }).takeOnce(),
-        ),
-      );
-      await Promise.race([taken, delay(2 * lease)]);
-      for (const link of links) await stage.heal('cut', link);
-      await taken;
-    },
-  };
 }

@@ -20,8 +20,8 @@ const tries = 5;
 /** A recovery of one branch has fewer commands. */
 const ofRecovery = 12;
 
-const from = [{ when: 'stands', upTo: boundaries }] as const;
-const until = { moments: [{ when: 'others', operation: 'recover', upTo: 1 }], most } as const;
+const from = [{ when: 'crash-point', upTo: boundaries }] as const;
+const until = { moments: [{ when: 'other-succeeds', operation: 'recover', upTo: 1 }], most } as const;
 const processes = ['coordinator'];
 const coordinator = [{ target: 'coordinator', processes }];
 
@@ -33,25 +33,31 @@ export interface Ordering extends Pick<Workload, 'processes' | 'watch'> {
   order(stage: Stage, id: string, quantity?: number): Operation;
 }
 
+type PausedOrder = (point: CrashPoint, ordering: Operation, standby: Standby) => Promise<void>;
+
 export function ordersSearch({ databases, judge, order, ...base }: Ordering): Workload {
   const links = databases.map((database) => `coordinator>${database}`);
   const lastPromise: Where = { side: 'after', words: 'PREPARE', nth: databases.length };
   const lastDatabase = databases.at(-1) ?? '';
   const lastCommit: Where = { side: 'before', words: 'COMMIT', service: lastDatabase };
   const ofStandby = databases.map((database) => `standby>${database}`);
+  /** Pauses the first order at `where`, runs `next`, and then recovers whatever is left. */
+  const pauseOrder = async (stage: Stage, where: Where, next: PausedOrder): Promise<void> => {
+    const standby = new Standby(stage);
+    const point = await stage.crashPoint('coordinator', where);
+    await next(point, order(stage, 'order-1'), standby);
+    await standby.settle();
+  };
   /** A trial in a recovery may strike while the coordinator lives, and ends what is left: here nobody else will. */
   const recoveriesFail = (id: string, words: Text, mishapsOn: (stage: Stage) => readonly Mishap[]): Situation => ({
     id,
     words,
-    async play(stage) {
-      const standby = new Standby(stage);
-      const telling = await stage.crashPoint('coordinator', lastCommit);
-      if (await telling.reached(order(stage, 'order-1'))) {
+    play: (stage) =>
+      pauseOrder(stage, lastCommit, async (telling, ordering, standby) => {
+        if (!(await telling.reached(ordering))) return;
         await stage.fault('kill', 'coordinator');
         await standby.failAtEachCommand(mishapsOn(stage));
-      }
-      await standby.settle();
-    },
+      }),
   });
   /** Nothing that delays a promise: one that comes after the last recovery is for the next to end. */
   const faults: readonly FaultRange[] = [
@@ -75,17 +81,14 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
       {
         id: 'overlapping-orders',
         words: text('A second order comes before the first is decided.', '第一笔订单还没拍板，第二笔就来了。'),
-        async play(stage) {
-          const standby = new Standby(stage);
-          // The first has all its rows by then, so that none waits for the other in a circle.
-          const promised = await stage.crashPoint('coordinator', lastPromise);
-          const first = order(stage, 'order-1');
-          await promised.reached(first);
-          const second = order(stage, 'order-2');
-          promised.letGo();
-          await Promise.all([first, second].map(over));
-          await standby.settle();
-        },
+        // The first has all its rows by then, so that none waits for the other in a circle.
+        play: (stage) =>
+          pauseOrder(stage, lastPromise, async (promised, first) => {
+            await promised.reached(first);
+            const second = order(stage, 'order-2');
+            promised.letGo();
+            await Promise.all([first, second].map(over));
+          }),
       },
       {
         id: 'decision-reply-lost',
@@ -93,17 +96,13 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
           'All have promised. The next reply to coordinator is lost, and it dies one command later.',
           '各方都已承诺。coordinator 的下一条回复丢了，它又发了一条命令就宕机了。',
         ),
-        async play(stage) {
-          const standby = new Standby(stage);
-          const promised = await stage.crashPoint('coordinator', lastPromise);
-          const ordering = order(stage, 'order-1');
-          if (await promised.reached(ordering)) {
+        play: (stage) =>
+          pauseOrder(stage, lastPromise, async (promised, ordering) => {
+            if (!(await promised.reached(ordering))) return;
             const next = await stage.crashPoint('coordinator', { side: 'after', nth: 2 });
             await loseNext(stage, 'replies', promised, links, ordering);
             if (await next.reached(ordering)) await stage.fault('kill', 'coordinator');
-          }
-          await standby.settle();
-        },
+          }),
       },
       {
         id: 'decision-write-fails',
@@ -111,11 +110,9 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
           'All have promised. Try after try, coordinator cannot write its decision. If it goes on all the same, it dies halfway.',
           '各方都已承诺，coordinator 的决定却怎么也写不进去。它要是照样往下走，就会在半路宕机。',
         ),
-        async play(stage) {
-          const standby = new Standby(stage);
-          const promised = await stage.crashPoint('coordinator', lastPromise);
-          const ordering = order(stage, 'order-1');
-          if (await promised.reached(ordering)) {
+        play: (stage) =>
+          pauseOrder(stage, lastPromise, async (promised, ordering) => {
+            if (!(await promised.reached(ordering))) return;
             const halfway = await stage.crashPoint('coordinator', lastCommit);
             const writing = (): Promise<CrashPoint> =>
               stage.crashPoint('coordinator', { side: 'before', words: 'decisions' });
@@ -129,9 +126,7 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
             }
             next.letGo();
             if (await halfway.reached(ordering)) await stage.fault('kill', 'coordinator');
-          }
-          await standby.settle();
-        },
+          }),
       },
       {
         id: 'commit-lost-late-recovery',
@@ -139,13 +134,11 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
           'One database does not hear of the commit, and the recovery comes only seconds later.',
           '有个数据库没收到提交命令，过了好几秒才有人来恢复。',
         ),
-        async play(stage) {
-          const standby = new Standby(stage);
-          const telling = await stage.crashPoint('coordinator', lastCommit);
-          await unheard(stage, telling, `coordinator>${lastDatabase}`, order(stage, 'order-1'));
-          await muchLater(stage);
-          await standby.settle();
-        },
+        play: (stage) =>
+          pauseOrder(stage, lastCommit, async (telling, ordering) => {
+            await unheard(stage, telling, `coordinator>${lastDatabase}`, ordering);
+            await muchLater(stage);
+          }),
       },
       recoveriesFail(
         'recovery-disconnects',

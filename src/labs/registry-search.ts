@@ -87,7 +87,7 @@ export function registrySearch(
       {
         kind: 'cut',
         targets: servers.map((target) => ({ target, processes: [clientOf(target)] })),
-        from: [{ when: 'stands', upTo: boundaries }],
+        from: [{ when: 'crash-point', upTo: boundaries }],
         until: { most: apart.most },
         weight: 4,
       },
@@ -117,8 +117,7 @@ export function registrySearch(
       processes: [client],
       callers: servers.filter((one) => one !== server).map(clientOf),
       answers: [`${client}>${server}`],
-      servers,
-      apart,
+      first: [{ id: 'cut:server', targets: servers, until: apart }],
     }),
     async play(stage) {
       const ensemble = await Ensemble.begin(stage, registry);

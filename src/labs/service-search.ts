@@ -18,39 +18,37 @@ const long = 2500;
 /** Outlasts any number of tries that somebody might think enough. */
 export const outage = { tries: 20, most: long } as const;
 
-interface Struck {
-  /** As many boundaries between commands as the process passes where nothing fails. */
+/** How often a workload attempts an operation: more often than a schedule has faults. */
+export const maxAttempts = 6;
+
+interface Exposure {
+  /** How many boundaries between commands the process passes in a run without faults. */
   readonly boundaries: number;
-  /** Where its links lead that may fail. */
+  /** The destinations of its links that may fail. */
   readonly links: readonly string[];
 }
 
-/** A process dies or freezes between two of its commands, and is there again; or one of its links breaks there. */
-export function faultsOn(process: string, { boundaries, links }: Struck): FaultRange[] {
-  const from = [{ when: 'stands', upTo: boundaries }] as const;
-  const itself = [{ target: process, processes: [process] }];
-  const until = { most: down };
-  const faults: FaultRange[] = [
-    { kind: 'kill', targets: itself, from, until, weight: 4 },
-    { kind: 'freeze', targets: itself, from, until, weight: 1 },
+/** Between two commands, the process is killed and restarted, or frozen, or one of its links is severed. */
+export function faultsOn(process: string, { boundaries, links }: Exposure): FaultRange[] {
+  const from = [{ when: 'crash-point', upTo: boundaries }] as const;
+  const onProcess = { targets: selfTargets([process]), from, until: { most: down } };
+  return [
+    { kind: 'kill', ...onProcess, weight: 4 },
+    { kind: 'freeze', ...onProcess, weight: 1 },
+    { kind: 'sever', targets: linkTargets([process], links), from, weight: 2 },
   ];
-  if (links.length > 0) faults.push({ kind: 'sever', targets: linksOf(process, links), from, weight: 2 });
-  return faults;
 }
 
-interface Silenced extends Struck {
-  /** How long, ms; longer than whoever asks waits for an answer. */
-  readonly most: number;
-}
-
-/** What a process sends on a link does not arrive for a while, or arrives and is not answered. */
-export function silencesOn(process: string, { boundaries, links, most }: Silenced): FaultRange[] {
-  const from = [{ when: 'stands', upTo: boundaries }] as const;
-  const targets = linksOf(process, links);
+/** Requests or replies on a link are blocked for `most` ms, which should exceed the caller's timeout. */
+export function silencesOn(process: string, { boundaries, links, most }: Exposure & { most: number }): FaultRange[] {
+  const from = [{ when: 'crash-point', upTo: boundaries }] as const;
+  const targets = linkTargets([process], links);
   return (['cut', 'hold'] as const).map((kind) => ({ kind, targets, from, until: { most }, weight: 1 }));
 }
 
 interface Course {
+  /** Additional cases, tested before the default ones. */
+  readonly first?: readonly Trial[];
   /** Whose code the learner writes: they are struck at each of their places. */
   readonly processes: readonly string[];
   /** Who asks them: only what is on its way between the two is struck. */
@@ -61,9 +59,6 @@ interface Course {
   readonly again?: { readonly links: readonly string[]; readonly replies: number };
   /** Links that may fall silent, for `most` ms: longer than whoever asks waits for an answer. */
   readonly silent?: readonly string[];
-  /** Servers of an ensemble that may lose the others, and until when. */
-  readonly servers?: readonly string[];
-  readonly apart?: Trial['until'];
   readonly most?: number;
   /** A process stands still for so long, ms, where less will do than in most labs. */
   readonly still?: number;
@@ -71,13 +66,12 @@ interface Course {
 
 /** What is tried at each place between two commands of a service: whoever dies is there again after a while. */
 export function trialsOn({
+  first = [],
   processes,
   callers = [],
   answers,
   again = { links: [], replies: 0 },
   silent = [],
-  servers = [],
-  apart = { most: 0 },
   most = 0,
   still = long,
 }: Course): Trials {
@@ -86,22 +80,25 @@ export function trialsOn({
     processes.includes(process) && isStatement(operation) && !uncommitted;
   // What breaks most comes first: a search may end before it has tried all.
   const each: Trial[] = [
-    { name: 'cut-off', servers, until: apart },
-    { name: 'answer-lost', links: answers, until: { replies: 1, most: 2 * down } },
-    { name: 'dies', processes, until: { most: down } },
-    { name: 'outage', links: answers, until: outage, tells: takesEffect },
-    { name: 'answers-lost', links: again.links, until: { replies: again.replies, most: 2 * long } },
-    { name: 'requests-lost', links: silent, until: { most }, tells: ({ uncommitted }) => !uncommitted },
-    { name: 'stands-still', processes, until: { most: still } },
-    { name: 'clock-ahead', processes },
-    { name: 'clock-behind', processes },
-    { name: 'silence', links: silent, until: { most } },
+    { id: 'hold:discard-once', targets: answers, until: { replies: 1, most: 2 * down } },
+    { id: 'kill', targets: processes, until: { most: down } },
+    { id: 'cut:refuse', targets: answers, until: outage, tells: takesEffect },
+    { id: 'hold:discard-repeatedly', targets: again.links, until: { replies: again.replies, most: 2 * long } },
+    { id: 'cut:discard', targets: silent, until: { most }, tells: ({ uncommitted }) => !uncommitted },
+    { id: 'freeze:long', targets: processes, until: { most: still } },
+    { id: 'clock-ahead', targets: processes },
+    { id: 'clock-behind', targets: processes },
+    { id: 'cut:short', targets: silent, until: { most } },
   ];
-  return { visited: [...processes, ...callers].map((process) => ({ process })), each };
+  return { visited: [...processes, ...callers].map((process) => ({ process })), each: [...first, ...each] };
 }
 
-function linksOf(process: string, links: readonly string[]): FaultRange['targets'] {
-  return links.map((to) => ({ target: `${process}>${to}`, processes: [process] }));
+export function selfTargets(processes: readonly string[]): FaultRange['targets'] {
+  return processes.map((target) => ({ target, processes: [target] }));
+}
+
+export function linkTargets(processes: readonly string[], destinations: readonly string[]): FaultRange['targets'] {
+  return processes.flatMap((from) => destinations.map((to) => ({ target: `${from}>${to}`, processes: [from] })));
 }
 
 /** Comes to an operation's end, however that is. Resolves with whether it has succeeded. */

@@ -1,37 +1,24 @@
-/** The situations of a search for a lock that goes with its client's session. */
+/** Scripted scenarios for a lock that ends with its client's session. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Situation } from '../engine/search/situation.ts';
 import type { Stage } from '../engine/stage.ts';
 import { text } from '../protocol/text.ts';
-import { type Stillness, untilStandstill } from './lock-standstill.ts';
-import { Turns } from './lock-turns.ts';
+import { type LockSetup, takeTurn } from './lock-situations.ts';
+import { untilStandstill } from './lock-standstill.ts';
 
-interface Queue {
-  /** Lets such a share of a session's timeout pass. */
-  lasting(share: number): Promise<void>;
-  /** A client comes for a turn of so many ms. Resolves when it waits; `turn` does when it is through. */
-  joins(name: string, ms: number): Promise<{ readonly turn: Promise<void> }>;
-}
+const sleep = ({ signal }: Stage, ms: number): Promise<void> => delay(ms, undefined, { signal });
 
-function queueOf(stage: Stage, key: string, timeout: number, writes: boolean): Queue {
-  const lasting = (share: number): Promise<void> => delay(share * timeout, undefined, { signal: stage.signal });
-  return {
-    lasting,
-    async joins(name, ms) {
-      const turn = new Turns(stage, key, { client: stage.client(name), tasks: [{ ms, lease: 0 }], writes }).takeOnce();
-      // Not every lock has a queue.
-      await Promise.race([stage.queued(key, name).catch(() => {}), lasting(0.2)]);
-      return { turn };
-    },
-  };
+/** Resolves when the client is in the lock's queue, or after `ms`, because not every lock has a queue. */
+function queued(stage: Stage, key: string, name: string, ms: number): Promise<unknown> {
+  return Promise.race([stage.queued(key, name).catch(() => {}), sleep(stage, ms)]);
 }
 
 /**
  * A's session is over by its own clock, and not yet by the server's: it was heard for longer than it was answered. By then its old
  * node is the first, and C waits behind it.
  */
-export function sessionInDoubt(stillness: Stillness, timeout: number, writes: boolean): Situation {
-  const { key, service } = stillness;
+export function sessionInDoubt(lock: LockSetup, timeout: number): Situation {
+  const { key, service } = lock;
   const link = `A>${service}`;
   return {
     id: 'session-in-doubt',
@@ -40,31 +27,28 @@ export function sessionInDoubt(stillness: Stillness, timeout: number, writes: bo
       'A 排队时整整一个会话都没收到回复，于是另开了会话，可服务器上的旧会话还没过期。',
     ),
     play: (stage) =>
-      untilStandstill(stage, stillness, async () => {
-        const { lasting, joins } = queueOf(stage, key, timeout, writes);
+      untilStandstill(stage, lock, async () => {
         await stage.client('B').invoke('acquire', key, 0).done;
-        const turns = [await joins('A', 1.6 * timeout), await joins('C', timeout / 10)].map(({ turn }) => turn);
+        const first = takeTurn(stage, lock, 'A', 1.6 * timeout);
+        await queued(stage, key, 'A', 0.2 * timeout);
+        const second = takeTurn(stage, lock, 'C', timeout / 10);
+        await queued(stage, key, 'C', 0.2 * timeout);
         await stage.fault('hold', link);
-        turns.push(
-          stage
-            .client('B')
-            .invoke('release', key)
-            .done.then(() => {}),
-        );
+        const released = stage.client('B').invoke('release', key).done;
         // It connects anew at two thirds, which the server hears; that it gives the session up, the server does not.
-        await lasting(0.75);
+        await sleep(stage, 0.75 * timeout);
         await stage.fault('cut', link);
-        await lasting(0.3);
+        await sleep(stage, 0.3 * timeout);
         await stage.fault('sever', link);
         for (const fault of ['cut', 'hold'] as const) await stage.heal(fault, link);
-        await Promise.all(turns);
+        await Promise.all([first, second, released]);
       }),
   };
 }
 
 /** A gives the lock back, and B waits for it, while neither has a connection; both sessions outlast that. */
-export function away(stillness: Stillness, timeout: number, writes: boolean): Situation {
-  const { key, service } = stillness;
+export function away(lock: LockSetup, timeout: number): Situation {
+  const { key, service } = lock;
   const links = ['A', 'B'].map((name) => `${name}>${service}`);
   return {
     id: 'disconnect-during-release',
@@ -73,14 +57,14 @@ export function away(stillness: Stillness, timeout: number, writes: boolean): Si
       'A 正要释放锁时，A 和 B 都掉线了一会儿，但会话都没有过期。',
     ),
     play: (stage) =>
-      untilStandstill(stage, stillness, async () => {
-        const { lasting, joins } = queueOf(stage, key, timeout, writes);
+      untilStandstill(stage, lock, async () => {
         const a = stage.client('A');
         await a.invoke('acquire', key, 0).done;
-        const { turn: waiting } = await joins('B', 0);
+        const waiting = takeTurn(stage, lock, 'B', 0);
+        await queued(stage, key, 'B', 0.2 * timeout);
         for (const link of links) for (const fault of ['cut', 'sever'] as const) await stage.fault(fault, link);
         const leaving = a.invoke('release', key).done;
-        await lasting(0.2);
+        await sleep(stage, 0.2 * timeout);
         for (const link of links) {
           // What a client asked for before it had noticed would arrive on its next connection.
           await stage.fault('sever', link);

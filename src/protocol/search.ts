@@ -4,8 +4,8 @@ import type { SceneInfo } from './catalogue.ts';
 import { verdict } from './history.ts';
 import { isTriedEverywhere, kindsOf, placeWords, type TriedPlace, tallyOf, triedPlace, unstruckOf } from './places.ts';
 import { type Text, text } from './text.ts';
+import { bilingual } from './text-schema.ts';
 
-const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 
 /** The scene that a search makes of what it has found. */

@@ -4,11 +4,12 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
-import type { PlannedFault, PlannedKind } from '../../src/engine/search/schedule.ts';
-import { scheduledScene } from '../../src/engine/search/scheduled-scene.ts';
+import type { PlannedFault } from '../../src/engine/search/schedule.ts';
+import { scheduledScene } from '../../src/course/lab-plan.ts';
 import type { Stage } from '../../src/engine/stage.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { labsFolder } from '../../src/paths.ts';
+import type { FaultKind } from '../../src/protocol/faults.ts';
 import { testLaboratory } from '../support/laboratory.ts';
 import { redisLockInfo } from '../support/labs.ts';
 import { clockLock } from '../support/own-code.ts';
@@ -35,7 +36,7 @@ async function play(stage: Stage): Promise<void> {
   await late;
 }
 
-const wrong = (kind: PlannedKind, target: string): PlannedFault => ({
+const wrong = (kind: FaultKind, target: string): PlannedFault => ({
   kind,
   target,
   from: { when: 'start', process: target, nth: 1 },

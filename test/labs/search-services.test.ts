@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Judgement } from '../../src/checkers/judgement.ts';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
 import type { FaultRange } from '../../src/engine/search/schedule.ts';
-import { scheduledScene } from '../../src/engine/search/scheduled-scene.ts';
+import { scheduledScene } from '../../src/course/lab-plan.ts';
 import type { Workload } from '../../src/engine/search/workload.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { text } from '../../src/protocol/text.ts';
@@ -26,8 +26,8 @@ function judge(events: readonly HistoryEvent[]): Judgement {
     : { outcome: 'violated', name: 'money-lost', sentence, operations: [] };
 }
 
-const until = { moments: [{ when: 'others', operation: 'balance', upTo: 1 }], most: 300 } as const;
-const from = [{ when: 'stands', upTo: 4 }] as const;
+const until = { moments: [{ when: 'other-succeeds', operation: 'balance', upTo: 1 }], most: 300 } as const;
+const from = [{ when: 'crash-point', upTo: 4 }] as const;
 const own = ['mover'];
 const links = ['north', 'south'].map((bank) => ({ target: `mover>${bank}`, processes: own }));
 const faults: readonly FaultRange[] = [
@@ -66,8 +66,8 @@ const struck = {
       {
         kind: 'kill',
         target: 'mover',
-        from: { when: 'stands', process: 'mover', nth: 2 },
-        until: { moment: { when: 'others', process: 'mover', operation: 'balance', nth: 1 }, most: 300 },
+        from: { when: 'crash-point', process: 'mover', nth: 2 },
+        until: { moment: { when: 'other-succeeds', process: 'mover', operation: 'balance', nth: 1 }, most: 300 },
       },
     ],
   }),
@@ -93,7 +93,7 @@ const struckTwice = {
     {
       seed: 1,
       faults: [
-        { kind: 'drop', target: 'north>north-db', from: start, until: { most: 1500 } },
+        { kind: 'cut', target: 'north>north-db', from: start, until: { most: 1500, sever: true } },
         { kind: 'kill', target: 'north', from: start, until: { most: 100 } },
       ],
     },

@@ -106,7 +106,7 @@ describe('the Inspector panel', function () {
     await action('delay', '[data-client=shop]').selectOption('500');
     await update(shop.client('shop', { delayMs: 500 }));
     assert.equal(await action('delay', '[data-client=shop]').inputValue(), '500');
-    await action('drop-reply', '[data-client=shop]').click();
+    await action('sever', '[data-client=shop]').click();
     await action('expire').click();
     await page.getByRole('button', { name: 'Restart Redis' }).click();
     await action('not-a-lock').click();
@@ -117,7 +117,7 @@ describe('the Inspector panel', function () {
         { kind: 'cut', client: 'shop', on: true },
         { kind: 'cut', client: 'shop', on: false },
         { kind: 'delay', client: 'shop', ms: 500 },
-        { kind: 'drop-reply', client: 'shop', on: true },
+        { kind: 'sever', client: 'shop', on: true },
         { kind: 'expire', lock: 'redis//lock:stock' },
         { kind: 'restart', server: 'redis' },
         { type: 'not-a-lock', name: 'lock:stock' },
@@ -140,7 +140,7 @@ describe('the Inspector panel', function () {
     assert.match(await textOf('[data-lock]'), /stale.*token abc/);
     assert.equal(await textOf('[role=alert]'), 'Redis · Connection refused. Postgres · overload');
     assert.match(await textOf('details'), /sampling/);
-    for (const name of ['cut', 'delay', 'drop-reply', 'expire', 'restart', 'terminal'])
+    for (const name of ['cut', 'delay', 'sever', 'expire', 'restart', 'terminal'])
       assert.equal(await action(name).count(), 0, name);
     await assertFits(panel, 'inspector-attached', [320]);
   });

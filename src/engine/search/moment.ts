@@ -1,23 +1,21 @@
-/** Moments of a run, told by events: when a fault begins, and when it ends. */
+/** Triggers: the events of a run that begin or end a fault. */
 import type { ServerState, Unrecorded } from '../../protocol/history.ts';
 import type { Place } from './place.ts';
 
-export const momentKinds = ['start', 'begins', 'succeeds', 'sends', 'stands', 'granted', 'lost', 'others'] as const;
-/**
- * start: of the run, before anything is asked for. begins, succeeds: an operation that the process is asked for. others: one that another process is asked for succeeds.
- * sends: any command of the process to a service. stands: it is between two commands, before one is sent or after its reply
- * has come, and waits there until the fault has struck; of no fault's end. granted, lost: the server says that a key is the process's, that it is
- * not any more; where it cannot tell whose the key is, these moments never come.
- */
-export type MomentKind = (typeof momentKinds)[number];
-
 /** "When A's acquire succeeds for the 2nd time." */
 export interface Moment {
-  readonly when: MomentKind;
+  /**
+   * - start: before the run's first operation.
+   * - begins, succeeds: an operation of the process. other-succeeds: an operation of any other process.
+   * - sends: the process sends a command.
+   * - crash-point: the process waits between two commands until the fault is injected. Cannot end a fault.
+   * - granted, lost: the server reports that the process owns a key, or no longer does. Needs a known owner.
+   */
+  readonly when: 'start' | 'begins' | 'succeeds' | 'other-succeeds' | 'sends' | 'crash-point' | 'granted' | 'lost';
   readonly process: string;
-  /** Of 'begins', 'succeeds' and 'others'. */
+  /** For 'begins', 'succeeds' and 'other-succeeds'. */
   readonly operation?: string;
-  /** Of 'stands': where; any boundary counts unless it is said. */
+  /** For 'crash-point'. Default: any boundary between commands. */
   readonly at?: Place;
   /** Counts from 1: since the run began, or, of a fault's end, since the fault did. */
   readonly nth: number;
@@ -50,7 +48,8 @@ export function placeOf({ service, key }: Pick<ServerState, 'service' | 'key'>):
 function happens({ when, process, operation }: Moment, event: Unrecorded, before: string | null): boolean {
   switch (when) {
     case 'start':
-      // Nothing has happened by then.
+    case 'crash-point':
+      // No history event fires these triggers.
       return false;
     case 'begins':
       return isAsked(event) && event.type === 'invoke' && event.process === process && event.operation === operation;
@@ -58,14 +57,11 @@ function happens({ when, process, operation }: Moment, event: Unrecorded, before
       return isAsked(event) && event.type === 'ok' && event.process === process && event.operation === operation;
     case 'sends':
       return event.type === 'invoke' && event.service !== undefined && event.process === process;
-    case 'stands':
-      // The process itself counts, and tells.
-      return false;
     case 'granted':
       return event.type === 'state' && event.owner === process && before !== process;
     case 'lost':
       return event.type === 'state' && event.owner !== process && before === process;
-    case 'others':
+    case 'other-succeeds':
       return isAsked(event) && event.type === 'ok' && event.process !== process && event.operation === operation;
   }
 }

@@ -1,10 +1,11 @@
-/** The map of a search: every place between two commands, and what came of each trial there. */
+/** Plans the fault cases at every injection point, and tracks their outcomes. */
 import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
-import type { TrialName, TriedPlace } from '../../protocol/places.ts';
+import type { TriedPlace } from '../../protocol/places.ts';
+import { publishedNames, type TrialName } from '../../protocol/published-faults.ts';
 import type { SearchResult } from '../../protocol/search.ts';
 import { isHarm, nameOf, type Place, placesOf } from './place.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';
-import { faultOf, type PlannedFault, type Schedule } from './schedule.ts';
+import type { PlannedFault, Schedule } from './schedule.ts';
 import { forgettingAt, forgettingFor, isForgetting, wasIdle } from './scripts.ts';
 import { type Attempt, attemptsAt, attemptsBehind, type Trials } from './trial.ts';
 import { isBroken } from './tries.ts';
@@ -126,8 +127,8 @@ export class PlaceMap {
   }
 
   /** What was tried at a place, by its number in what is {@link told}. */
-  scheduleOf(place: number, trial: TrialName): Schedule | undefined {
-    return this.#tried()[place]?.find((entry) => entry.trial === trial)?.schedule;
+  scheduleOf(place: number, name: TrialName): Schedule | undefined {
+    return this.#tried()[place]?.find(({ caseId }) => publishedNames[caseId] === name)?.schedule;
   }
 
   /** What is told of it; nothing where no place was tried. */
@@ -138,7 +139,9 @@ export class PlaceMap {
       const ways = struck.length > 0 ? struck.map(({ behind }) => behind) : entries.map(({ planned }) => planned);
       const behind = ways.includes(undefined) ? forgettingFor([place])[0] : ways[0];
       const { process, during, side, command, line } = place;
-      const trials = entries.map(({ trial: name, end }): Told => ({ name, outcome: 'untried', ...end }));
+      const trials = entries.map(
+        ({ caseId, end }): Told => ({ name: publishedNames[caseId], outcome: 'untried', ...end }),
+      );
       const more = { ...(line ? { line } : {}), ...(behind ? { behind: inWords(behind) } : {}) };
       return { process, during, side, command, ...more, trials };
     });
@@ -192,7 +195,7 @@ function endOf(faults: readonly PlannedFault[], { verdict, events }: Run): Omit<
   const struck = events.flatMap((one) =>
     one.type === 'fault' && one.phase === 'begin' ? [`${one.fault} ${one.target}`] : [],
   );
-  const planned = faults.map(({ kind, target }) => `${faultOf(kind)} ${target}`);
+  const planned = faults.map(({ kind, target }) => `${kind} ${target}`);
   const times = (all: readonly string[]): number => all.filter((one) => one === planned.at(-1)).length;
   return { outcome: times(struck) >= times(planned) ? 'holds' : 'unreached' };
 }

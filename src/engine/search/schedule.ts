@@ -1,28 +1,17 @@
-/** Schedules of faults: which fault strikes whom, when it begins and when it ends. Pure, and made from a seed. */
+/** Fault schedules: which fault is injected into which target, and when. Generated from a seed. */
 
 import type { FaultKind } from '../../protocol/faults.ts';
-import type { Moment, MomentKind } from './moment.ts';
+import type { Moment } from './moment.ts';
 import type { Order } from './race.ts';
 import { pick, type Random, randomFrom } from './random.ts';
 import type { Situation } from './situation.ts';
 
-/** Faults at whose end the connection is severed, so that what they have kept back never comes: the replies, or all that is sent. */
-const losses = { lose: 'hold', drop: 'cut' } as const;
+export const isLoss = (_: never): boolean => false;
+export const faultOf = (kind: FaultKind): FaultKind => kind;
 
-export type PlannedKind = FaultKind | keyof typeof losses;
-
-export function isLoss(kind: PlannedKind): kind is keyof typeof losses {
-  return Object.hasOwn(losses, kind);
-}
-
-/** What a planned fault is on the history. */
-export function faultOf(kind: PlannedKind): FaultKind {
-  return isLoss(kind) ? losses[kind] : kind;
-}
-
-/** A fault that is placed when its moment comes. */
+/** A fault that is injected when its trigger fires. Search results publish its field names, including nested ones. */
 export interface PlannedFault {
-  readonly kind: PlannedKind;
+  readonly kind: FaultKind;
   /** A process ('A'), a service ('redis') or a link ('A>redis'). */
   readonly target: string;
   readonly from: Moment;
@@ -38,6 +27,8 @@ export interface End {
   readonly tries?: number;
   /** Ends it at the latest so long after its beginning, ms: what else ends it may never come. */
   readonly most: number;
+  /** Severs the connection before healing, so the traffic that a hold or cut has blocked is lost. */
+  readonly sever?: true;
 }
 
 export interface Schedule {
@@ -51,20 +42,18 @@ export interface Schedule {
 }
 
 /** A moment without its process and its number. */
-export interface MomentRange {
-  readonly when: MomentKind;
-  readonly operation?: string;
+export interface MomentRange extends Pick<Moment, 'when' | 'operation'> {
   /** The n-th of 1 to this. */
   readonly upTo: number;
 }
 
 /** Faults of one kind that a search may place. */
 export interface FaultRange {
-  readonly kind: PlannedKind;
+  readonly kind: FaultKind;
   /** Each with the processes whose moments it may wait for. */
   readonly targets: readonly { readonly target: string; readonly processes: readonly string[] }[];
   readonly from: readonly MomentRange[];
-  readonly until?: { readonly moments?: readonly MomentRange[]; readonly most: number };
+  readonly until?: Pick<End, 'most' | 'sever'> & { readonly moments?: readonly MomentRange[] };
   /** How often it is chosen, compared with others. */
   readonly weight: number;
 }
@@ -105,8 +94,8 @@ function plan(random: Random, { kind, targets, from, until }: FaultRange): Plann
   const process = pick(random, processes);
   const begin = momentOf(random, pick(random, from), process);
   if (!until) return { kind, target, from: begin };
-  const { moments, most } = until;
-  const end = moments ? { moment: momentOf(random, pick(random, moments), process), most } : { most };
+  const { moments, ...limits } = until;
+  const end = moments ? { moment: momentOf(random, pick(random, moments), process), ...limits } : limits;
   return { kind, target, from: begin, until: end };
 }
 

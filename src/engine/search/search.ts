@@ -148,7 +148,7 @@ async function shrunkOf(
   const { budget, progress } = options;
   const until = performance.now() + Math.max(budget / 2, leastForShrinking);
   let verdict = first;
-  const { parts } = await shrink(
+  const parts = await shrink(
     schedule.faults,
     async (faults) => {
       progress(shrinking(first, schedule.faults.length, faults.length), 1);

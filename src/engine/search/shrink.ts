@@ -3,14 +3,8 @@
  * Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 28(2), 2002: the algorithm ddmin.
  */
 
-export interface Shrunk<T> {
-  readonly parts: readonly T[];
-  /** Whether it is 1-minimal: without any one of its parts it did not fail. Not so when `enough` ended the work. */
-  readonly minimal: boolean;
-}
-
 /**
- * Takes parts away as long as the rest fails; their order stays.
+ * Removes parts while the rest still fails, keeping their order. The result is 1-minimal unless `enough` stops it.
  * @param parts what is known to fail; nothing at all is known not to
  * @param stillFails asked one candidate after the other, never twice the same
  * @param enough asked before each candidate: whether to be content with what there is
@@ -20,12 +14,13 @@ export async function shrink<T>(
   parts: readonly T[],
   stillFails: (candidate: readonly T[]) => Promise<boolean>,
   enough: () => boolean = () => false,
-): Promise<Shrunk<T>> {
+): Promise<readonly T[]> {
   const known = new Map<string, boolean>([['', false]]);
   /** Candidates are lists of indices into `parts`. */
+  const partsAt = (candidate: readonly number[]): T[] => candidate.map((i) => parts[i] as T);
   const fails = async (candidate: readonly number[]): Promise<boolean> => {
     const name = candidate.join();
-    const answer = known.get(name) ?? (await stillFails(candidate.map((i) => parts[i] as T)));
+    const answer = known.get(name) ?? (await stillFails(partsAt(candidate)));
     known.set(name, answer);
     return answer;
   };
@@ -37,7 +32,7 @@ export async function shrink<T>(
     const candidates = [...chunks, ...chunks.map((chunk) => left.filter((i) => !chunk.includes(i)))];
     let smaller: readonly number[] | undefined;
     for (const candidate of candidates) {
-      if (enough()) return { parts: left.map((i) => parts[i] as T), minimal: false };
+      if (enough()) return partsAt(left);
       if (await fails(candidate)) {
         smaller = candidate;
         break;
@@ -52,7 +47,7 @@ export async function shrink<T>(
       break;
     }
   }
-  return { parts: left.map((i) => parts[i] as T), minimal: true };
+  return partsAt(left);
 }
 
 /** Into so many parts of nearly the same length, none of them empty. */

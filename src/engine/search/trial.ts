@@ -1,110 +1,73 @@
-/** What is tried at each place between two commands: a fault that strikes there, and when it is over. */
+/** Turns a workload's fault cases into one planned fault for each injection point that they apply to. */
 
 import { isModule } from '../../languages.ts';
-import { canStrike } from '../../protocol/faults.ts';
-import type { TrialName } from '../../protocol/places.ts';
+import { type FaultCaseId, faultCases, faultKindOf } from '../../protocol/fault-cases.ts';
 import type { Moment } from './moment.ts';
 import type { Place, Visited } from './place.ts';
-import { type End, faultOf, type PlannedFault, type PlannedKind } from './schedule.ts';
+import type { End, PlannedFault } from './schedule.ts';
 
 export interface Trial {
-  readonly name: TrialName;
-  /** The processes that it may strike, where it strikes one; all that are visited unless it is said. */
-  readonly processes?: readonly string[];
-  /** The links ('A>redis') that it may strike, where it is one that strikes a link. */
-  readonly links?: readonly string[];
-  /** The servers that it may strike, where it is one that strikes the server that is asked. */
-  readonly servers?: readonly string[];
-  /** Whether it can do at a place what no other trial does; everywhere unless it is said. */
-  tells?(place: Place): boolean;
-  /** When it is over, told as a moment of the process that it strikes; absent: for good. */
-  readonly until?: Omit<End, 'moment'> & { readonly moment?: Omit<Moment, 'process'> };
+  readonly id: FaultCaseId;
+  /** The processes, servers or links ('A>redis') that it may be injected into. Default: all. */
+  readonly targets?: readonly string[];
+  /** Excludes injection points where another case has the same effect. */
+  tells?(point: Place): boolean;
+  /** When the fault ends. Its trigger refers to the process at the injection point. Default: never. */
+  readonly until?: Omit<End, 'moment' | 'sever'> & { readonly moment?: Omit<Moment, 'process'> };
 }
 
-/** Which places are tried, and how. */
+/** Which injection points a search tests, and with which fault cases. */
 export interface Trials {
   readonly visited: readonly Visited[];
   readonly each: readonly Trial[];
 }
 
-/** One run of many: a trial at a place. */
+/** One fault case at one injection point. */
 export interface Attempt {
   readonly place: Place;
-  readonly trial: TrialName;
+  readonly caseId: FaultCaseId;
   readonly fault: PlannedFault;
-  /** The fault without which the code does not come to this place. */
+  /** The earlier fault that leads the code to this point. */
   readonly behind?: PlannedFault;
 }
 
-const kinds: Readonly<Record<TrialName, PlannedKind>> = {
-  dies: 'kill',
-  'stands-still': 'freeze',
-  pauses: 'freeze',
-  'answer-lost': 'lose',
-  'answers-lost': 'lose',
-  'requests-lost': 'drop',
-  outage: 'drop',
-  silence: 'cut',
-  'edge-silence': 'cut',
-  'long-silence': 'cut',
-  'clock-ahead': 'clock-ahead',
-  'clock-behind': 'clock-behind',
-  'cut-off': 'cut',
-};
-
-/** Every trial at every place: each place is visited once before one is visited again, as no trial finds most. */
-export function attemptsAt(places: readonly Place[], { each }: Trials): readonly Attempt[] {
-  const first = places.filter((place, i) => places.findIndex(({ process }) => process === place.process) === i);
-  return each.flatMap((trial) =>
-    (isOfRun(trial) ? first : places).flatMap((place) => {
-      const fault = faultAt(place, trial);
-      return fault ? [{ place, trial: trial.name, fault }] : [];
+/** Every case at every point, ordered by case, so that a search that ends early has still visited each point. */
+export function attemptsAt(points: readonly Place[], { each }: Trials): readonly Attempt[] {
+  const first = points.filter((point, i) => points.findIndex(({ process }) => process === point.process) === i);
+  return each.flatMap((faultCase) =>
+    (faultCases[faultCase.id].wholeRun ? first : points).flatMap((point) => {
+      const fault = faultAt(point, faultCase);
+      return fault ? [{ place: point, caseId: faultCase.id, fault }] : [];
     }),
   );
 }
 
-/** Each costs a run, and these find the most. */
-const secondTrials: readonly TrialName[] = ['dies', 'answer-lost', 'outage'];
-
-/** What is tried at places that the code comes to only after a fault. */
-export function attemptsBehind(behind: PlannedFault, places: readonly Place[], trials: Trials): readonly Attempt[] {
-  const each = trials.each.filter(({ name }) => secondTrials.includes(name));
-  return attemptsAt(places, { ...trials, each }).map((attempt) => ({ ...attempt, behind }));
+/** The follow-up cases at points that the code reaches only after the fault `behind`. */
+export function attemptsBehind(behind: PlannedFault, points: readonly Place[], plan: Trials): readonly Attempt[] {
+  const each = plan.each.filter(({ id }) => faultCases[id].followUp);
+  return attemptsAt(points, { ...plan, each }).map((attempt) => ({ ...attempt, behind }));
 }
 
-/** What can be tried on the code of this file: a program of another language has the machine's clock, which nobody sets wrong. */
-export function trialsOf(trials: Trials, file: string): Trials {
-  return isModule(file) ? trials : { ...trials, each: trials.each.filter((trial) => !isOfRun(trial)) };
+/** The cases that apply to this file. Programs in other languages use the system clock, which cannot be skewed. */
+export function trialsOf(plan: Trials, file: string): Trials {
+  return isModule(file) ? plan : { ...plan, each: plan.each.filter(({ id }) => !id.startsWith('clock-')) };
 }
 
-/** Whether it strikes a process in the whole run, and not at one of its places. */
-function isOfRun({ name }: Trial): boolean {
-  return name === 'clock-ahead' || name === 'clock-behind';
-}
-
-/** undefined: the trial has nothing to strike there. */
-function faultAt(place: Place, trial: Trial): PlannedFault | undefined {
-  const { name, until } = trial;
-  const kind = kinds[name];
-  const target = targetAt(place, trial);
-  if (target === undefined || trial.tells?.(place) === false) return undefined;
-  const { process } = place;
-  if (isOfRun(trial)) return { kind, target, from: { when: 'start', process, nth: 1 } };
-  // What befalls a command on its way begins before it is sent.
-  const at = target.includes('>') ? { ...place, side: 'before' as const } : place;
-  const from = { when: 'stands', process, nth: 1, at } as const;
+/** Returns undefined if the case does not apply at this point. */
+function faultAt(point: Place, faultCase: Trial): PlannedFault | undefined {
+  const { id, targets, until } = faultCase;
+  const { on, sever, wholeRun } = faultCases[id];
+  const { process, service, side } = point;
+  const kind = faultKindOf(id);
+  const target = { client: process, server: service, link: `${process}>${service}` }[on];
+  if (on === 'link' && side === 'before') return undefined;
+  if (targets?.includes(target) === false || faultCase.tells?.(point) === false) return undefined;
+  if (wholeRun) return { kind, target, from: { when: 'start', process, nth: 1 } };
+  // A link fault is reported after its command, but must begin before the command is sent.
+  const at: Place = on === 'link' ? { ...point, side: 'before' } : point;
+  const from: Moment = { when: 'crash-point', process, nth: 1, at };
   if (!until) return { kind, target, from };
-  const { moment, ...rest } = until;
-  return { kind, target, from, until: { ...rest, ...(moment ? { moment: { ...moment, process } } : {}) } };
-}
-
-/** What a trial strikes at a place: the process, the server that it asks there, or the link between the two; undefined: nothing. */
-function targetAt({ process, service, side }: Place, trial: Trial): string | undefined {
-  const { name, processes, links = [], servers = [] } = trial;
-  if (name === 'cut-off') return servers.includes(service) ? service : undefined;
-  if (canStrike(faultOf(kinds[name]), 'client')) {
-    return processes?.includes(process) === false ? undefined : process;
-  }
-  const link = `${process}>${service}`;
-  return side === 'after' && links.includes(link) ? link : undefined;
+  const { moment, ...limits } = until;
+  const end = { ...limits, ...(moment && { moment: { ...moment, process } }), ...(sever && { sever }) };
+  return { kind, target, from, until: end };
 }

@@ -1,4 +1,4 @@
-/** A schedule in words, for people. */
+/** Describes planned faults and interleavings in both languages. */
 
 import { commandName } from '../../checkers/sentences.ts';
 import { isStatement, verbOf } from '../../protocol/commands.ts';
@@ -7,7 +7,7 @@ import { type Text, text } from '../../protocol/text.ts';
 import type { Moment } from './moment.ts';
 import type { Place } from './place.ts';
 import type { Race, Step } from './race.ts';
-import { faultOf, type PlannedFault } from './schedule.ts';
+import type { PlannedFault } from './schedule.ts';
 import { isForgetting } from './scripts.ts';
 
 /** What a fault does, when it begins and when it ends, in a sentence. */
@@ -19,22 +19,22 @@ export function inWords(fault: PlannedFault): Text {
       `${fault.target} 刚刚重启，缓存的脚本都没了。`,
     );
   }
-  const what = faults[faultOf(fault.kind)].deed(targetName(fault.target));
-  if (fault.from.when === 'start' && !fault.until) return text(`${what.en}.`, spaced(`${what['zh-cn']}。`));
+  const what = faults[fault.kind].deed(targetName(fault.target));
+  if (fault.from.when === 'start' && !fault.until) return spaced(`${what.en}.`, `${what['zh-cn']}。`);
   const from = momentInWords(fault.from);
-  if (!fault.until) return text(`${what.en} when ${from.en}.`, spaced(`${from['zh-cn']}时，${what['zh-cn']}。`));
-  const [en, zh] = thens[fault.kind] ?? ['', ''];
+  if (!fault.until) return spaced(`${what.en} when ${from.en}.`, `${from['zh-cn']}时，${what['zh-cn']}。`);
+  const { en, 'zh-cn': zh } = finalStep(fault);
   const most = fault.until.most / 1000;
   if (!fault.until.moment) {
-    return text(
+    return spaced(
       `${what.en} for ${most} s when ${from.en}${en}.`,
-      spaced(`${from['zh-cn']}时，${what['zh-cn']}，持续${most}秒${zh}。`),
+      `${from['zh-cn']}时，${what['zh-cn']}，持续${most}秒${zh}。`,
     );
   }
   const until = momentInWords(fault.until.moment);
-  return text(
+  return spaced(
     `${what.en} from when ${from.en} until ${until.en} (${most} s at most)${en}.`,
-    spaced(`${from['zh-cn']}时，${what['zh-cn']}，直到${until['zh-cn']}（最长${most}秒）${zh}。`),
+    `${from['zh-cn']}时，${what['zh-cn']}，直到${until['zh-cn']}（最长${most}秒）${zh}。`,
   );
 }
 
@@ -54,67 +54,62 @@ function atPlace({ kind, target, until }: PlannedFault, { process, during, side,
   const length = end
     ? text(` until ${end.en} (${seconds} s at most)`, `，直到${end['zh-cn']}（最长${seconds}秒）`)
     : text(` for ${seconds} s`, `${seconds}秒`);
-  switch (kind) {
-    case 'kill': {
-      const again = until ? text(`, and starts again after ${seconds} s`, `，${seconds}秒后重启`) : text('', '');
-      return text(
-        `${process} dies ${where.en}${again.en}.`,
-        spaced(`${process}在${where['zh-cn']}宕机${again['zh-cn']}。`),
-      );
-    }
-    case 'freeze':
-      return text(
-        `${process} stands still ${where.en}${length.en}.`,
-        spaced(`${process}在${where['zh-cn']}卡住${length['zh-cn']}。`),
-      );
-    case 'lose':
-      if ((until?.replies ?? 1) > 1) {
-        return text(
-          `From ${command} in ${during} on, ${until?.replies} replies to ${process} are lost in a row.`,
-          spaced(`从${during}的${command}起，给${process}的回复连续丢了${until?.replies}次。`),
-        );
-      }
-      return text(
-        `The reply to ${process}'s ${command} in ${during} is lost.`,
-        spaced(`${process}在${during}中发出${command}，回复丢失。`),
-      );
-    case 'drop':
-      if (until?.tries) {
-        return text(
-          `${process} cannot reach ${service} with its ${command} in ${during}: up to ${until.tries} tries fail.`,
-          spaced(`从${during}的${command}起，${process}连不上${service}，最多连续失败${until.tries}次。`),
-        );
-      }
-      return text(
-        `${process}'s ${command} in ${during} is lost on its way, and so is all that follows it${length.en}.`,
-        spaced(`${process}在${during}中发出的${command}没有送到，随后${length['zh-cn']}内的请求也都丢了。`),
-      );
-    default: {
-      if (!target.includes('>')) {
-        return text(
-          `${target} is cut off from the others${length.en}, ${where.en}.`,
-          spaced(`${process}在${where['zh-cn']}，${target}与其他节点断开${length['zh-cn']}。`),
-        );
-      }
-      return text(
-        `${process} gets no answer from ${service}${length.en}, from ${command} in ${during} on.`,
-        spaced(`从${during}的${command}起，${process}收不到${service}的回复${length['zh-cn']}。`),
-      );
-    }
+  if (kind === 'kill') {
+    const again = until ? text(`, and starts again after ${seconds} s`, `，${seconds}秒后重启`) : text('', '');
+    return spaced(`${process} dies ${where.en}${again.en}.`, `${process}在${where['zh-cn']}宕机${again['zh-cn']}。`);
   }
+  if (kind === 'freeze') {
+    return spaced(
+      `${process} stands still ${where.en}${length.en}.`,
+      `${process}在${where['zh-cn']}卡住${length['zh-cn']}。`,
+    );
+  }
+  if (kind === 'hold' && until?.sever) {
+    if ((until.replies ?? 1) > 1) {
+      return spaced(
+        `From ${command} in ${during} on, ${until.replies} replies to ${process} are lost in a row.`,
+        `从${during}的${command}起，给${process}的回复连续丢了${until.replies}次。`,
+      );
+    }
+    return spaced(
+      `The reply to ${process}'s ${command} in ${during} is lost.`,
+      `${process}在${during}中发出${command}，回复丢失。`,
+    );
+  }
+  if (until?.sever) {
+    if (until.tries) {
+      return spaced(
+        `${process} cannot reach ${service} with its ${command} in ${during}: up to ${until.tries} tries fail.`,
+        `从${during}的${command}起，${process}连不上${service}，最多连续失败${until.tries}次。`,
+      );
+    }
+    return spaced(
+      `${process}'s ${command} in ${during} is lost on its way, and so is all that follows it${length.en}.`,
+      `${process}在${during}中发出的${command}没有送到，随后${length['zh-cn']}内的请求也都丢了。`,
+    );
+  }
+  if (!target.includes('>')) {
+    return spaced(
+      `${target} is cut off from the others${length.en}, ${where.en}.`,
+      `${process}在${where['zh-cn']}，${target}与其他节点断开${length['zh-cn']}。`,
+    );
+  }
+  return spaced(
+    `${process} gets no answer from ${service}${length.en}, from ${command} in ${during} on.`,
+    `从${during}的${command}起，${process}收不到${service}的回复${length['zh-cn']}。`,
+  );
 }
 
-/** Chinese with a space between its characters and Latin ones, as it is set. */
-function spaced(words: string): string {
-  return words.replace(/(?<=\w)(?=\p{Script=Han})|(?<=\p{Script=Han})(?=\w)/gu, ' ');
+/** Like `text`, but puts a space between Chinese and Latin characters. */
+function spaced(en: string, zh: string): Text {
+  return text(en, zh.replace(/(?<=\w)(?=\p{Script=Han})|(?<=\p{Script=Han})(?=\w)/gu, ' '));
 }
 
-/** What is done at a fault's end beside undoing it. */
-const thens: Readonly<Partial<Record<PlannedFault['kind'], readonly [en: string, zh: string]>>> = {
-  drop: [', then break the connection', '，然后断开连接'],
-  lose: [', then break the connection', '，然后断开连接'],
-  kill: [', then start it again', '，然后重新启动'],
-};
+/** What happens at the end of a fault, apart from healing it. */
+function finalStep({ kind, until }: PlannedFault): Text {
+  if (until?.sever) return text(', then break the connection', '，然后断开连接');
+  return kind === 'kill' ? text(', then start it again', '，然后重新启动') : text('', '');
+}
 
 function targetName(target: string): Text {
   const [process, service] = target.split('>');
@@ -133,13 +128,13 @@ function momentInWords({ when, process, operation, nth }: Moment): Text {
       return text(`${process}'s ${operation} succeeds${again.en}`, `${process}的${operation}${again['zh-cn']}成功`);
     case 'sends':
       return text(`${process} sends its ${ordinal(nth)} command`, `${process}发出第${nth}条命令`);
-    case 'stands':
+    case 'crash-point':
       return text(`${process} is at its ${ordinal(nth)} boundary between commands`, `${process}到达第${nth}个命令边界`);
     case 'granted':
       return text(`the server gives the key to ${process}${again.en}`, `服务器${again['zh-cn']}把键给${process}`);
     case 'lost':
       return text(`the key is not ${process}'s any more${again.en}`, `键${again['zh-cn']}不再属于${process}`);
-    case 'others':
+    case 'other-succeeds':
       return text(`another's ${operation} succeeds${again.en}`, `另一个客户端的${operation}${again['zh-cn']}成功`);
   }
 }

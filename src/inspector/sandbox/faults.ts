@@ -1,6 +1,6 @@
 /** Injects the user's faults into a sandbox and records them in its history. */
 import * as v from 'valibot';
-import { HumanError } from '../../protocol/errors.ts';
+import { errorMessage, HumanError } from '../../protocol/errors.ts';
 import { maxDelayMs, type SandboxFault, sandboxFault } from '../../protocol/inspector/controls.ts';
 import { text } from '../../protocol/text.ts';
 import type { Inspector } from '../inspector.ts';
@@ -54,7 +54,7 @@ export class FaultInjector {
         return this.clientFaults.cut(fault.client, fault.on);
       case 'delay':
         return this.clientFaults.delay(fault.client, fault.ms);
-      case 'drop-reply':
+      case 'sever':
         return this.clientFaults.dropNextReply(fault.client, fault.on);
       case 'expire':
         return this.#expire(fault.lock);
@@ -117,7 +117,7 @@ function unknownTarget(id: string): HumanError {
 }
 
 function failed(cause: unknown): HumanError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = errorMessage(cause);
   return new HumanError(
     'fault-failed',
     text(`The fault could not be injected: ${reason}`, `无法注入故障：${reason}`),

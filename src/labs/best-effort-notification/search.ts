@@ -11,11 +11,12 @@ import type { Stage } from '../../engine/stage.ts';
 import { isStuck } from '../../engine/stuck.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { Attendance, outage, over, trialsOn } from '../service-search.ts';
+import { Attendance, linkTargets, outage, over, selfTargets, trialsOn } from '../service-search.ts';
 import { Desk, link, receiver, sender, telling } from './desk.ts';
 import { failedQuery, judge } from './judge.ts';
 import type { Payment } from './naive.ts';
-import { payment, rowOf } from './payments.ts';
+import { payment } from './payments.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
 
 /** As many boundaries between commands as a sender passes with three notices, or a receiver that takes them in. */
 const boundaries = 30;
@@ -24,15 +25,11 @@ const most = 400;
 /** So often something is asked for before what was struck is taken for done or not: more often than a schedule has faults. */
 const tries = 5;
 
-const from = [{ when: 'stands', upTo: boundaries }] as const;
-const until = { moments: [{ when: 'others', operation: 'reconcile', upTo: 1 }], most } as const;
-const both = [sender, receiver].map((target) => ({ target, processes: [target] }));
+const from = [{ when: 'crash-point', upTo: boundaries }] as const;
+const until = { moments: [{ when: 'other-succeeds', operation: 'reconcile', upTo: 1 }], most } as const;
+const both = selfTargets([sender, receiver]);
 const accounts = `${sender}>accounts`;
-const links = [
-  { target: link, processes: [sender] },
-  { target: `${receiver}>${sender}`, processes: [receiver] },
-  { target: `${receiver}>orders`, processes: [receiver] },
-];
+const links = [...linkTargets([sender], [receiver]), ...linkTargets([receiver], [sender, 'orders'])];
 
 const faults: readonly FaultRange[] = [
   { kind: 'kill', targets: both, from, until, weight: 3 },
@@ -41,7 +38,7 @@ const faults: readonly FaultRange[] = [
 ];
 
 /** Only so the sender comes to give a notice up, and the receiver to find something by its query. */
-const neverTold: Trial = { name: 'requests-lost', links: [link], until: outage };
+const neverTold: Trial = { id: 'cut:discard', targets: [link], until: outage };
 
 /** No later notice makes up for this one. */
 const lastNoticeFails = (id: string, words: Text, where: Where): Situation => ({
@@ -161,18 +158,19 @@ const race: Race = {
 
 export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
   const answers = [...links.map(({ target }) => target), accounts];
-  const { visited, each } = trialsOn({ processes: [sender, receiver], answers });
   return {
     ...base,
     faults,
     supervised: [sender],
     situations: [failsAtFirst, failsAtCommit, senderDies, oneUnpaid, oneKnown],
-    trials: { visited, each: [neverTold, ...each] },
+    trials: trialsOn({ first: [neverTold], processes: [sender, receiver], answers }),
     race,
     judge: judgeUnderFaults,
     play(stage, _, planned) {
       // A fault strikes the first notice. Its refund is to overtake it, but would hide what the receiver has left half done.
-      const isCutShort = planned.some(({ kind, from }) => from.process === receiver && ['kill', 'drop'].includes(kind));
+      const isCutShort = planned.some(
+        ({ kind, from, until }) => from.process === receiver && (kind === 'kill' || (kind === 'cut' && until?.sever)),
+      );
       return new Course(stage).play(payment(isCutShort ? 2 : 1));
     },
   };
@@ -254,13 +252,8 @@ class Course {
     for (let i = 0; i < tries; i += 1) {
       await this.#outage?.promise;
       await this.#attendance.back();
-      if (
-        await act().then(
-          () => true,
-          () => false,
-        )
-      )
-        return;
+      const [{ status }] = await Promise.allSettled([act()]);
+      if (status === 'fulfilled') return;
     }
   }
 }

@@ -3,15 +3,13 @@ import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { isAnswer } from '../registry.ts';
-import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
+import { Attendance, faultsOn, maxAttempts, trialsOn } from '../service-search.ts';
 import { first, moved, SystemsFloor } from './floor.ts';
 import { judge } from './judge.ts';
 import { eureka } from './systems.ts';
 
 const { client, servers, last } = eureka;
 const links = servers.map((server) => `${client}>${server}`);
-/** More often than a schedule has faults: so often it is asked, until it knows. */
-const tries = 6;
 /** As many as it has with two questions. */
 const boundaries = 8;
 
@@ -37,7 +35,7 @@ export function lookupSearch({ processes, watch }: Pick<Workload, 'processes' | 
       const attendance = new Attendance(stage);
       for (const address of [first, moved]) {
         await floor.register(eureka, address, servers);
-        for (let i = 0; i < tries; i += 1) {
+        for (let i = 0; i < maxAttempts; i += 1) {
           await attendance.back();
           if (isAnswer((await floor.lookup(eureka).done).value)) break;
         }

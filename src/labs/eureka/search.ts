@@ -6,12 +6,10 @@ import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
+import { Attendance, faultsOn, maxAttempts, trialsOn } from '../service-search.ts';
 import { instances, RegistryFloor, servers } from './floor.ts';
 import { judge } from './judge.ts';
 
-/** More often than a schedule has faults: so often a payment is asked for. */
-const tries = 6;
 /** As many as a checkout has with two payments. */
 const boundaries = 10;
 /** Slow, and well within what a call waits, ms. */
@@ -61,7 +59,7 @@ const situations: readonly Situation[] = [
         const where = { side: 'after', operation: 'call charge', words: `"order-${number}"` } as const;
         let tried = await stage.crashPoint('checkout', where);
         const paying = floor.pay(number).then(() => false);
-        for (let i = 0; i < tries && (await Promise.race([tried.there, paying])); i += 1) {
+        for (let i = 0; i < maxAttempts && (await Promise.race([tried.there, paying])); i += 1) {
           await floor.pay(++others);
           const next = await stage.crashPoint('checkout', where);
           tried.letGo();
@@ -88,7 +86,7 @@ export function checkoutSearch({ processes, watch }: Pick<Workload, 'processes' 
       const floor = new RegistryFloor(stage);
       const attendance = new Attendance(stage);
       const pay = async (number: number): Promise<void> => {
-        for (let i = 0; i < tries; i += 1) {
+        for (let i = 0; i < maxAttempts; i += 1) {
           await attendance.present('checkout');
           if (await floor.pay(number)) return;
         }

@@ -9,14 +9,12 @@ import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
+import { Attendance, faultsOn, maxAttempts, trialsOn } from '../service-search.ts';
 import { askedAtOnce, muchLater } from '../situations.ts';
 import { type Order, order, ordered, withdrawn } from '../withdrawals.ts';
 import { judge } from './judge.ts';
 import { ShopFloor } from './shop-floor.ts';
 
-/** More often than a schedule has faults: so often a last order is asked for. */
-const tries = 6;
 /** As many boundaries as a process has with a few messages. */
 const boundaries = 30;
 
@@ -165,7 +163,7 @@ async function play(stage: Stage, rounds: readonly (readonly number[])[]): Promi
   const attendance = new Attendance(stage);
   for (const process of ['relay', 'stock-service']) attendance.keepRunning(process, () => floor.run(process));
   for (const round of rounds) await Promise.all(round.map((n) => attendance.carryOut(() => floor.ask(order(n)))));
-  for (let i = 0; i < tries; i += 1) {
+  for (let i = 0; i < maxAttempts; i += 1) {
     const last = order(4 + i);
     if (!(await attendance.carryOut(() => floor.ask(last)))) continue;
     // So is all before it then. An outage may use up the tries of a message, and those after it are parked behind it.

@@ -4,15 +4,13 @@ import type { Situation } from '../../engine/search/situation.ts';
 import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
-import { Attendance, faultsOn, silencesOn, trialsOn } from '../service-search.ts';
+import { Attendance, faultsOn, maxAttempts, silencesOn, trialsOn } from '../service-search.ts';
 import { muchLater } from '../situations.ts';
 import { instances, puts, sender, takesOut } from './cart.ts';
 import { CartFloor, done } from './floor.ts';
 import type { Change } from './naive.ts';
 
 const [struck, other] = instances;
-/** More often than a schedule has faults: so often a change is sent until it is answered. */
-const tries = 6;
 /** As many boundaries as an instance has with a few changes. */
 const boundaries = 12;
 const stores = instances.map((instance) => `${instance}>carts`);
@@ -21,7 +19,7 @@ const links = [...stores, ...instances.map((instance) => `${sender}>${instance}`
 const play = (stage: Stage): Promise<void> =>
   sending(stage, async (send) => {
     // The second is sent while the first is on its way, and may overtake it.
-    await Promise.all([puts, takesOut].map(send));
+    await Promise.all([send(puts), send(takesOut)]);
     // The shop does not remember whether it was answered the first time.
     await send(puts);
   });
@@ -32,7 +30,7 @@ const situations: readonly Situation[] = [
     words: text('An old change comes again, seconds after the last.', '最后一次变更之后过了几秒，一次旧的变更又来了。'),
     play: (stage) =>
       sending(stage, async (send) => {
-        for (const change of [puts, takesOut]) await send(change);
+        await send(puts, takesOut);
         await muchLater(stage);
         await send(puts);
       }),
@@ -43,18 +41,12 @@ const situations: readonly Situation[] = [
       'A line is taken out and put in again. Then its removal comes once more.',
       '一行删掉后又加了回来，随后那次删除又来了一遍。',
     ),
-    play: (stage) =>
-      sending(stage, async (send) => {
-        for (const change of [puts, takesOut, { ...puts, version: 3, quantity: 3 }, takesOut]) await send(change);
-      }),
+    play: (stage) => sending(stage, (send) => send(puts, takesOut, { ...puts, version: 3, quantity: 3 }, takesOut)),
   },
   {
     id: 'new-line-after-changes',
     words: text('A new line comes after another has been changed.', '一行改过几次之后，又加了新的一行。'),
-    play: (stage) =>
-      sending(stage, async (send) => {
-        for (const change of [puts, takesOut, { ...puts, version: 3 }, { ...puts, key: 'atlas' }]) await send(change);
-      }),
+    play: (stage) => sending(stage, (send) => send(puts, takesOut, { ...puts, version: 3 }, { ...puts, key: 'atlas' })),
   },
   {
     id: 'concurrent-lines',
@@ -88,18 +80,18 @@ export function cartSearch(base: Pick<Workload, 'processes' | 'watch' | 'judge'>
   };
 }
 
-/** @param changes sends them, each until it is answered */
+/** @param changes calls `send`, which sends changes in order and retries each until it is acknowledged */
 async function sending(
   stage: Stage,
-  changes: (send: (change: Change) => Promise<void>) => Promise<unknown>,
+  changes: (send: (...changes: Change[]) => Promise<void>) => Promise<unknown>,
 ): Promise<void> {
   const floor = new CartFloor(stage);
   const attendance = new Attendance(stage);
   for (const instance of instances) attendance.keepRunning(instance, () => floor.run(instance));
-  const send = async (change: Change): Promise<void> => {
-    for (let i = 0; i < tries; i += 1) if (await attendance.carryOut(() => floor.send(change))) return;
-  };
-  await changes(send);
+  await changes(async (...sequence) => {
+    for (const change of sequence)
+      for (let i = 0; i < maxAttempts; i += 1) if (await attendance.carryOut(() => floor.send(change))) break;
+  });
   await stage.look();
   await stage.told(done, () => floor.isSettled);
 }

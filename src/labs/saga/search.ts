@@ -40,7 +40,7 @@ const faults: readonly FaultRange[] = [
     (service): FaultRange => ({
       kind: 'sever',
       targets: [{ target: `${service}>${databases[service]}`, processes: [service] }],
-      from: [{ when: 'stands', upTo: ofService }],
+      from: [{ when: 'crash-point', upTo: ofService }],
       weight: 1,
     }),
   ),

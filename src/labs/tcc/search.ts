@@ -11,14 +11,21 @@ import type { Workload } from '../../engine/search/workload.ts';
 import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { Attendance, faultsOn, openKeys, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
+import {
+  Attendance,
+  faultsOn,
+  maxAttempts,
+  openKeys,
+  over,
+  silencesOn,
+  trialsOn,
+  underWay,
+} from '../service-search.ts';
 import { askedAtOnce, inStep, muchLater, unhindered } from '../situations.ts';
 import { judgeOrders, judgeOrdersWith } from './reading.ts';
 import { branchOf, judgeReservations } from './reservations.ts';
-import { rowOf } from './rows.ts';
 
-/** More often than a schedule has faults: so often the coordinator ends what is left before that is taken for left. */
-const tries = 6;
 /** As many boundaries as two orders have. */
 const boundaries = 40;
 
@@ -40,7 +47,7 @@ export function tccSearch(
     const open = openKeys(stage, (state) => begunIn(state) !== undefined);
     for (const ids of rounds) {
       await Promise.all(ids.map((id) => attendance.carryOut(() => order(stage, id))));
-      for (let i = 0; i < tries; i += 1) {
+      for (let i = 0; i < maxAttempts; i += 1) {
         await attendance.carryOut(() => stage.client('coordinator').ask('recover', {}));
         await attendance.quiet('coordinator', 'account-service');
         await stage.look();
@@ -202,7 +209,7 @@ export function tccSearch(
 
 /** The order that the coordinator has begun and not ended. */
 function begunIn(state: ServerState): string | undefined {
-  const begun = rowOf<{ id: string; state: string }>(state, 'tcc_log');
+  const begun = rowOf<{ id: string; state: string }>('tcc_log', state);
   return begun && begun.state !== 'ended' ? begun.id : undefined;
 }
 

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 
 export const maxDelayMs = 60_000;
 
-/** `client`, `lock` and `server` are record IDs. */
+/** `client`, `lock` and `server` are record IDs. Every kind except 'expire' is the fault kind that the history records. */
 export const sandboxFault = v.variant('kind', [
   v.object({ kind: v.literal('cut'), client: v.string(), on: v.boolean() }),
   /** 0 removes the delay. */
@@ -12,7 +12,8 @@ export const sandboxFault = v.variant('kind', [
     client: v.string(),
     ms: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(maxDelayMs)),
   }),
-  v.object({ kind: v.literal('drop-reply'), client: v.string(), on: v.boolean() }),
+  /** Severs the connection that carries the client's next reply, which is lost. */
+  v.object({ kind: v.literal('sever'), client: v.string(), on: v.boolean() }),
   v.object({ kind: v.literal('expire'), lock: v.string() }),
   v.object({ kind: v.literal('restart'), server: v.string() }),
 ]);

@@ -57,7 +57,7 @@ describe('a running sandbox', function () {
     });
 
     it('drops the reply to a command that the server executed', async () => {
-      await sandbox.inject({ kind: 'drop-reply', client, on: true });
+      await sandbox.inject({ kind: 'sever', client, on: true });
       await assert.rejects(redis.incr('dropped'));
       assert.equal(await query(sandbox, 'redis', 'GET dropped'), '1');
       assert.deepEqual(faultsOf(sandbox, client).slice(-2), ['sever begin', 'sever end']);

@@ -83,7 +83,7 @@ describe('a moment', () => {
 
   it('is when an operation of another succeeds', () => {
     const events = [ok('A'), ask('B'), ok('B', 'release'), ok('B'), ok('C')];
-    const others = { when: 'others', process: 'A', operation: 'acquire' } as const;
+    const others = { when: 'other-succeeds', process: 'A', operation: 'acquire' } as const;
     assert.deepEqual(at({ ...others, nth: 1 }, events), [3]);
     assert.deepEqual(at({ ...others, nth: 2 }, events), [4]);
   });

@@ -32,10 +32,10 @@ const run = [
 const trials: Trials = {
   visited: [{ process: 'A' }, { process: 'B', during: ['acquire'] }],
   each: [
-    { name: 'answer-lost', links: ['A>store'], until: { replies: 1, most: 100 } },
-    { name: 'dies' },
-    { name: 'clock-ahead', processes: ['A'] },
-    { name: 'stands-still', until: { moment: { when: 'others', operation: 'acquire', nth: 1 }, most: 900 } },
+    { id: 'hold:discard-once', targets: ['A>store'], until: { replies: 1, most: 100 } },
+    { id: 'kill' },
+    { id: 'clock-ahead', targets: ['A'] },
+    { id: 'freeze:long', until: { moment: { when: 'other-succeeds', operation: 'acquire', nth: 1 }, most: 900 } },
   ],
 };
 const told = ({ process, during, side, command }: Pick<Place, 'process' | 'during' | 'side' | 'command'>): string =>
@@ -105,21 +105,24 @@ describe('the places of a client’s code', () => {
 
   it('are each struck in every way that can strike there', () => {
     const attempts = attemptsAt(placesOf(run, trials.visited), trials);
-    const of = (trial: string): string[] => attempts.flatMap((one) => (one.trial === trial ? [told(one.place)] : []));
-    assert.equal(of('dies').length, 7);
-    assert.deepEqual(of('stands-still'), of('dies'));
+    const of = (id: string): string[] => attempts.flatMap((one) => (one.caseId === id ? [told(one.place)] : []));
+    assert.equal(of('kill').length, 7);
+    assert.deepEqual(of('freeze:long'), of('kill'));
     // There is no answer before the first command, and B's link is not among those that may fail.
-    assert.deepEqual(of('answer-lost'), [...['A acquire after SET', 'A release after GET', 'A release after DEL']]);
+    assert.deepEqual(of('hold:discard-once'), [
+      ...['A acquire after SET', 'A release after GET', 'A release after DEL'],
+    ]);
     // A wrong clock is one for the whole run.
     assert.deepEqual(of('clock-ahead'), ['A acquire before SET']);
-    const lost = attempts.find(({ trial }) => trial === 'answer-lost')?.fault;
-    assert.deepEqual([lost?.kind, lost?.target, lost?.from.at?.side], ['lose', 'A>store', 'before']);
-    const still = attempts.find(({ trial, place }) => trial === 'stands-still' && place.process === 'B')?.fault;
+    const lost = attempts.find(({ caseId }) => caseId === 'hold:discard-once')?.fault;
+    assert.deepEqual([lost?.kind, lost?.target, lost?.from.at?.side], ['hold', 'A>store', 'before']);
+    assert.equal(lost?.until?.sever, true);
+    const still = attempts.find(({ caseId, place }) => caseId === 'freeze:long' && place.process === 'B')?.fault;
     assert.equal(still?.until?.moment?.process, 'B');
   });
 
   it('find the server that is asked there cut off from the others', () => {
-    const each = [{ name: 'cut-off', servers: ['store'], until: { most: 3000 } }] as const;
+    const each = [{ id: 'cut:server', targets: ['store'], until: { most: 3000 } }] as const;
     const faults = attemptsAt(placesOf(run, trials.visited), { ...trials, each }).map(({ fault }) => fault);
     assert.equal(faults.length, 7);
     assert.ok(faults.every(({ kind, target }) => kind === 'cut' && target === 'store'));

@@ -51,7 +51,7 @@ describe('schedules', () => {
       fc.property(seeds, (seed) => {
         for (const { kind, from, until } of scheduleOf(seed, faults).faults) {
           assert.ok(processes.includes(from.process) && Number.isInteger(from.nth) && from.nth >= 1);
-          assert.equal(from.operation !== undefined, ['begins', 'succeeds', 'others'].includes(from.when));
+          assert.equal(from.operation !== undefined, ['begins', 'succeeds', 'other-succeeds'].includes(from.when));
           const endsByItself = kind === 'kill' || kind === 'sever' || kind === 'restart';
           assert.equal(until === undefined, endsByItself);
           if (until) assert.ok(until.most > 0 && until.most <= 2000 && processes.includes(until.moment?.process ?? ''));

@@ -26,8 +26,7 @@ describe('shrinking', () => {
       fc.asyncProperty(culprits, async ({ size, sets }) => {
         const fails = predicate(sets);
         const all = Array.from({ length: size }, (_, i) => i);
-        const { parts, minimal } = await shrink(all, async (candidate) => fails(candidate));
-        assert.ok(minimal);
+        const parts = await shrink(all, async (candidate) => fails(candidate));
         assert.ok(fails(parts));
         assert.deepEqual(
           parts,
@@ -47,7 +46,7 @@ describe('shrinking', () => {
         const all = Array.from({ length: size }, (_, i) => i);
         const fails = (candidate: readonly number[]): boolean =>
           candidate.length === size || (candidate.length > 0 && random(candidate.join()));
-        const { parts } = await shrink(all, async (candidate) => fails(candidate));
+        const parts = await shrink(all, async (candidate) => fails(candidate));
         assert.ok(fails(parts));
         if (parts.length > 1) {
           for (const part of parts) assert.ok(!fails(parts.filter((other) => other !== part)));
@@ -76,7 +75,7 @@ describe('shrinking', () => {
 
   it('is content with what there is when it is told to be', async () => {
     let asked = 0;
-    const { parts, minimal } = await shrink(
+    const parts = await shrink(
       ['a', 'b', 'c', 'd'],
       async (candidate) => {
         asked++;
@@ -84,7 +83,7 @@ describe('shrinking', () => {
       },
       () => asked >= 2,
     );
-    assert.deepEqual([parts, minimal, asked], [['c', 'd'], false, 2]);
+    assert.deepEqual([parts, asked], [['c', 'd'], 2]);
   });
 
   it('passes on what a try throws', async () => {

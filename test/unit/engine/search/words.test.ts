@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import type { PlannedFault } from '../../../../src/engine/search/schedule.ts';
 import { inWords } from '../../../../src/engine/search/words.ts';
 
-const from = { when: 'stands', process: 'coordinator', nth: 3 } as const;
+const from = { when: 'crash-point', process: 'coordinator', nth: 3 } as const;
 
 describe('a planned fault in words', () => {
   it('says at which boundary a process dies, and that it comes back', () => {
-    const moment = { when: 'others', process: 'coordinator', operation: 'reserve', nth: 1 } as const;
+    const moment = { when: 'other-succeeds', process: 'coordinator', operation: 'reserve', nth: 1 } as const;
     const fault: PlannedFault = { kind: 'kill', target: 'coordinator', from, until: { moment, most: 500 } };
     assert.deepEqual(inWords(fault), {
       en: "Kill coordinator from when coordinator is at its 3rd boundary between commands until another's reserve succeeds (0.5 s at most), then start it again.",

@@ -1,0 +1,50 @@
+/** The names of faults and triggers in JSON output, command arguments and stored results. They must never change. */
+import { type FaultCaseId, faultCaseIds, faultCases } from './fault-cases.ts';
+import type { FaultKind } from './faults.ts';
+import type { Text } from './text.ts';
+
+export const publishedNames = {
+  kill: 'dies',
+  'freeze:long': 'stands-still',
+  'freeze:short': 'pauses',
+  'hold:discard-once': 'answer-lost',
+  'hold:discard-repeatedly': 'answers-lost',
+  'cut:discard': 'requests-lost',
+  'cut:refuse': 'outage',
+  'cut:short': 'silence',
+  'cut:until-expiry': 'edge-silence',
+  'cut:long': 'long-silence',
+  'clock-ahead': 'clock-ahead',
+  'clock-behind': 'clock-behind',
+  'cut:server': 'cut-off',
+} as const satisfies Record<FaultCaseId, string>;
+
+export type TrialName = (typeof publishedNames)[FaultCaseId];
+export const trialNames: readonly TrialName[] = Object.values(publishedNames);
+
+/** The label of each fault case, by its published name. */
+export const trialWords = Object.fromEntries(
+  faultCaseIds.map((id) => [publishedNames[id], faultCases[id].label]),
+) as Readonly<Record<TrialName, Text>>;
+
+/** Only the names that differ from the internal ones. */
+const triggerNames: Readonly<Record<string, string>> = { 'crash-point': 'stands', 'other-succeeds': 'others' };
+const severedKinds: Partial<Record<FaultKind, string>> = { hold: 'lose', cut: 'drop' };
+
+interface ScheduledFault {
+  readonly kind: FaultKind;
+  readonly target: string;
+  readonly from: { readonly when: string };
+  readonly until?: { readonly most: number; readonly moment?: ScheduledFault['from']; readonly sever?: true };
+}
+
+type PublishedFault = { kind: string; target: string; from: object; until?: object };
+
+/** Converts a fault of a schedule to an entry of a search result's `faults`. */
+export function toPublishedFault({ kind, target, from, until }: ScheduledFault): PublishedFault {
+  const publish = (trigger: typeof from): object => ({ ...trigger, when: triggerNames[trigger.when] ?? trigger.when });
+  if (!until) return { kind, target, from: publish(from) };
+  const { sever, ...limits } = until;
+  const end = { ...limits, ...(limits.moment && { moment: publish(limits.moment) }) };
+  return { kind: (sever && severedKinds[kind]) ?? kind, target, from: publish(from), until: end };
+}

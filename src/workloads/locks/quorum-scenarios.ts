@@ -1,0 +1,52 @@
+/** Scripted scenarios for a lock that a majority of servers must grant. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Situation } from '../../engine/search/situation.ts';
+import type { Stage } from '../../engine/stage.ts';
+import { takeTurn } from '../../labs/lock-situations.ts';
+import { text } from '../../protocol/text.ts';
+
+export function quorumScenarios(key: string, servers: readonly string[], lease: number): Situation[] {
+  const minority = Math.floor(servers.length / 2);
+  const take = (stage: Stage, name: string) => takeTurn(stage, { key, lease, writes: false }, name, lease / 2);
+  return [
+    {
+      id: 'partition',
+      words: text(
+        `A reaches ${minority} masters, and B the others.`,
+        `A 只连得上 ${minority} 个节点，B 只连得上其余的。`,
+      ),
+      async play(stage) {
+        const links = servers.map((server, i) => `${i < minority ? 'B' : 'A'}>${server}`);
+        for (const link of links) await stage.fault('cut', link);
+        const taken = Promise.all([take(stage, 'A'), take(stage, 'B')]);
+        await Promise.race([taken, delay(2 * lease)]);
+        for (const link of links) await stage.heal('cut', link);
+        await taken;
+      },
+    },
+    // The remaining servers are just enough for a majority, so acquire must not throw.
+    serversDown('minority-down', servers.slice(minority + 1), async (stage) => {
+      for (const client of stage.clients) {
+        const acquiring = client.invoke('acquire', key, lease);
+        if ((await acquiring.done).type === 'fail') continue;
+        await acquiring.ok();
+        await client.invoke('release', key).done;
+      }
+    }),
+    // A connection error arrives sooner than a timeout, and must not count as a vote either.
+    serversDown('majority-down', servers.slice(minority), (stage) =>
+      Promise.race([take(stage, 'A'), delay(2 * lease)]),
+    ),
+  ];
+}
+
+function serversDown(id: string, servers: readonly string[], run: (stage: Stage) => Promise<void>): Situation {
+  return {
+    id,
+    words: text(`${servers.length} masters are down.`, `${servers.length} 个节点宕机了。`),
+    async play(stage) {
+      for (const server of servers) await stage.fault('kill', server);
+      await run(stage);
+    },
+  };
+}

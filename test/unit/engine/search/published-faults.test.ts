@@ -1,0 +1,70 @@
+/** The literal names and shapes in this file have been released, and must not change. */
+import assert from 'node:assert/strict';
+import type { Moment } from '../../../../src/engine/search/moment.ts';
+import type { Place } from '../../../../src/engine/search/place.ts';
+import { attemptsAt } from '../../../../src/engine/search/trial.ts';
+import { faultCaseIds } from '../../../../src/protocol/fault-cases.ts';
+import { publishedNames, toPublishedFault } from '../../../../src/protocol/published-faults.ts';
+
+const point: Place = {
+  process: 'A',
+  during: 'acquire',
+  side: 'after',
+  operation: 'redis.set',
+  service: 'redis',
+  command: 'SET',
+};
+const from = { when: 'crash-point', process: 'A', nth: 1 } as const;
+
+describe('published fault names', () => {
+  it('keep the name, kind and target of all 13 fault cases', () => {
+    const each = faultCaseIds.map((id) => ({ id, until: { most: 100 } }));
+    const rows = attemptsAt([point], { visited: [], each }).map(({ caseId, fault }) => {
+      const { kind, target } = toPublishedFault(fault);
+      return [publishedNames[caseId], kind, target];
+    });
+    assert.deepEqual(rows, [
+      ['dies', 'kill', 'A'],
+      ['stands-still', 'freeze', 'A'],
+      ['pauses', 'freeze', 'A'],
+      ['answer-lost', 'lose', 'A>redis'],
+      ['answers-lost', 'lose', 'A>redis'],
+      ['requests-lost', 'drop', 'A>redis'],
+      ['outage', 'drop', 'A>redis'],
+      ['silence', 'cut', 'A>redis'],
+      ['edge-silence', 'cut', 'A>redis'],
+      ['long-silence', 'cut', 'A>redis'],
+      ['clock-ahead', 'clock-ahead', 'A'],
+      ['clock-behind', 'clock-behind', 'A'],
+      ['cut-off', 'cut', 'redis'],
+    ]);
+  });
+
+  it('keep the name of every trigger', () => {
+    const names: Record<Moment['when'], string> = {
+      start: 'start',
+      begins: 'begins',
+      succeeds: 'succeeds',
+      'other-succeeds': 'others',
+      sends: 'sends',
+      'crash-point': 'stands',
+      granted: 'granted',
+      lost: 'lost',
+    };
+    for (const [when, name] of Object.entries(names)) {
+      assert.deepEqual(toPublishedFault({ kind: 'kill', target: 'A', from: { when } }).from, { when: name });
+    }
+  });
+
+  it('report a severed hold as a loss, without internal fields', () => {
+    const moment = { when: 'other-succeeds', process: 'A', operation: 'acquire', nth: 1 };
+    const hold = { kind: 'hold', target: 'A>redis', from, until: { moment, most: 600 } } as const;
+    assert.equal(toPublishedFault(hold).kind, 'hold');
+    assert.deepEqual(toPublishedFault({ ...hold, until: { ...hold.until, sever: true } }), {
+      kind: 'lose',
+      target: 'A>redis',
+      from: { when: 'stands', process: 'A', nth: 1 },
+      until: { moment: { ...moment, when: 'others' }, most: 600 },
+    });
+  });
+});

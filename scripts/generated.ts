@@ -11,6 +11,11 @@ export function withPart(page: string, name: string, part: string): string {
   return page.slice(0, from) + begin + part + page.slice(to);
 }
 
+/** A Markdown table. */
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
+}
+
 /** Changes a file of the project; one that is up to date is not touched. */
 export function bringUpToDate(file: string, change: (content: string) => string): void {
   const before = readFileSync(join(root, file), 'utf8');

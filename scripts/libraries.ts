@@ -1,27 +1,22 @@
 /**
- * Plays libraries in the scenes of their labs, strikes them at every place between two of their commands, and writes what came
- * of it into docs/libraries.md and its Chinese twin: `npm run libraries -- [lab…] [--times 10] [--seconds 120]`, on processes.
- * A history of each cell is kept in out/libraries/.
+ * `npm run libraries -- [lab…] [--times 10] [--seconds 120]` runs third-party libraries in the scenes and the fault search of their
+ * labs, and writes the tables of docs/libraries.md in both languages. One history per table cell is kept in out/libraries/.
+ * It exits with code 1 if a result differs from test/fixtures/library-results.ts.
  */
-import { copyFile, mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { describeLab } from '../src/engine/catalogue.ts';
-import type { Lab } from '../src/engine/lab.ts';
-import type { Laboratory } from '../src/engine/laboratory.ts';
 import type { Judged } from '../src/engine/player.ts';
 import { labs } from '../src/labs/index.ts';
-import { builtLibrary } from '../src/libraries/build.ts';
 import { versionOf } from '../src/libraries/library.ts';
 import type { Verdict } from '../src/protocol/history.ts';
 import { type Library, librariesIn } from '../src/protocol/libraries.ts';
-import { searchSummary } from '../src/protocol/search.ts';
-import { sweep } from '../src/runtimes/leftovers.ts';
-import { testLaboratory } from '../test/support/laboratory.ts';
-import { longLease, title as longLeaseTitle } from './libraries/long-lease.ts';
+import { type LibraryRuns, runLibrary, unexpectedResults } from '../test/support/library-runs.ts';
+import { extraScenesOf } from './libraries/long-lease.ts';
 import { type Cell, type Result, writeTables } from './libraries/tables.ts';
 import { root } from './setup/places.ts';
+import { exitWithUsage } from './usage.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -31,57 +26,37 @@ const [times, seconds] = [Number(values.times), Number(values.seconds)];
 const known = labs.filter(({ id }) => librariesIn(id).length > 0);
 const wanted = known.filter(({ id }) => positionals.length === 0 || positionals.includes(id));
 if (wanted.length < positionals.length || !(times >= 1) || !(seconds >= 1)) {
-  const ids = known.map(({ id }) => id).join('|');
-  process.stderr.write(`usage: npm run libraries -- [${ids}]… [--times 10] [--seconds 120]\n`);
-  process.exit(2);
+  exitWithUsage('libraries -- [lab…] [--times 10] [--seconds 120]', known);
 }
 
-const never = new AbortController().signal;
 const out = join(root, 'out', 'libraries');
 
-/** The worst first: of the runs of a cell, that is the one to be shown. */
+/** Worst first. A table cell shows the worst of its runs. */
 const severity: readonly Verdict['outcome'][] = ['violated', 'aborted', 'unknown', 'holds'];
 
-async function cellOf(library: Library, scene: string, runs: readonly Judged[]): Promise<Cell> {
-  const [worst] = [...runs].sort((a, b) => severity.indexOf(a.verdict.outcome) - severity.indexOf(b.verdict.outcome));
-  if (!worst) throw new Error('A scene has to be played once at the least.');
-  await copyFile(worst.file, join(out, `${library.id}-${scene}.jsonl`));
-  const { outcome, sentence, cause } = worst.verdict;
-  const alike = runs.filter(({ verdict }) => verdict.outcome === outcome).length;
-  console.log(`${library.id} · ${scene}: ${outcome} ${alike} of ${runs.length}\n    ${sentence.en} ${cause?.en ?? ''}`);
-  return { outcome, alike, plays: runs.length, sentence, ...(cause ? { cause } : {}) };
+function cellOf(library: Library, scene: string, runs: readonly Judged[]): Cell {
+  const [worst] = runs.toSorted((a, b) => severity.indexOf(a.verdict.outcome) - severity.indexOf(b.verdict.outcome));
+  if (!worst) throw new Error('Each scene must run at least once.');
+  cpSync(worst.file, join(out, `${library.id}-${scene}.jsonl`));
+  const alike = runs.filter(({ verdict }) => verdict.outcome === worst.verdict.outcome).length;
+  return { ...worst.verdict, alike, plays: runs.length };
 }
 
-async function play(laboratory: Laboratory, lab: Lab, library: Library): Promise<Result> {
-  const code = { client: library.id, program: await builtLibrary(library, ({ en }) => console.log(en), never) };
-  const scenes = await Promise.all(
-    lab.scenes.map(async ({ id: scene }) => {
-      const plays = Array.from({ length: times }, () => laboratory.runAside({ scene, ...code }, never));
-      return [scene, await cellOf(library, scene, await Promise.all(plays))] as const;
-    }),
-  );
-  const search = await laboratory.search(code, { seconds, seed: 1 }, never, () => {});
-  if (search.found) await copyFile(search.file, join(out, `${library.id}-break.jsonl`));
-  console.log(`${library.id} · break: ${searchSummary(search).en}`);
-  const { places = [] } = search;
-  return { title: library.title, version: versionOf(library), scenes: Object.fromEntries(scenes), places };
+function resultOf(library: Library, { scenes, search }: LibraryRuns): Result {
+  if (search.found) cpSync(search.file, join(out, `${library.id}-break.jsonl`));
+  const cells = Object.fromEntries([...scenes].map(([scene, runs]) => [scene, cellOf(library, scene, runs)]));
+  return { title: library.title, version: versionOf(library), scenes: cells, places: search.places ?? [] };
 }
 
-await mkdir(out, { recursive: true });
-await sweep();
-for (const given of wanted) {
-  const info = await describeLab(given);
-  const more = given.id === 'redis-lock' ? [{ ...longLease, title: longLeaseTitle }] : [];
-  const lab = { ...given, scenes: [...given.scenes, ...more] };
-  const historyFolder = await mkdtemp(join(tmpdir(), 'dlab-libraries-'));
-  const laboratory = await testLaboratory([lab], { runtime: 'processes', historyFolder }, undefined, undefined, [info]);
-  try {
-    await laboratory.open(lab.id, never, () => {});
-    const results: Result[] = [];
-    for (const library of librariesIn(lab.id)) results.push(await play(laboratory, lab, library));
-    writeTables(lab.id, [...info.scenes, ...more], results);
-  } finally {
-    await laboratory.close();
-    await rm(historyFolder, { recursive: true, force: true });
+for (const lab of wanted) {
+  const results: Result[] = [];
+  for (const library of librariesIn(lab.id)) {
+    const runs = await runLibrary(lab, library, { times, seconds });
+    results.push(resultOf(library, runs));
+    for (const line of unexpectedResults(library, runs)) {
+      console.log(`✗ ${library.id} · ${line}`);
+      process.exitCode = 1;
+    }
   }
+  writeTables(lab.id, [...(await describeLab(lab)).scenes, ...extraScenesOf(lab.id)], results);
 }

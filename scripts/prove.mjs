@@ -1,4 +1,4 @@
-/** `npm run prove`: the tests with the long proof in them. `npm run prove -- contract` runs only that suite. */
+/** `npm run prove`: the full test suite. Suite names and lab IDs select a part: `npm run prove -- search redis-lock`. */
 import { bootstrap } from './bootstrap.mjs';
 
 process.env.DISTRIBUTED_LAB_PROVE = '1';

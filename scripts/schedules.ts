@@ -1,31 +1,24 @@
 /**
- * Plays a lab's reference under seeded schedules of faults and counts: `npm run test:schedules -- <lab> <count> [seed]`, on
- * processes. Exit code 1 when one of them broke it.
+ * `npm run test:schedules -- <lab> <count> [seed]` runs a lab's reference under seeded fault schedules and lists the inconclusive
+ * runs. It exits with code 1 if a run fails, or aborts for any reason other than an infrastructure failure.
  */
 import { labs } from '../src/labs/index.ts';
-import { sweep } from '../src/runtimes/leftovers.ts';
-import { survive } from '../test/support/schedules.ts';
+import { runSchedules } from '../test/support/search-runs.ts';
+import { withLab } from '../test/support/with-labs.ts';
+import { exitWithUsage } from './usage.ts';
 
-const searched = labs.filter(({ search }) => search);
-const [id, count, seed = '1'] = process.argv.slice(2);
-const lab = searched.find((known) => known.id === id);
-const tries = Number(count);
-if (!lab || !Number.isInteger(tries) || tries < 1 || !Number.isInteger(Number(seed))) {
-  process.stderr.write(
-    `usage: npm run test:schedules -- <${searched.map((known) => known.id).join('|')}> <count> [seed]\n`,
-  );
-  process.exit(2);
+const [id, ...numbers] = process.argv.slice(2);
+const [count = 0, seed = 1] = numbers.map(Number);
+const lab = labs.find((known) => known.id === id);
+if (!lab || !Number.isInteger(count) || count < 1 || !Number.isInteger(seed)) {
+  exitWithUsage('test:schedules -- <lab> <count> [seed]', labs);
 }
 
-await sweep();
-const { tried, ms, found } = await survive(lab, { tries, seed: Number(seed) }, (words) => {
-  if (process.stdout.isTTY) process.stdout.write(`\r\u001b[K${words.en.slice(0, 150)}`);
-});
-if (process.stdout.isTTY) process.stdout.write('\r\u001b[K');
-const each = Math.round(ms / Math.max(1, tried));
-process.stdout.write(
-  `${lab.id}: ${tried} schedules of seed ${seed}, ${each} ms each, ${found ? 1 : 0} broke the reference\n`,
-);
-if (found)
-  process.stdout.write(`${found.verdict.sentence.en} ${found.shrunk.map(({ en }) => en).join(' ')} ${found.file}\n`);
-process.exit(found ? 1 : 0);
+function showProgress({ en }: { readonly en: string }): void {
+  if (process.stdout.isTTY) process.stdout.write(`\r\u001b[K${en.slice(0, 150)}`);
+}
+
+const { passed, report } = await withLab(lab, (bench) => runSchedules(bench, lab, { count, seed }, showProgress));
+showProgress({ en: '' });
+console.log(report);
+process.exit(passed ? 0 : 1);

@@ -1,4 +1,4 @@
-/** The tables of the manual that say what a schema says. `npm run golden` writes them anew. */
+/** Documentation tables that are generated from schemas and fixtures. `npm run golden` writes them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
@@ -6,6 +6,8 @@ import { judge, labFile, scene, stepOptions } from '../src/authoring/schema.ts';
 import { faultKinds, faults, victims } from '../src/protocol/faults.ts';
 import * as history from '../src/protocol/history.ts';
 import type { Text } from '../src/protocol/text.ts';
+import { sceneOnlyMistakes } from '../test/fixtures/scene-only-mistakes.ts';
+import { table } from './generated.ts';
 import { root } from './setup/places.ts';
 
 /** What is read here of any of valibot's schemas. */
@@ -18,10 +20,6 @@ interface Schema extends v.GenericSchema {
 
 const code = (word: string): string => `\`${word}\``;
 const fieldsOf = ({ entries = {} }: Schema): [string, Schema][] => Object.entries(entries);
-
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  return [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
-}
 
 function typeOf(schema: Schema): string {
   const { type, expects, wrapped, item, value, entries } = schema;
@@ -88,6 +86,12 @@ export const schemaTables: Readonly<Record<string, Readonly<Record<string, strin
     ...Object.fromEntries(Object.entries(events).map(([name, schema]) => [name, declared(name, schema)])),
     operationFields: declared('operationFields', history.invoke),
     faults: faultTable(blows),
+  },
+  'docs/search.md': {
+    'scene-only mistakes': table(
+      ['lab', 'mistake', 'scene', 'answers'],
+      sceneOnlyMistakes.map((row) => [code(row.lab), row.mistake, code(row.scene), row.answers.map(code).join(' ')]),
+    ),
   },
   'docs/authoring.md': {
     lab: described(labFile),

@@ -12,7 +12,7 @@ import { lanes, turns } from './tests/side-by-side.ts';
 import type { Stage } from './tests/stages.ts';
 import { stagesOf } from './tests/stages.ts';
 import type { Tally, Time } from './tests/tally.ts';
-import { add, failuresAgain, heading, lastLine, none, oneFailed, timesOf } from './tests/tally.ts';
+import { add, failuresAgain, heading, isEmpty, lastLine, none, oneFailed, timesOf } from './tests/tally.ts';
 
 const stages = stagesOf(process.argv.slice(2));
 if (typeof stages === 'string') {
@@ -43,9 +43,9 @@ async function setUp(needs: ReadonlyMap<string, Promise<unknown>>): Promise<void
   turn.end();
 }
 
-async function runStage({ name, needs, run, after }: Stage, rank: number): Promise<void> {
+async function runStage({ name, needs, run, after, exclusive }: Stage, rank: number): Promise<void> {
   const ready = Promise.all(needs.map((need) => provided.get(need)));
-  await Promise.allSettled([ready, ends.get(after)]);
+  await Promise.allSettled([ready, ...(exclusive ? ends.values() : [ends.get(after)])]);
   const turn = takeTurn();
   turn.write(heading(name));
   let from: number | undefined;
@@ -72,6 +72,7 @@ const provided = provide(new Set(stages.flatMap(({ needs }) => needs)));
 const settingUp = setUp(provided);
 for (const [rank, stage] of stages.entries()) ends.set(stage.name, runStage(stage, rank));
 await Promise.all([settingUp, ...ends.values()]);
+if (isEmpty(total)) total = oneFailed('the selection', `no test matches: ${process.argv.slice(2).join(' ')}`);
 console.log(failuresAgain(total));
 console.log(timesOf(times));
 await end(total.failures.length > 0 ? 1 : 0, lastLine(total));

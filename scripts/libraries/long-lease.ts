@@ -11,10 +11,14 @@ const lease = 8000;
 /** ms */
 const task = 400;
 
-export const title: Text = text('The same with a lease of 8 s', '同上，租约 8 秒');
+type TitledScene = Scene & { readonly title: Text };
 
-export const longLease: Scene = {
+/** The scenes that libraries run in addition to those of the lab. */
+export const extraScenesOf = (lab: string): TitledScene[] => (lab === 'redis-lock' ? [longLease] : []);
+
+const longLease: TitledScene = {
   id: 'long-lease',
+  title: text('The same with a lease of 8 s', '同上，租约 8 秒'),
   watch: [key],
   processes: clients('lock', 'A'),
   expect: {},

@@ -1,17 +1,15 @@
 /** What came of libraries in the scenes, as tables of docs/libraries.md and its Chinese twin. */
 import type { Verdict } from '../../src/protocol/history.ts';
-import { placeWords, type TriedPlace, tallyOf, trialWords } from '../../src/protocol/places.ts';
+import { placeWords, type TriedPlace, tallyOf } from '../../src/protocol/places.ts';
+import { trialWords } from '../../src/protocol/published-faults.ts';
 import { type Language, type Text, text } from '../../src/protocol/text.ts';
-import { bringUpToDate, withPart } from '../generated.ts';
+import { bringUpToDate, table, withPart } from '../generated.ts';
 
 /** A library in a scene. */
-export interface Cell {
-  readonly outcome: Verdict['outcome'];
+export interface Cell extends Pick<Verdict, 'outcome' | 'sentence' | 'cause'> {
   /** So many of the plays ended so; the others ended better. */
   readonly alike: number;
   readonly plays: number;
-  readonly sentence: Text;
-  readonly cause?: Text;
 }
 
 export interface Result {
@@ -61,17 +59,12 @@ function tablesOf(played: readonly Result[], titles: Titles, language: Language)
   const struck = played.flatMap(({ title, places }) => brokenAt(places, language).map((place) => [title, place]));
   const said = (...names: readonly (keyof typeof words)[]): string[] => names.map((name) => words[name][language]);
   const tables = [
-    tableOf([...said('library', 'version'), ...scenes.map(({ title }) => title), ...said('places')], overview),
+    table([...said('library', 'version'), ...scenes.map(({ title }) => title), ...said('places')], overview),
     `### ${words.said[language]}\n`,
-    tableOf(said('scene', 'library', 'verdict'), verdicts),
+    table(said('scene', 'library', 'verdict'), verdicts),
   ];
-  if (struck.length > 0) tables.push(`### ${words.struck[language]}\n`, tableOf(said('library', 'place'), struck));
+  if (struck.length > 0) tables.push(`### ${words.struck[language]}\n`, table(said('library', 'place'), struck));
   return tables.join('\n');
-}
-
-function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const lineOf = (cells: readonly string[]): string => `| ${cells.join(' | ')} |\n`;
-  return [head, head.map(() => '---'), ...rows].map(lineOf).join('');
 }
 
 /** '✗ 10/10' */

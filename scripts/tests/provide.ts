@@ -35,6 +35,7 @@ export function provide(needs: ReadonlySet<Need>): ReadonlyMap<Need, Promise<unk
     vscode: () => Promise.all([installCodeServer(), installChinese()]),
     'oldest-vscode': () => packages.then(installOldestEditor),
     package: provideExtension,
+    pip: () => packages,
   };
   return new Map(Array.from(needs, (need) => [need, works[need]()]));
 }
@@ -55,6 +56,7 @@ async function providePackages(needs: ReadonlySet<Need>): Promise<readonly Findi
     packages.push(...(await missing(['python3', 'python3-redis', 'python3-kazoo', 'python3-psycopg'])));
   if (needs.has('servers') && !(await succeeds('go', ['version']))) packages.push('golang-go');
   if (needs.has('servers') && !(await findPgBouncer())) packages.push('pgbouncer');
+  if (needs.has('pip') && !(await succeeds('python3', ['-m', 'pip', '--version']))) packages.push('python3-pip');
   if (needs.has('engine')) packages.push(...(await missing(['mmdebstrap', 'debian-archive-keyring'])));
   if (needs.has('browser')) packages.push(...(await missing(['chromium-headless-shell', 'fonts-noto-cjk'])));
   if (needs.has('addon')) packages.push(...(await missing(addonIsMadeWith)));

@@ -7,9 +7,9 @@ import { killTree } from '../../src/runtimes/end-process.ts';
 import { atEnd } from '../setup/ending.ts';
 import { root } from '../setup/places.ts';
 import type { Lane, Write } from './side-by-side.ts';
-import type { Suite } from './suites.ts';
+import { defaultLimit, type Suite } from './suites.ts';
 import type { Tally } from './tally.ts';
-import { add, none, oneFailed, readResults } from './tally.ts';
+import { add, isEmpty, none, oneFailed, readResults } from './tally.ts';
 
 interface SuiteOptions {
   /** Where the files are. */
@@ -19,6 +19,8 @@ interface SuiteOptions {
   /** Takes what is printed. */
   readonly write?: Write;
   readonly lane?: Lane;
+  /** Runs only tests whose full title matches this pattern. A suite without such a test does not fail. */
+  readonly grep?: string;
 }
 
 /**
@@ -38,7 +40,8 @@ export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promis
     const output: string[] = [];
     const began = performance.now();
     const tally = await runFiles(suite, [file], { ...options, write: (text) => output.push(text) });
-    write(`\n${file} (${Math.round((performance.now() - began) / 1000)} s)\n${output.join('')}`);
+    const seconds = Math.round((performance.now() - began) / 1000);
+    if (!isEmpty(tally)) write(`\n${file} (${seconds} s)\n${output.join('')}`);
     return tally;
   };
   return (await Promise.all(files.map((file) => lane(() => runFile(file), widthOf(file))))).reduce(add, none);
@@ -62,7 +65,7 @@ async function runFiles(suite: Suite, files: readonly string[], options: SuiteOp
       const where = files.length === 1 ? ` of ${files[0]}` : '';
       return complain(tally, suite, `Mocha ended before the tests${where} did (${exit})`, options);
     }
-    return tally.passed + tally.failures.length > 0 ? tally : complain(none, suite, 'no test ran', options);
+    return isEmpty(tally) && !options.grep ? complain(none, suite, 'no test ran', options) : tally;
   } finally {
     rmSync(place, { recursive: true, force: true });
   }
@@ -77,10 +80,10 @@ interface Ending {
 
 /** Resolves when Mocha has ended. */
 function runMocha(
-  suite: Suite,
+  { timeout = 60_000, limit = defaultLimit, env, needs }: Suite,
   files: readonly string[],
   results: string,
-  { folder: cwd = root, grace = 10_000, write }: SuiteOptions,
+  { folder: cwd = root, grace = 10_000, write, grep }: SuiteOptions,
 ): Promise<Ending> {
   const args = [
     // Room for what is loaded at the start. Other flags of V8 would have Node compile its own modules anew.
@@ -89,7 +92,8 @@ function runMocha(
     '--no-config',
     '--forbid-only',
     process.stdout.isTTY ? '--color' : '--no-color',
-    ...['--timeout', String(suite.timeout)],
+    ...['--timeout', String(timeout)],
+    ...(grep ? ['--grep', grep] : []),
     ...['--reporter', join(import.meta.dirname, 'reporter.ts'), '--reporter-option', `results=${results}`],
     ...files,
   ];
@@ -100,9 +104,9 @@ function runMocha(
       // Some thousands of client processes load the same files: compiled once, each of them starts in half the time.
       env: {
         ...process.env,
-        ...suite.env,
+        ...env,
         NODE_COMPILE_CACHE: join(root, 'node_modules', '.cache', 'compiled'),
-        ...(suite.needs.includes('package') ? { DISTRIBUTED_LAB_CLIENTS: 'built' } : {}),
+        ...(needs.includes('package') ? { DISTRIBUTED_LAB_CLIENTS: 'built' } : {}),
         ...(process.stdout.isTTY ? { FORCE_COLOR: '1' } : {}),
       },
     });
@@ -121,7 +125,7 @@ function runMocha(
       kill('interrupted');
       await killing;
     });
-    const limit = setTimeout(() => kill(`the suite did not end within ${suite.limit / 1000} s`), suite.limit);
+    const deadline = setTimeout(() => kill(`the suite did not end within ${limit / 1000} s`), limit);
     let leaving: NodeJS.Timeout | undefined;
     watchFile(results, { interval: 500 }, () => {
       if (leaving || !readResults(readFileSync(results, 'utf8')).ended) return;
@@ -130,7 +134,7 @@ function runMocha(
     child.once('error', reject);
     const closed = new Promise<void>((done) => child.once('close', () => done()));
     child.once('exit', async (code, signal) => {
-      clearTimeout(limit);
+      clearTimeout(deadline);
       clearTimeout(leaving);
       unwatchFile(results);
       void forget();

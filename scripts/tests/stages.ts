@@ -1,18 +1,16 @@
 /** What a test run consists of: checks of the code, and the suites. */
+import { globSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { root } from '../setup/places.ts';
 import { CommandFailed, run } from '../setup/run.ts';
 import { runSuite } from './run-suite.ts';
 import type { Lane, Write } from './side-by-side.ts';
-import type { Need } from './suites.ts';
+import type { Suite } from './suites.ts';
 import { suites } from './suites.ts';
 import type { Tally } from './tally.ts';
 import { oneFailed, onePassed } from './tally.ts';
 
-export interface Stage {
-  readonly name: string;
-  readonly needs: readonly Need[];
-  /** The stage that has to be over first. */
-  readonly after?: string | undefined;
+export interface Stage extends Pick<Suite, 'name' | 'needs' | 'after' | 'exclusive'> {
   /** Runs it in the lane, and prints with `write`. */
   readonly run: (lane: Lane, write: Write) => Promise<Tally>;
 }
@@ -37,23 +35,32 @@ const colours = Boolean(process.stdout.isTTY);
 /** Several checkers each do much of the same work, and other stages need the processors. */
 const compiling = ['--pretty', String(colours), '--checkers', '1'];
 
-const stages: readonly Stage[] = [
+const checks: readonly Stage[] = [
   check('lint', '@biomejs/biome/bin/biome', 'ci', colours ? '--colors=force' : '--colors=off', '.'),
   check('types', 'typescript/bin/tsc', ...compiling, '-p', '.'),
   check('types of the panel', 'typescript/bin/tsc', ...compiling, '-p', 'webview'),
-  ...suites.map((suite) => ({
-    name: suite.name,
-    needs: suite.needs,
-    after: suite.after,
-    run: (lane: Lane, write: Write) => runSuite(suite, { lane, write }),
-  })),
 ];
 
-/** Those with the given names, all when there are none; a sentence when a name is unknown. */
+/** Matches test titles that contain one of the lab IDs as a whole word. */
+export const titlePattern = (labs: readonly string[]): string => `(?<![\\w-])(${labs.join('|')})(?![\\w-])`;
+
+/**
+ * Selects the named stages, or all by default. Lab IDs restrict the suites to tests whose titles name one of those labs.
+ * Returns an error message for an unknown name.
+ */
 export function stagesOf(names: readonly string[]): readonly Stage[] | string {
-  const unknown = names.find((name) => !stages.some((stage) => stage.name === name));
+  // The labs are not imported, so that an error in one of them cannot prevent the runner from starting.
+  const labIds = globSync('*/lab.ts', { cwd: join(root, 'src', 'labs') }).map(dirname);
+  const stageNames = [...checks, ...suites].map(({ name }) => name);
+  const unknown = names.find((name) => !stageNames.includes(name) && !labIds.includes(name));
   if (unknown !== undefined) {
-    return `There is no suite '${unknown}'. There are: ${stages.map(({ name }) => name).join(', ')}.`;
+    return `Unknown suite or lab '${unknown}'.\nSuites: ${stageNames.join(', ')}\nLabs: ${labIds.sort().join(', ')}`;
   }
-  return names.length === 0 ? stages : stages.filter(({ name }) => names.includes(name));
+  const labs = names.filter((name) => labIds.includes(name));
+  const grep = labs.length > 0 ? titlePattern(labs) : undefined;
+  const tests = suites.map(
+    (suite): Stage => ({ ...suite, run: (lane, write) => runSuite(suite, { lane, write, grep }) }),
+  );
+  if (names.length === labs.length) return grep ? tests : [...checks, ...tests];
+  return [...checks, ...tests].filter(({ name }) => names.includes(name));
 }

@@ -1,29 +1,38 @@
 /** The suites of tests: which files, and what must be on the machine for them. */
 import { proving } from '../../test/support/proving.ts';
 
-export type Need = 'servers' | 'addon' | 'engine' | 'browser' | 'vscode' | 'oldest-vscode' | 'package';
+export type Need = 'servers' | 'addon' | 'engine' | 'browser' | 'vscode' | 'oldest-vscode' | 'package' | 'pip';
 
 export interface Suite {
   readonly name: string;
   /** Paths from the root of the project, in the order in which they begin. */
   readonly files: readonly string[];
   readonly needs: readonly Need[];
-  /** A single test may take this long, ms, unless it says otherwise. */
-  readonly timeout: number;
-  /** The whole suite is ended after this long, ms; each of its files, where they run apart. */
-  readonly limit: number;
+  /** The default time limit of a test, in ms; one minute if absent. */
+  readonly timeout?: number;
+  /** The time limit of each Mocha process, in ms; {@link defaultLimit} if absent. */
+  readonly limit?: number;
   /** Its files run in a process of their own each, side by side. */
   readonly apart?: boolean;
   /** Its files that keep more than one processor busy, as a pattern: they take two lanes. */
   readonly wide?: string;
   /** It does not begin before this one, which stands above it, is over. */
   readonly after?: string;
+  /** Starts only after all earlier suites have finished. Such suites are listed last, so each has the machine to itself. */
+  readonly exclusive?: boolean;
   /** Additional environment variables for its tests. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
 const minute = 60_000;
-const limit = (proving ? 240 : 60) * minute;
+export const defaultLimit: number = (proving ? 240 : 60) * minute;
+
+const libraries: Suite = {
+  name: 'libraries',
+  files: ['test/libraries/**/*.test.ts'],
+  needs: ['servers', 'addon', 'pip', 'package'],
+  exclusive: true,
+};
 
 /** Those that take long in one process begin first, so that none is left to run alone at the end. */
 export const suites: readonly Suite[] = [
@@ -31,15 +40,12 @@ export const suites: readonly Suite[] = [
     name: 'unit',
     files: ['test/unit/**/*.test.ts', 'src/**/*.test.ts'],
     needs: [],
-    timeout: 60_000,
-    limit,
   },
   {
     name: 'e2e',
     files: ['test/e2e/**/*.test.ts'],
     needs: ['servers', 'browser', 'vscode', 'package', ...(proving ? (['engine'] as const) : [])],
     timeout: 120_000,
-    limit,
     // An editor and a browser.
     wide: '**',
   },
@@ -47,15 +53,11 @@ export const suites: readonly Suite[] = [
     name: 'panel',
     files: ['test/panel/**/*.test.ts'],
     needs: ['browser', 'package'],
-    timeout: 60_000,
-    limit,
   },
   {
     name: 'containers',
     files: ['test/containers/{ensemble-*,jar-servers,service}.test.ts', 'test/containers/**/*.test.ts'],
     needs: ['servers', 'addon', 'engine', 'package'],
-    timeout: 60_000,
-    limit,
     apart: true,
     // Each file starts JVMs or keeps clients in endless loops, and the engine works beside it.
     wide: '**',
@@ -68,7 +70,6 @@ export const suites: readonly Suite[] = [
     needs: ['servers', 'browser', 'oldest-vscode', 'package'],
     env: { DISTRIBUTED_LAB_EDITOR: 'oldest' },
     timeout: 120_000,
-    limit,
     wide: '**',
     after: 'containers',
   },
@@ -77,8 +78,6 @@ export const suites: readonly Suite[] = [
     name: 'contract',
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
     needs: ['servers', 'addon'],
-    timeout: 60_000,
-    limit,
     apart: true,
   },
   {
@@ -89,10 +88,16 @@ export const suites: readonly Suite[] = [
       'test/labs/**/*.test.ts',
     ],
     needs: ['servers', 'addon', 'package'],
-    timeout: 60_000,
-    limit,
     apart: true,
     // Up to eight servers, five of them JVMs, whose talk all goes through the process of the test.
     wide: '**/services.test.ts',
+  },
+  ...(proving ? [libraries] : []),
+  {
+    name: 'search',
+    files: ['test/search/**/*.test.ts'],
+    needs: ['servers', 'addon', 'package'],
+    limit: 2 * defaultLimit,
+    exclusive: true,
   },
 ];

@@ -13,6 +13,8 @@ export interface Failure {
 export const none: Tally = { passed: 0, failures: [] };
 export const onePassed: Tally = { passed: 1, failures: [] };
 
+export const isEmpty = ({ passed, failures }: Tally): boolean => passed + failures.length === 0;
+
 export function oneFailed(title: string, why: string): Tally {
   return { passed: 0, failures: [{ title, why }] };
 }

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runSuite } from '../../scripts/tests/run-suite.ts';
+import { titlePattern } from '../../scripts/tests/stages.ts';
 import type { Tally } from '../../scripts/tests/tally.ts';
 
 interface Sum {
@@ -86,6 +87,14 @@ describe('running a suite counts', () => {
     writeFileSync(join(folder, 'c.test.mjs'), `it('a', () => {});`);
     const suite = { name: 'some', files: ['*.test.mjs'], needs: [], timeout: 9_000, limit: 9_000, apart: true };
     assert.deepEqual(await sum(runSuite(suite, { folder })), { passed: 3, failed: 2 });
+  });
+
+  it('only the selected tests, and accepts a file that has none of them', async () => {
+    const folder = mkdtempSync(join(place, 'suite-'));
+    writeFileSync(join(folder, 'a.test.mjs'), `it('cap', () => {}); it('cap-consul', () => {});`);
+    writeFileSync(join(folder, 'b.test.mjs'), `it('saga', () => {});`);
+    const suite = { name: 'some', files: ['*.test.mjs'], needs: [], apart: true };
+    assert.deepEqual(await sum(runSuite(suite, { folder, grep: titlePattern(['cap']) })), { passed: 1, failed: 0 });
   });
 
   it('no file at all as failed', async () => {

@@ -6,11 +6,13 @@ import { describeLab } from '../../src/engine/catalogue.ts';
 import type { Lab } from '../../src/engine/lab.ts';
 import type { Choice, Laboratory } from '../../src/engine/laboratory.ts';
 import { labs as all } from '../../src/labs/index.ts';
+import { retryInfrastructureFailures } from './infrastructure-retry.ts';
 import { testLaboratory } from './laboratory.ts';
 import { proving } from './proving.ts';
 import { recorded } from './recorded.ts';
 import { refuted } from './refuted.ts';
-import { survive } from './schedules.ts';
+import { runSchedules } from './search-runs.ts';
+import { historyFolder } from './with-labs.ts';
 
 const never = new AbortController().signal;
 /** So many seeded schedules of faults break no reference in the long proof; `npm run test:schedules` plays more. */
@@ -22,7 +24,7 @@ export const limit: number = proving ? 1_800_000 : 300_000;
 export function proveLabs(labs: readonly Lab[]): void {
   let laboratory: Laboratory;
   before(async () => {
-    laboratory = await testLaboratory(labs, { runtime: 'processes' });
+    laboratory = await testLaboratory(labs, { runtime: 'processes', historyFolder });
   });
   after(() => laboratory.close());
 
@@ -36,34 +38,33 @@ export function proveLabs(labs: readonly Lab[]): void {
 
       it('is what it says: guides, exercise, solution, outcomes, causes, answers, reset', async () => {
         const claims: Claim[] = [];
-        for await (const claim of verifyLab(lab, await describeLab(lab), patient(laboratory), never, 0))
+        for await (const claim of verifyLab(lab, await describeLab(lab), withRetries(laboratory), never, 0))
           claims.push(claim);
         assert.deepEqual(refuted(claims), []);
         assert.equal(claims.filter(({ claim }) => claim === 'outcome').length, lab.scenes.length * lab.clients.length);
       });
 
       it(`has a reference that survives ${schedules} seeded schedules of faults`, async () => {
-        const { tried, found } = await survive(lab, { tries: schedules, seed: 7 });
-        assert.equal(found, undefined, found && `${found.verdict.sentence.en} ${JSON.stringify(found.faults)}`);
-        assert.equal(tried, schedules);
+        await laboratory.open(lab.id, never, () => {});
+        const { passed, report } = await runSchedules({ laboratory, signal: never }, lab, {
+          count: schedules,
+          seed: 7,
+        });
+        assert.ok(passed, report);
+        console.log(report);
       });
     });
   }
 }
 
-/** One that plays a starved run again, as a person would: here a run never has the machine to itself, since other tests go on. */
-function patient(laboratory: Laboratory): Parameters<typeof verifyLab>[2] {
+/** Retries infrastructure failures, which are likely while other test files load the machine. */
+function withRetries(laboratory: Laboratory): Parameters<typeof verifyLab>[2] {
   return {
     open: (...all) => laboratory.open(...all),
     search: (...all) => laboratory.search(...all),
     reset: () => laboratory.reset(),
     fingerprint: () => laboratory.fingerprint(),
-    async runAside(...all) {
-      for (let times = 1; ; times++) {
-        const judged = await laboratory.runAside(...all);
-        if (judged.verdict.reason !== 'starved' || times === 3) return judged;
-      }
-    },
+    runAside: (...all) => retryInfrastructureFailures(() => laboratory.runAside(...all)),
   };
 }
 
@@ -109,7 +110,7 @@ export async function assertExpected(laboratory: Laboratory, lab: Lab, choices: 
   const unexpected: string[] = [];
   // Other tests go beside this one: more servers would cost more than they save.
   for (const choice of choices) {
-    const { verdict, file } = await laboratory.runAside(choice, never);
+    const { verdict, file } = await retryInfrastructureFailures(() => laboratory.runAside(choice, never));
     const { expected, outcome, sentence, cause } = verdict;
     if (!expected)
       unexpected.push(`${choice.scene}, ${choice.client}: ${outcome}: ${sentence.en} ${cause?.en} ${file}`);

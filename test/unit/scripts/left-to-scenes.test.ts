@@ -1,17 +1,23 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { leftToScenes } from '../../../scripts/left-to-scenes.ts';
-import { labsFolder } from '../../../src/paths.ts';
+import { isBroken } from '../../../src/engine/search/tries.ts';
+import { labs } from '../../../src/labs/index.ts';
+import { sceneOnlyMistakes } from '../../fixtures/scene-only-mistakes.ts';
+import { codesOf, runsOf } from '../../support/recordings.ts';
 
-describe('what the manual leaves to a scene', () => {
-  it('is broken by that scene in its recorded run', () => {
-    const all = leftToScenes();
-    assert.ok(all.length > 0);
-    const unbroken = all.filter(({ lab, scene, answer }) => {
-      const verdicts = readFileSync(join(labsFolder, lab, 'recorded', 'verdicts.txt'), 'utf8');
-      return !new RegExp(`^${scene} · ${answer} · (violated|aborted)`, 'm').test(verdicts);
+describe('mistakes that the search does not detect', () => {
+  for (const { lab: labId, scene, answers } of sceneOnlyMistakes) {
+    it(`fail in the recorded scene ${scene} of ${labId}`, () => {
+      const lab = labs.find(({ id }) => id === labId);
+      assert.ok(lab);
+      const codes = codesOf(lab);
+      for (const answer of answers) {
+        const code = codes.find(({ id }) => id === `wrong/${answer}`);
+        assert.ok(code, answer);
+        assert.ok(
+          runsOf(lab, code).some((run) => run.scene.id === scene && run.judgement && isBroken(run.judgement)),
+          answer,
+        );
+      }
     });
-    assert.deepEqual(unbroken, []);
-  });
+  }
 });

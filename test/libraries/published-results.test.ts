@@ -1,0 +1,19 @@
+/** Third-party libraries still behave as docs/libraries.md says, in every scene and at every injection point. */
+import assert from 'node:assert/strict';
+import { labs } from '../../src/labs/index.ts';
+import { versionOf } from '../../src/libraries/library.ts';
+import { librariesIn } from '../../src/protocol/libraries.ts';
+import { runLibrary, unexpectedResults } from '../support/library-runs.ts';
+
+for (const lab of labs) {
+  describe(`libraries in ${lab.id}`, function () {
+    this.timeout(30 * 60_000);
+
+    for (const library of librariesIn(lab.id)) {
+      it(`${library.id}-${versionOf(library)} has its published results`, async () => {
+        const runs = await runLibrary(lab, library, { times: 1, seconds: 1 });
+        assert.deepEqual(unexpectedResults(library, runs), []);
+      });
+    }
+  });
+}

@@ -1,0 +1,49 @@
+/**
+ * The complete fault search must detect every answer in `answers/searched` and pass all correct code. `npm test` runs a few
+ * answers, chosen by the commit. To run any one test: `DISTRIBUTED_LAB_PROVE=1 npx mocha test/search --fgrep '<full title>'`.
+ */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import type { Laboratory } from '../../src/engine/laboratory.ts';
+import { labs } from '../../src/labs/index.ts';
+import { tallyOf } from '../../src/protocol/places.ts';
+import { isComplete } from '../../src/protocol/search.ts';
+import { cleanUpWhenKilled } from '../../src/runtimes/leftovers.ts';
+import { testLaboratory } from '../support/laboratory.ts';
+import { proving } from '../support/proving.ts';
+import { sampleOfAnswers, searchCasesOf } from '../support/search-cases.ts';
+import { runSearch } from '../support/search-runs.ts';
+import { historyFolder } from '../support/with-labs.ts';
+
+/** A brief search ends by itself, so the time limit only has to be out of reach on a slow machine. */
+const limits = { seconds: 900, seed: 1, extent: 'brief' } as const;
+const signal = new AbortController().signal;
+const commit = spawnSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }).stdout ?? '';
+const sample = sampleOfAnswers(labs, commit.trim());
+
+for (const lab of labs) {
+  describe(`the search in ${lab.id}`, function () {
+    this.timeout((limits.seconds + 300) * 1000);
+    let laboratory: Laboratory;
+
+    before(async () => {
+      cleanUpWhenKilled();
+      laboratory = await testLaboratory([lab], { runtime: 'processes', historyFolder });
+    });
+    beforeEach(() => laboratory.open(lab.id, signal, () => {}));
+    after(() => laboratory.close());
+
+    for (const code of searchCasesOf(lab).filter(({ file = '' }) => proving || sample.includes(file))) {
+      it(`${code.kind === 'wrong' ? 'detects' : 'passes'} ${code.id}`, async () => {
+        const { result, inconclusive, lines } = await runSearch({ laboratory, signal }, lab, code, limits);
+        const report = lines.join('\n      ');
+        assert.equal(result.found, code.kind === 'wrong', report);
+        if (result.found) return;
+        const { trials, unreached, unknown, untried } = tallyOf(result.places ?? []);
+        assert.ok(trials > unreached && unknown + untried === 0 && !result.orders?.untried, report);
+        // Whether a run reaches an injection point or a scenario depends on timing, so these gaps are only reported.
+        if (inconclusive.length > 0 || !isComplete(result)) console.log(`      ${code.id}: ${report}`);
+      });
+    }
+  });
+}

@@ -1,0 +1,26 @@
+/** The retry rule for scripts and tests: only infrastructure failures are retried, never an unexpected verdict. */
+import type { Verdict } from '../../src/protocol/history.ts';
+
+type Outcome = Pick<Verdict, 'outcome' | 'reason'>;
+
+const maxAttempts = 3;
+
+/**
+ * Whether the run could not be checked because the machine was overloaded or an observer missed events. `timeout` and
+ * `service-down` do not qualify, because the code under test can hang or crash a server.
+ */
+export function isInfrastructureFailure({ outcome, reason }: Outcome): boolean {
+  return outcome === 'aborted' && (reason === 'starved' || reason === 'observer-disconnected');
+}
+
+/** Returns the first result that is not an infrastructure failure, or that of the last attempt. Every retry is reported. */
+export async function retryInfrastructureFailures<T extends { readonly verdict: Outcome; readonly file: string }>(
+  run: () => Promise<T>,
+  report: (line: string) => void = console.log,
+): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    const result = await run();
+    if (attempt === maxAttempts || !isInfrastructureFailure(result.verdict)) return result;
+    report(`Retrying after attempt ${attempt} of ${maxAttempts} (${result.verdict.reason}). History: ${result.file}`);
+  }
+}

@@ -1,0 +1,70 @@
+/** Runs a third-party library in a lab's scenes and fault search, and compares the results with the published ones. */
+import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
+import { extraScenesOf } from '../../scripts/libraries/long-lease.ts';
+import type { Lab } from '../../src/engine/lab.ts';
+import type { Judged } from '../../src/engine/player.ts';
+import { builtLibrary } from '../../src/libraries/build.ts';
+import type { Library } from '../../src/protocol/libraries.ts';
+import { tallyOf } from '../../src/protocol/places.ts';
+import { type SearchResult, searchSummary } from '../../src/protocol/search.ts';
+import { publishedResults } from '../fixtures/library-results.ts';
+import { retryInfrastructureFailures } from './infrastructure-retry.ts';
+import { withLab } from './with-labs.ts';
+
+export interface LibraryRuns {
+  /** By scene ID. */
+  readonly scenes: ReadonlyMap<string, readonly Judged[]>;
+  readonly search: SearchResult;
+}
+
+/** Runs each scene `times` times. The search tests every injection point, even if that takes longer than `seconds`. */
+export function runLibrary(
+  lab: Lab,
+  library: Library,
+  { times, seconds }: { readonly times: number; readonly seconds: number },
+): Promise<LibraryRuns> {
+  const extended = { ...lab, scenes: [...lab.scenes, ...extraScenesOf(lab.id)] };
+  const log = (line: string): void => console.log(`      ${library.id} · ${line}`);
+  return withLab(extended, async ({ laboratory, signal }) => {
+    const code = { client: library.id, program: await builtLibrary(library, ({ en }) => log(en), signal) };
+    const scenes = new Map<string, Judged[]>();
+    for (const { id: scene } of extended.scenes) {
+      const run = () => retryInfrastructureFailures(() => laboratory.runAside({ scene, ...code }, signal), log);
+      const runs = await Promise.all(Array.from({ length: times }, run));
+      log(`${scene}: ${runs.map(({ verdict }) => verdict.outcome).join(', ')}`);
+      scenes.set(scene, runs);
+    }
+    const search = await laboratory.search(code, { seconds, seed: 1, extent: 'whole' }, signal, () => {});
+    log(`search: ${searchSummary(search).en}`);
+    return { scenes, search };
+  });
+}
+
+/** Describes each result that differs from test/fixtures/library-results.ts. */
+export function unexpectedResults({ id }: Library, { scenes, search }: LibraryRuns): string[] {
+  const published = publishedResults[id];
+  assert.ok(published, `Add ${id} to test/fixtures/library-results.ts.`);
+  const unexpected = [...scenes].flatMap(([scene, runs]) => {
+    const violation = published.violations[scene];
+    return runs
+      .filter(({ verdict: { outcome, name } }) =>
+        violation ? outcome !== 'violated' || name !== violation : outcome !== 'holds',
+      )
+      .map(
+        ({ verdict, file }) => `${scene}: expected ${violation ?? 'a pass'}. ${verdict.sentence.en} History: ${file}`,
+      );
+  });
+  const { places = [] } = search;
+  const failed = places.flatMap(({ process, during, side, command, trials }) =>
+    trials.filter(({ outcome }) => outcome === 'broke').map(({ name }) => ({ process, during, side, command, name })),
+  );
+  const { trials, unreached, unknown } = tallyOf(places);
+  if (trials === unreached || unknown > 0)
+    unexpected.push(`search: ${unknown} of ${trials - unreached} injected faults were inconclusive.`);
+  if (!isDeepStrictEqual(failed, published.failedFaultCases) || search.found !== failed.length > 0) {
+    const history = search.found ? ` History: ${search.file}` : '';
+    unexpected.push(`search: ${searchSummary(search).en} Failed fault cases: ${JSON.stringify(failed)}.${history}`);
+  }
+  return unexpected;
+}

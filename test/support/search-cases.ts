@@ -1,0 +1,35 @@
+/** The code that the fault search is tested on, and whether the search must detect a failure in it. */
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import { type Answer, answersOf, searchedAnswersOf } from '../../src/authoring/answers.ts';
+import type { Lab } from '../../src/engine/lab.ts';
+import { labsFolder } from '../../src/paths.ts';
+
+export interface SearchCase extends Pick<Answer, 'id' | 'kind'> {
+  /** An absolute path. Without it, `id` names one of the lab's clients. */
+  readonly file?: string;
+}
+
+/** A lab's `searched` answers, then its correct code: the solution, the reference and the `right` answers. */
+export function searchCasesOf(lab: Lab): SearchCase[] {
+  return [
+    ...searchedAnswersOf(lab),
+    { id: 'solution', kind: 'right', file: join(labsFolder, lab.exercise.solution) },
+    ...lab.clients.filter(({ id }) => id === 'reference').map(({ id }): SearchCase => ({ id, kind: 'right' })),
+    ...answersOf(lab).filter(({ kind }) => kind === 'right'),
+  ];
+}
+
+const sampleSize = 3;
+
+/** The files of a few `searched` answers, from labs whose servers start quickly. The same seed selects the same answers. */
+export function sampleOfAnswers(labs: readonly Lab[], seed: string): string[] {
+  return labs
+    .filter(({ services }) => services.every(({ kind }) => kind === 'redis' || kind === 'postgres'))
+    .flatMap((lab) =>
+      searchedAnswersOf(lab).map(({ id, file }) => ({ file, rank: hash('sha256', `${seed} ${lab.id} ${id}`) })),
+    )
+    .sort((a, b) => (a.rank < b.rank ? -1 : 1))
+    .slice(0, sampleSize)
+    .map(({ file }) => file);
+}

@@ -1,0 +1,74 @@
+/** Runs the fault search for scripts and tests, and reports the inconclusive runs that its result does not list. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { asFile } from '../../src/authoring/answers.ts';
+import type { Bench } from '../../src/cli/laboratory.ts';
+import type { Lab } from '../../src/engine/lab.ts';
+import type { Whose } from '../../src/engine/laboratory.ts';
+import type { SearchLimits } from '../../src/course/session/break-my-code.ts';
+import type { Evidence } from '../../src/engine/run/plan-runner.ts';
+import { isBroken } from '../../src/engine/search/tries.ts';
+import { mine } from '../../src/protocol/catalogue.ts';
+import type { Verdict } from '../../src/protocol/history.ts';
+import { type SearchResult, searchSummary } from '../../src/protocol/search.ts';
+import type { Text } from '../../src/protocol/text.ts';
+import { isInfrastructureFailure } from './infrastructure-retry.ts';
+import type { SearchCase } from './search-cases.ts';
+import { historyFolder } from './with-labs.ts';
+
+type OpenLab = Pick<Bench, 'laboratory' | 'signal'>;
+
+interface SearchReport {
+  readonly result: SearchResult;
+  /** The verdicts of runs that neither passed nor failed. */
+  readonly inconclusive: readonly Verdict[];
+  /** The summary, and the history path of the failure and of each inconclusive run. */
+  readonly lines: readonly string[];
+}
+
+export async function runSearch(
+  { laboratory, signal }: OpenLab,
+  lab: Lab,
+  { id, file }: SearchCase,
+  limits: SearchLimits,
+  progress: (message: Text) => void = () => {},
+): Promise<SearchReport> {
+  const inconclusive: Verdict[] = [];
+  const lines: string[] = [];
+  const onRun = (run: Evidence): void => {
+    const { verdict } = run;
+    if (verdict.outcome === 'holds' || isBroken(verdict)) return;
+    inconclusive.push(verdict);
+    lines.push(`Inconclusive run (${verdict.reason ?? verdict.name}): ${saveHistory(run)}`);
+  };
+  const search = (code: Whose): Promise<SearchResult> =>
+    laboratory.search(code, { ...limits, onRun }, signal, progress);
+  const result = await (file
+    ? asFile(lab, file, (own) => search({ client: mine, mine: own }))
+    : search({ client: id }));
+  lines.unshift(searchSummary(result).en, ...(result.found ? [`History: ${result.file}`] : []));
+  return { result, inconclusive, lines };
+}
+
+function saveHistory({ header, events }: Evidence): string {
+  const file = join(historyFolder, `${header.run}.jsonl`);
+  mkdirSync(historyFolder, { recursive: true });
+  writeFileSync(file, [header, ...events].map((line) => `${JSON.stringify(line)}\n`).join(''));
+  return file;
+}
+
+/** Runs a lab's best client under `count` fault schedules. An abort that the client may have caused, such as a timeout, fails. */
+export async function runSchedules(
+  open: OpenLab,
+  lab: Lab,
+  { count, seed }: { readonly count: number; readonly seed: number },
+  progress?: (message: Text) => void,
+): Promise<{ readonly passed: boolean; readonly report: string }> {
+  const client: SearchCase = { id: lab.clients.at(-1)?.id ?? '', kind: 'right' };
+  const limits = { seed, seconds: 6 * 3600, most: count };
+  const { result, inconclusive, lines } = await runSearch(open, lab, client, limits, progress);
+  const aborted = inconclusive.some((verdict) => verdict.outcome === 'aborted' && !isInfrastructureFailure(verdict));
+  const passed = !result.found && !aborted && result.tries === count && inconclusive.length < count;
+  const counts = `${result.tries} schedules with seed ${seed}, ${inconclusive.length} inconclusive`;
+  return { passed, report: [`${passed ? '✓' : '✗'} ${lab.id}: ${counts}`, ...lines].join('\n    ') };
+}

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { extraScenesOf } from '../../../scripts/libraries/long-lease.ts';
+import { labs } from '../../../src/labs/index.ts';
+import { versionOf } from '../../../src/libraries/library.ts';
+import { librariesIn } from '../../../src/protocol/libraries.ts';
+import { publishedResults } from '../../fixtures/library-results.ts';
+
+describe('the expected results of libraries', () => {
+  for (const page of ['docs/libraries.md', 'docs/libraries.zh-cn.md']) {
+    it(`match the versions and marks in ${page}`, () => {
+      const lines = readFileSync(page, 'utf8').split('\n');
+      for (const lab of labs) {
+        for (const library of librariesIn(lab.id)) {
+          const result = publishedResults[library.id];
+          assert.ok(result, library.id);
+          const scenes = [...lab.scenes, ...extraScenesOf(lab.id)];
+          const failures = [...scenes.map(({ id }) => id in result.violations), result.failedFaultCases.length > 0];
+          const row = lines.find((line) => line.startsWith(`| ${library.title} | ${versionOf(library)} |`));
+          assert.deepEqual(
+            row?.match(/[✓✗]/g),
+            failures.map((fails) => (fails ? '✗' : '✓')),
+            library.id,
+          );
+        }
+      }
+    });
+  }
+});

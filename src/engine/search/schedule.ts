@@ -6,9 +6,6 @@ import type { Order } from './race.ts';
 import { pick, type Random, randomFrom } from './random.ts';
 import type { Situation } from './situation.ts';
 
-export const isLoss = (_: never): boolean => false;
-export const faultOf = (kind: FaultKind): FaultKind => kind;
-
 /** A fault that is injected when its trigger fires. Search results publish its field names, including nested ones. */
 export interface PlannedFault {
   readonly kind: FaultKind;

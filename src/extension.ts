@@ -4,14 +4,13 @@ import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
-import type { Parts } from './host/actions.ts';
-import { Actions } from './host/actions.ts';
+import type { Host } from './host/actions/host.ts';
+import { openLesson } from './host/actions.ts';
 import { readCatalogue } from './host/catalogue.ts';
 import { Code } from './host/code.ts';
 import { registerCommands } from './host/commands.ts';
 import { Diagnostics } from './host/diagnostics.ts';
 import { Exercises } from './host/exercise.ts';
-import { ExerciseActions } from './host/exercise-actions.ts';
 import { FaultMap } from './host/fault-map.ts';
 import { followWithContexts, followWithStatusBar } from './host/follow.ts';
 import { panelType, startPrefix, views } from './host/ids.ts';
@@ -21,12 +20,12 @@ import { LabProcess } from './host/lab-process.ts';
 import { labProcessOptions } from './host/lab-process-options.ts';
 import { onLanguageChange } from './host/language.ts';
 import { Learning } from './host/learning.ts';
-import { Lenses, lensed } from './host/lenses.ts';
+import { registerLenses } from './host/lenses.ts';
 import { createLog } from './host/log.ts';
-import { showError } from './host/messages.ts';
+import { showError, showingErrors } from './host/messages.ts';
 import { Opening } from './host/opening.ts';
 import { Panel } from './host/panel.ts';
-import { type Deeds, obeyPanel } from './host/panel-messages.ts';
+import { handlePanelMessage } from './host/panel-messages.ts';
 import { PastRuns } from './host/past-runs.ts';
 import { ServicesTree } from './host/services-tree.ts';
 import { Session } from './host/session.ts';
@@ -72,7 +71,7 @@ export function activate(context: vscode.ExtensionContext): void {
   const opening = new Opening(session, labProcess, workspace);
   const exercises = new Exercises(dist);
   const faultMap = new FaultMap();
-  const parts: Parts = {
+  const host: Host = {
     catalogue,
     session,
     process: labProcess,
@@ -80,33 +79,31 @@ export function activate(context: vscode.ExtensionContext): void {
     panel,
     code,
     exercises,
+    learning: new Learning(exercises, session, panel, log),
+    pastRuns: new PastRuns(session, panel, log),
     faultMap,
     log,
     dist,
     memory: context.workspaceState,
   };
-  const actions = new Actions(parts);
-  const learning = new Learning(exercises, session, panel, log);
-  const pastRuns = new PastRuns(session, panel, log);
-  const deeds: Deeds = { actions, exercise: new ExerciseActions(actions, parts, learning), learning, pastRuns };
-  inspector = new LazyInspector({ context, log, code, dist, openLesson: (lesson) => actions.openLesson(lesson) });
+  inspector = new LazyInspector({ context, log, code, dist, openLesson: (lesson) => openLesson(host, lesson) });
   context.subscriptions.push(
     log,
     code,
     workspace,
     opening,
-    panel.onMessage((message) => obeyPanel(message, deeds, parts)),
-    registerCommands(deeds, parts, inspector, labCommands(context)),
+    panel.onMessage((message) => showingErrors(log, () => handlePanelMessage(host, message))),
+    registerCommands(host, inspector, labCommands(context)),
     provideTerminalCommand(context),
     followWithStatusBar(session),
     followWithContexts(session),
     new Diagnostics(session),
     faultMap,
-    registerTests(actions, parts, workspace.onDidChange),
-    learning.follow(),
-    pastRuns.follow(),
+    registerTests(host, workspace.onDidChange),
+    host.learning.follow(),
+    host.pastRuns.follow(),
     onLanguageChange(() => panel.speak()),
-    vscode.languages.registerCodeLensProvider(lensed, new Lenses(exercises, catalogue)),
+    registerLenses(exercises, catalogue),
     vscode.window.registerTreeDataProvider(views.labs, new LabsTree(catalogue, session, workspace)),
     vscode.window.registerTreeDataProvider(views.services, new ServicesTree(session, inspector)),
     vscode.window.registerWebviewPanelSerializer(panelType, panel),

@@ -1,4 +1,4 @@
-/** Validates a command line against the definitions in commands.ts. */
+/** Validates a command line against the definitions in command-definitions.ts. */
 import { parseArgs } from 'node:util';
 import { type Text, text } from '../protocol/text.ts';
 import { userPath } from '../user-path.ts';

@@ -1,65 +1,56 @@
-/** "Break my code": asks how long, has the lab process search, and says what came of it. */
+/** Break My Code: runs a fault search in the lab process and reports the result. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
-import { type LabInfo, mine } from '../protocol/catalogue.ts';
+import { withPlaces } from '../exercises/progress.ts';
+import { mine } from '../protocol/catalogue.ts';
 import type { SourceLine } from '../protocol/history.ts';
-import { isTriedEverywhere, trialNames } from '../protocol/places.ts';
+import { isTriedEverywhere } from '../protocol/places.ts';
+import { trialNames } from '../protocol/published-faults.ts';
 import type { SearchResult } from '../protocol/search.ts';
 import { brokenScene, searchSeconds, searchSummary } from '../protocol/search.ts';
-import type { Actions, Parts, Target } from './actions.ts';
+import type { Host, Target } from './actions/host.ts';
+import { prepareExercise, runScene, setLatestHistory } from './actions/run-scene.ts';
+import { resolveLab, selectExercise } from './actions.ts';
 import { commands, section } from './ids.ts';
-import { say, showError } from './messages.ts';
+import { say, showingErrors } from './messages.ts';
 import { withProgress } from './progress.ts';
 
-/** What came of a search. */
-export interface Searched {
-  readonly lab: LabInfo;
-  /** The code has held at every place between two commands. */
-  readonly held: boolean;
-}
-
 /**
- * Searches for faults that break the learner's code. What was found is in sight in the panel, and told.
- * @param ask whether to ask for how long; otherwise the setting says it, and it takes more if that is needed to try every place
- * @returns nothing when the person turns away
+ * Searches for faults that break the learner's code, and records in the progress if it passes at every injection point.
+ * @param ask whether to ask for a time limit; otherwise the configured one is extended until every injection point is tested
  */
-export async function breakMyCode(
-  actions: Actions,
-  parts: Parts,
-  target: Target,
-  ask: boolean,
-): Promise<Searched | undefined> {
-  const lab = await actions.lab(target.lab);
-  if (!lab) return undefined;
+export async function breakMyCode(host: Host, target: Target, ask: boolean): Promise<void> {
+  const lab = await resolveLab(host, target.lab);
+  if (!lab) return;
   // Before anything is asked: in an untrusted workspace no code is run.
-  await parts.exercises.ensure(lab);
+  await host.exercises.ensure(lab);
   const usual = vscode.workspace.getConfiguration(section).get<number>('search.seconds', searchSeconds.usual);
   const seconds = ask ? await askSeconds(usual) : usual;
-  if (seconds === undefined) return undefined;
-  await actions.leaveReplay();
-  await actions.takeUp(lab);
-  await actions.choose({ client: mine });
-  await parts.opening.open(lab);
-  const own = await actions.own(lab);
+  if (seconds === undefined) return;
+  await selectExercise(host, lab);
+  await host.opening.open(lab);
+  const own = await prepareExercise(host, lab);
   const title = vscode.l10n.t('Breaking your code');
   const answer = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
-    parts.process.ask({ method: 'search', client: mine, ...own, seconds, extent: ask ? undefined : 'whole' }, options),
+    host.process.ask({ method: 'search', client: mine, ...own, seconds, extent: ask ? undefined : 'whole' }, options),
   );
   const result = (await import('./checks.ts')).readSearchResult(answer);
   const { found, places } = result;
-  if (own.mine !== undefined) parts.faultMap.show(own.mine, places ?? [], blamedBy(result));
-  if (result.found) await actions.noteHistory(result.file);
-  tell(result, parts);
-  return { lab, held: !found && places !== undefined && isTriedEverywhere(places) };
+  host.faultMap.show(own.mine, places ?? [], blamedBy(result));
+  if (result.found) await setLatestHistory(host, result.file);
+  tell(result, host);
+  if (!found && places !== undefined && isTriedEverywhere(places)) {
+    await host.learning.change(lab, (before) => withPlaces(before, new Date()));
+  }
 }
 
 const trialArgument = v.object({ place: v.number(), trial: v.picklist(trialNames) });
 
 /** Plays one of the trials of the last search, in sight. @param argument a link of {@link FaultMap} */
-export async function watchTrial(actions: Actions, { process }: Parts, argument: unknown): Promise<void> {
+export async function watchTrial(host: Host, argument: unknown): Promise<void> {
   const trial = v.parse(trialArgument, argument);
-  await process.ask({ method: 'take', ...trial });
-  await actions.run({ scene: brokenScene, client: mine });
+  await host.process.ask({ method: 'take', ...trial });
+  await runScene(host, { scene: brokenScene, client: mine });
 }
 
 /** How long to search; nothing when the person turns away. */
@@ -83,7 +74,7 @@ function blamedBy(result: SearchResult): SourceLine | undefined {
   return result.found ? (result.verdict.line ?? result.verdict.places?.[0]?.line) : undefined;
 }
 
-function tell(result: SearchResult, { code, session, log }: Parts): void {
+function tell(result: SearchResult, { code, session, log }: Host): void {
   const summary = say(searchSummary(result));
   if (!result.found) {
     void vscode.window.showInformationMessage(summary);
@@ -92,12 +83,10 @@ function tell(result: SearchResult, { code, session, log }: Parts): void {
   const open = vscode.l10n.t('Open Panel');
   const show = vscode.l10n.t('Show Line');
   const line = blamedBy(result);
-  void vscode.window.showWarningMessage(summary, open, ...(line ? [show] : [])).then(async (chosen) => {
-    try {
+  void vscode.window.showWarningMessage(summary, open, ...(line ? [show] : [])).then((chosen) =>
+    showingErrors(log, async () => {
       if (chosen === open) await vscode.commands.executeCommand(commands.openPanel);
       if (chosen === show && line) await code.showLine(line, session.standing.mine);
-    } catch (error) {
-      showError(error, log);
-    }
-  });
+    }),
+  );
 }

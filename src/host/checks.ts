@@ -4,8 +4,8 @@ import type { LabInfo } from '../protocol/catalogue.ts';
 import { catalogue } from '../protocol/catalogue.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { logLine, runHeader, verdict } from '../protocol/history.ts';
-import type { Answer, Finding, WorkspaceLabs } from '../protocol/host.ts';
-import { answer, finding, workspaceLabs } from '../protocol/host.ts';
+import type { Answer, WorkspaceLabs } from '../protocol/host.ts';
+import { answer, workspaceLabs } from '../protocol/host.ts';
 import type { FromPanel } from '../protocol/panel.ts';
 import { fromPanel } from '../protocol/panel.ts';
 import type { SearchResult } from '../protocol/search.ts';
@@ -46,13 +46,6 @@ export function readJudged(result: unknown): Judged {
 /** What came of a search for faults that break the code, from the answer to `search`. */
 export function readSearchResult(result: unknown): SearchResult {
   return v.parse(searchResult, result);
-}
-
-const findings = v.array(finding);
-
-/** What the doctor found, from the answer to `doctor`. */
-export function readFindings(result: unknown): readonly Finding[] {
-  return v.parse(findings, result);
 }
 
 /** A message of the panel, or nothing when it is not in the protocol. */

@@ -1,13 +1,15 @@
 /** The commands of package.json, each bound to what it does. */
 import * as vscode from 'vscode';
 import type { ServiceStatus } from '../protocol/view.ts';
-import type { Parts } from './actions.ts';
+import type { Host, Target } from './actions/host.ts';
+import { abortScene, runScene } from './actions/run-scene.ts';
+import { chooseClient, nextScene, openGuide, openPanel, resetLab, startLab, stopServers } from './actions.ts';
 import { copySecret } from './clipboard.ts';
 import type { DebugTarget } from './debug.ts';
+import { markDone, openExercise, resetExercise, runExercise, showHint, showSolution } from './exercise-actions.ts';
 import { commands, startPrefix } from './ids.ts';
 import type { LazyInspector } from './inspector/lazy.ts';
-import { showError } from './messages.ts';
-import type { Deeds } from './panel-messages.ts';
+import { showingErrors } from './messages.ts';
 import { Reveal } from './reveal.ts';
 import type { LabNode } from './trees.ts';
 import { Watch } from './watch.ts';
@@ -17,59 +19,52 @@ import { Watch } from './watch.ts';
  * @param labCommands ids of the commands that start one lab each
  */
 export function registerCommands(
-  { actions, exercise }: Pick<Deeds, 'actions' | 'exercise'>,
-  parts: Parts,
+  host: Host,
   inspector: LazyInspector,
   labCommands: readonly string[],
 ): vscode.Disposable {
-  const { log } = parts;
-  const watch = new Watch(actions, parts);
-  const reveal = new Reveal(parts.session, parts.panel);
+  const { log } = host;
+  const watch = new Watch(host);
+  const reveal = new Reveal(host.session, host.panel);
   const all: Readonly<Record<string, (argument?: unknown) => unknown>> = {
-    [commands.start]: () => actions.start(),
-    [commands.startThisLab]: (node) => actions.start(target(node).lab),
-    [commands.runScene]: () => actions.run({}, { ask: true }),
-    [commands.runThisScene]: (node) => actions.run(target(node)),
-    [commands.stopScene]: () => actions.abort(),
-    [commands.breakMyCode]: (node) => exercise.breakIt(target(node)),
-    [commands.watchTrial]: async (trial) => (await import('./break.ts')).watchTrial(actions, parts, trial),
-    [commands.chooseClient]: () => actions.chooseClient(),
-    [commands.nextScene]: () => actions.nextScene(),
-    [commands.resetLab]: () => actions.reset(),
-    [commands.openPanel]: () => actions.openPanel(),
-    [commands.openGuide]: (node) => actions.openGuide(target(node).lab),
-    [commands.stopServices]: () => Promise.all([actions.stopServices(), inspector.offerToStopSandbox()]),
+    [commands.start]: () => startLab(host),
+    [commands.startThisLab]: (node) => startLab(host, target(node).lab),
+    [commands.runScene]: () => runScene(host, {}, { ask: true }),
+    [commands.runThisScene]: (node) => runScene(host, target(node)),
+    [commands.stopScene]: () => abortScene(host),
+    [commands.breakMyCode]: async (node) => (await import('./break.ts')).breakMyCode(host, target(node), true),
+    [commands.watchTrial]: async (trial) => (await import('./break.ts')).watchTrial(host, trial),
+    [commands.chooseClient]: () => chooseClient(host),
+    [commands.nextScene]: () => nextScene(host),
+    [commands.resetLab]: () => resetLab(host),
+    [commands.openPanel]: () => openPanel(host),
+    [commands.openGuide]: (node) => openGuide(host, target(node).lab),
+    [commands.stopServices]: () => Promise.all([stopServers(host), inspector.offerToStopSandbox()]),
     [commands.copyAddress]: async (service) =>
-      copySecret(String(await parts.process.ask({ method: 'url', service: (service as ServiceStatus).id }))),
-    [commands.doctor]: async () => (await import('./doctor.ts')).runDoctor(parts),
-    [commands.openHistory]: () => actions.openHistory(),
-    [commands.replayHistory]: () => actions.replayHistory(),
-    [commands.shareRun]: () => actions.shareRun(),
+      copySecret(String(await host.process.ask({ method: 'url', service: (service as ServiceStatus).id }))),
+    [commands.doctor]: async () => (await import('./doctor.ts')).runDoctor(host),
+    [commands.openHistory]: async () => (await import('./replay.ts')).openHistory(host),
+    [commands.replayHistory]: async () => (await import('./replay.ts')).replayHistory(host),
+    [commands.shareRun]: async () => (await import('./replay.ts')).shareRun(host),
     [commands.showLog]: () => log.show(),
-    [commands.debugScene]: async (node) => (await import('./debug.ts')).debugScene(actions, parts, debugTarget(node)),
+    [commands.debugScene]: async (node) => (await import('./debug.ts')).debugScene(host, debugTarget(node)),
     [commands.showOnTimeline]: () => reveal.show(),
     [commands.watch]: (node) => watch.toggle(target(node)),
-    [commands.openExercise]: (node) => exercise.open(target(node)),
-    [commands.runExercise]: (node) => exercise.run(target(node)),
-    [commands.hint]: (node) => exercise.hint(target(node)),
-    [commands.showSolution]: (node) => exercise.showSolution(target(node)),
-    [commands.markDone]: (node) => exercise.markDone(target(node)),
-    [commands.resetExercise]: (node) => exercise.beginAgain(target(node)),
-    [commands.questions]: async () => (await import('./interview.ts')).showQuestions(parts),
-    [commands.askQuestion]: async (node) => (await import('./interview.ts')).askQuestion(actions, parts, target(node)),
+    [commands.openExercise]: (node) => openExercise(host, target(node)),
+    [commands.runExercise]: (node) => runExercise(host, target(node)),
+    [commands.hint]: (node) => showHint(host, target(node)),
+    [commands.showSolution]: (node) => showSolution(host, target(node)),
+    [commands.markDone]: (node) => markDone(host, target(node)),
+    [commands.resetExercise]: (node) => resetExercise(host, target(node)),
+    [commands.questions]: async () => (await import('./interview.ts')).showQuestions(host),
+    [commands.askQuestion]: async (node) => (await import('./interview.ts')).askQuestion(host, target(node)),
   };
-  const startLab = labCommands.map((id) => [id, () => actions.start(id.slice(startPrefix.length))] as const);
+  const perLab = labCommands.map((id) => [id, () => startLab(host, id.slice(startPrefix.length))] as const);
   return vscode.Disposable.from(
     watch,
     reveal,
-    ...[...Object.entries(all), ...startLab].map(([id, run]) =>
-      vscode.commands.registerCommand(id, async (argument?: unknown) => {
-        try {
-          await run(argument);
-        } catch (error) {
-          showError(error, log);
-        }
-      }),
+    ...[...Object.entries(all), ...perLab].map(([id, run]) =>
+      vscode.commands.registerCommand(id, (argument?: unknown) => showingErrors(log, () => run(argument))),
     ),
   );
 }
@@ -81,7 +76,7 @@ function debugTarget(node: unknown): DebugTarget {
 }
 
 /** The lab and the scene of a tree's node; of a key binding with arguments `{lab, scene}` too. Nothing for anything else. */
-function target(node: unknown): { lab?: string; scene?: string } {
+function target(node: unknown): Target {
   if (typeof node !== 'object' || node === null) return {};
   const { lab, scene } = node as Partial<Extract<LabNode, { type: 'scene' }>>;
   return {

@@ -19,3 +19,7 @@ export function currentProxy(): ReturnType<typeof proxySettings> {
   const configuration = vscode.workspace.getConfiguration('http');
   return proxySettings((key) => configuration.inspect(key), vscode.workspace.isTrusted);
 }
+
+export function localFolders(): string[] {
+  return (vscode.workspace.workspaceFolders ?? []).flatMap(({ uri }) => (uri.scheme === 'file' ? [uri.fsPath] : []));
+}

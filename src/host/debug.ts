@@ -3,7 +3,9 @@ import * as vscode from 'vscode';
 import { mine } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
-import type { Actions, Manner, Parts, Target } from './actions.ts';
+import type { Host, Target } from './actions/host.ts';
+import { runScene, type SceneOptions } from './actions/run-scene.ts';
+import { resolveScene } from './actions.ts';
 import type { Judged } from './checks.ts';
 import { say } from './messages.ts';
 import { pickProcess } from './pick.ts';
@@ -26,28 +28,27 @@ export function isDebugging(): boolean {
  * @throws HumanError 'untrusted-workspace', 'no-folder', 'no-debugger'…
  */
 export async function debugScene(
-  actions: Actions,
-  { exercises, dist }: Parts,
+  host: Host,
   target: DebugTarget,
-  manner: Pick<Manner, 'quiet' | 'signal'> = {},
+  options: Pick<SceneOptions, 'quiet' | 'signal'> = {},
 ): Promise<Judged | undefined> {
-  const meant = await actions.meant(target);
+  const meant = await resolveScene(host, target);
   if (!meant) return undefined;
   const { lab, scene } = meant;
   // Before anything is asked: it would be in vain where code may not run.
-  const folder = await exercises.workspace(lab);
+  const folder = await host.exercises.workspace(lab);
   const process = target.process ?? (await pickProcess(scene));
   if (process === undefined) return undefined;
   const ended = new AbortController();
-  const signal = manner.signal ? AbortSignal.any([manner.signal, ended.signal]) : ended.signal;
+  const signal = options.signal ? AbortSignal.any([options.signal, ended.signal]) : ended.signal;
   const name = `${process} · ${say(scene.title)}`;
   const attached = new Attached(name, (error) => ended.abort(error));
-  const onReady = (_: string, port: number): void => attached.attach(vscode.Uri.file(folder), port, dist);
+  const onReady = (_: string, port: number): void => attached.attach(vscode.Uri.file(folder), port, host.dist);
   underWay++;
   let judged: Judged | undefined;
   try {
     const debug = { process, onReady };
-    judged = await actions.run({ lab: lab.id, scene: scene.id, client: mine }, { ...manner, signal, debug });
+    judged = await runScene(host, { lab: lab.id, scene: scene.id, client: mine }, { ...options, signal, debug });
   } finally {
     underWay--;
     await attached.detach();
@@ -106,9 +107,8 @@ class Attached {
       skipFiles: ['<node_internals>/**', '**/node_modules/**', `${dist}/**`],
       internalConsoleOptions: 'neverOpen',
     };
-    const options = { suppressSaveBeforeStart: true };
     this.#starting = vscode.debug
-      .startDebugging(vscode.workspace.getWorkspaceFolder(folder), configuration, options)
+      .startDebugging(vscode.workspace.getWorkspaceFolder(folder), configuration, { suppressSaveBeforeStart: true })
       .then(
         (started) => {
           if (!started) this.#end(noDebugger());

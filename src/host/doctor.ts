@@ -1,21 +1,21 @@
+import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { HumanError } from '../protocol/errors.ts';
-import type { Finding } from '../protocol/host.ts';
+import { type Finding, finding } from '../protocol/host.ts';
 import { text } from '../protocol/text.ts';
 import { processRedactor } from '../redaction/secrets.ts';
-import type { Parts } from './actions.ts';
-import { readFindings } from './checks.ts';
+import type { Host } from './actions/host.ts';
 import { doctorPage } from './doctor-page.ts';
 import { languageNow } from './language.ts';
 import type { Opening } from './opening.ts';
 import { withProgress } from './progress.ts';
 
 /** Asks the lab process what this machine has and shows the report as a page; a wrong setting is part of it. */
-export async function runDoctor({ opening, process, code }: Parts): Promise<void> {
+export async function runDoctor({ opening, process, code }: Host): Promise<void> {
   const title = vscode.l10n.t('Looking at this machine');
   const findings = await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
     const wrong = await wrongSetting(opening);
-    const found = readFindings(await process.ask({ method: 'doctor' }, options));
+    const found = v.parse(v.array(finding), await process.ask({ method: 'doctor' }, options));
     // After a refused setting, the lab process still reports its readiness under the previous settings.
     return [...wrong, ...found.filter(({ id }) => wrong.length === 0 || id !== 'chosen')];
   });

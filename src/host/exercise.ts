@@ -8,9 +8,12 @@ import { serialQueue } from '../platform/serial-queue.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
+import { localFolders } from './current-settings.ts';
 import { languageNow } from './language.ts';
 
 export class Exercises {
+  /** Whether a file is being saved for a run. That save must not trigger another run. */
+  saving = false;
   readonly #dist: string;
   /** The panel, a code lens and the tests may request the same file at once. */
   readonly #enqueue = serialQueue();
@@ -55,12 +58,18 @@ export class Exercises {
    * @throws HumanError 'no-folder', 'untrusted-workspace'
    */
   async workspace(lab: LabInfo): Promise<string> {
-    const folders = (vscode.workspace.workspaceFolders ?? []).filter(({ uri }) => uri.scheme === 'file');
+    const folders = localFolders();
     const [first] = folders;
     if (!first) throw noFolder();
     if (!vscode.workspace.isTrusted) throw untrusted();
-    const has = folders.find(({ uri }) => existsSync(exerciseFile(uri.fsPath, lab.id)));
-    return (has ?? first).uri.fsPath;
+    return folders.find((folder) => existsSync(exerciseFile(folder, lab.id))) ?? first;
+  }
+
+  async saveForRun(file: vscode.Uri): Promise<void> {
+    this.saving = true;
+    await saved(file).finally(() => {
+      this.saving = false;
+    });
   }
 
   #given(): Given {

@@ -3,20 +3,21 @@ import * as vscode from 'vscode';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { cardText, questionsPage, sceneOf } from '../protocol/questions.ts';
 import { text } from '../protocol/text.ts';
-import type { Actions, Parts, Target } from './actions.ts';
+import type { Host, Target } from './actions/host.ts';
+import { runScene } from './actions/run-scene.ts';
 import { languageNow } from './language.ts';
 import { say } from './messages.ts';
 
 const yours = text('Your answer', '你的回答');
 const ours = text('Half a minute', '半分钟怎么答');
 
-export async function showQuestions({ catalogue, code }: Parts): Promise<void> {
+export async function showQuestions({ catalogue, code }: Host): Promise<void> {
   await code.showMade('Interview.md', questionsPage(await catalogue(), languageNow()));
 }
 
 /** Asks the question of a lab, or of any; shows the person's answer beside ours, and plays the scene that they pick. */
-export async function askQuestion(actions: Actions, { catalogue, code }: Parts, { lab: id }: Target): Promise<void> {
-  const labs = await catalogue();
+export async function askQuestion(host: Host, { lab: id }: Target): Promise<void> {
+  const labs = await host.catalogue();
   const all = labs.filter(({ card }) => card);
   const lab = all.find((one) => one.id === id) ?? all[Math.floor(Math.random() * all.length)];
   if (!lab?.card) return;
@@ -27,7 +28,7 @@ export async function askQuestion(actions: Actions, { catalogue, code }: Parts, 
   });
   if (answer === undefined) return;
   const page = [`# ${say(lab.card.question)}`, ...own(answer), `## ${say(ours)}`, cardText(lab, labs, languageNow())];
-  await code.showMade('Answer.md', page.join('\n\n'));
+  await host.code.showMade('Answer.md', page.join('\n\n'));
   // A message waits until the page is read; a list would stand before it.
   const see = vscode.l10n.t('See It Happen');
   const asked = await vscode.window.showInformationMessage(
@@ -35,7 +36,7 @@ export async function askQuestion(actions: Actions, { catalogue, code }: Parts, 
     see,
   );
   const next = asked && (await pickNext(lab.card, labs));
-  if (next) await actions.run(next);
+  if (next) await runScene(host, next);
 }
 
 /** What the person has typed is text, not Markdown. */

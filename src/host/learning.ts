@@ -5,7 +5,7 @@ import type { ProgressFile } from '../exercises/progress-file.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
 import type { Verdict } from '../protocol/history.ts';
 import type { Exercises } from './exercise.ts';
-import { showError } from './messages.ts';
+import { showError, showingErrors } from './messages.ts';
 import type { Panel } from './panel.ts';
 import type { Session } from './session.ts';
 
@@ -31,7 +31,7 @@ export class Learning {
 
   /** Notes what passes from now on, and gives the panel the progress of each lab that comes into sight. */
   follow(): vscode.Disposable {
-    return { dispose: this.#session.onChange(() => void this.#look()) };
+    return { dispose: this.#session.onChange(() => void showingErrors(this.#log, () => this.#look())) };
   }
 
   /** Gives the panel the progress of the lab that it shows. */
@@ -42,16 +42,14 @@ export class Learning {
 
   /**
    * Changes what was done in a lab, and shows it.
-   * @returns what it is now
    * @throws HumanError 'no-progress', 'outside-workspace'
    */
-  async change(lab: LabInfo, by: Change): Promise<LabProgress> {
+  async change(lab: LabInfo, by: Change): Promise<void> {
     const file = await this.#file(lab);
     const { untouched } = await import('../exercises/progress.ts');
     const after = file ? await file.change(lab.id, by) : by(this.#unkept.get(lab.id) ?? untouched);
     if (!file) this.#unkept.set(lab.id, after);
     this.#show(lab, after);
-    return after;
   }
 
   /** Forgets what was done in a lab. @throws HumanError as {@link change} */
@@ -64,25 +62,21 @@ export class Learning {
   async #look(): Promise<void> {
     const { standing, header, verdict } = this.#session;
     const { lab } = standing;
-    try {
-      if (lab && verdict && verdict !== this.#noted) {
-        this.#noted = verdict;
-        if (header?.client === mine && header.lab === lab.id && verdict.outcome === 'holds' && verdict.expected) {
-          const [{ withPass }, { brokenScene }] = await Promise.all([
-            import('../exercises/progress.ts'),
-            import('../protocol/search.ts'),
-          ]);
-          // What a search has found is no scene of the lab's own.
-          if (header.scene !== brokenScene)
-            await this.change(lab, (before) => withPass(before, header.scene, new Date()));
-        }
+    if (lab && verdict && verdict !== this.#noted) {
+      this.#noted = verdict;
+      if (header?.client === mine && header.lab === lab.id && verdict.outcome === 'holds' && verdict.expected) {
+        const [{ withPass }, { brokenScene }] = await Promise.all([
+          import('../exercises/progress.ts'),
+          import('../protocol/search.ts'),
+        ]);
+        // What a search has found is no scene of the lab's own.
+        if (header.scene !== brokenScene)
+          await this.change(lab, (before) => withPass(before, header.scene, new Date()));
       }
-      if (lab && lab.id !== this.#shown) {
-        this.#shown = lab.id;
-        await this.refresh();
-      }
-    } catch (error) {
-      showError(error, this.#log);
+    }
+    if (lab && lab.id !== this.#shown) {
+      this.#shown = lab.id;
+      await this.refresh();
     }
   }
 
@@ -90,8 +84,6 @@ export class Learning {
   async #file(lab: LabInfo): Promise<ProgressFile | undefined> {
     const workspace = await this.#exercises.workspace(lab).catch(() => undefined);
     if (workspace === undefined) return undefined;
-    const known = this.#files.get(workspace);
-    if (known) return known;
     const { ProgressFile } = await import('../exercises/progress-file.ts');
     const file = this.#files.get(workspace) ?? new ProgressFile(workspace, (damaged) => showError(damaged, this.#log));
     this.#files.set(workspace, file);

@@ -1,4 +1,4 @@
-/** Which line of the learner's file a verdict blames, and what is said there. Pure; `diagnostics.ts` gives it to VS Code. */
+/** Which line of the learner's file a verdict blames, and what is said there. Pure; `verdict-diagnostics.ts` gives it to VS Code. */
 import { isAbsolute } from 'node:path';
 import { mine } from '../protocol/catalogue.ts';
 import type { RunHeader, SourceLine, Verdict } from '../protocol/history.ts';
@@ -45,22 +45,4 @@ function shortOf(full: Text, clauses: RegExp | undefined): Text {
     return clause.length > most ? `${clause.slice(0, most - 1).trimEnd()}…` : clause;
   };
   return text(short('en'), short('zh-cn'));
-}
-
-/** An edit: lines `from` to `to` (from 0, both included) have become `lines` lines. */
-export interface Edit {
-  readonly from: number;
-  readonly to: number;
-  /** Whether it leaves line `from` as it was: new lines put behind its end. */
-  readonly below: boolean;
-  /** Whether it leaves line `to` as it was: whole lines put in or taken out before it. */
-  readonly above: boolean;
-  readonly lines: number;
-}
-
-/** Where line `line` (from 0) is after an edit; nothing when the edit has changed it. */
-export function afterEdit(line: number, { from, to, lines, below, above }: Edit): number | undefined {
-  if (line < from || (line === from && below)) return line;
-  if (line > to || (line === to && above)) return line + lines - (to - from + 1);
-  return undefined;
 }

@@ -38,20 +38,31 @@ const notTheMachine = new Set([
   'bad-path',
 ]);
 
-/** Commands of VS Code that are the next step, by the error's code. */
-const mends: Readonly<Record<string, { title: () => string; command: string }>> = {
-  'no-folder': { title: () => vscode.l10n.t('Open Folder'), command: 'vscode.openFolder' },
-  'untrusted-workspace': { title: () => vscode.l10n.t('Manage Trust'), command: 'workbench.trust.manage' },
-};
-
 /** Shows an error with its next step; what the person cancelled is no error. Does not wait for the person. */
 export function showError(error: unknown, log: vscode.LogOutputChannel): void {
   const report = reportOf(error);
   log.error(report.stack ?? `${report.code}: ${report.text.en} ${report.next?.en ?? ''}`);
   if (report.code === 'cancelled') return;
-  const actions = actionsFor(report);
-  void vscode.window.showErrorMessage(errorSentences(report), ...actions.keys()).then((chosen) => {
-    if (chosen) actions.get(chosen)?.();
+  const buttons = buttonsFor(report);
+  void vscode.window.showErrorMessage(errorSentences(report), ...buttons.keys()).then((chosen) => {
+    const call = chosen && buttons.get(chosen);
+    if (call) void vscode.commands.executeCommand(...call);
+  });
+}
+
+/** Runs a user action and shows its error, if any, instead of rejecting. */
+export async function showingErrors(log: vscode.LogOutputChannel, action: () => unknown): Promise<void> {
+  try {
+    await action();
+  } catch (error) {
+    showError(error, log);
+  }
+}
+
+/** Shows a message with a button that runs a command. */
+export function offerCommand(message: string, button: string, command: string, ...args: unknown[]): void {
+  void vscode.window.showInformationMessage(message, button).then((chosen) => {
+    if (chosen) void vscode.commands.executeCommand(command, ...args);
   });
 }
 
@@ -70,19 +81,13 @@ function ended(sentence: string): string {
   return /[.!?。！？…]$/.test(sentence.trim()) ? sentence : `${sentence}.`;
 }
 
-function actionsFor(report: ErrorReport): Map<string, () => void> {
-  const actions = new Map<string, () => void>();
-  const setting = /distributedLab\.[\w.]+/.exec(`${report.text.en} ${report.next?.en ?? ''}`)?.[0];
-  if (setting) {
-    actions.set(vscode.l10n.t('Open Settings'), () => {
-      void vscode.commands.executeCommand('workbench.action.openSettings', `@id:${setting.replace(/\.$/, '')}`);
-    });
-  }
-  const mend = mends[report.code];
-  if (mend) actions.set(mend.title(), () => void vscode.commands.executeCommand(mend.command));
-  if (!notTheMachine.has(report.code) && !report.code.startsWith('history')) {
-    actions.set(vscode.l10n.t('Doctor'), () => void vscode.commands.executeCommand(commands.doctor));
-  }
-  actions.set(vscode.l10n.t('Show Log'), () => void vscode.commands.executeCommand(commands.showLog));
-  return actions;
+/** The command of each button, by its title. */
+function buttonsFor({ code, text, next }: ErrorReport): Map<string, [string, ...unknown[]]> {
+  const buttons: ReturnType<typeof buttonsFor> = new Map();
+  const setting = /distributedLab\.[\w.]+/.exec(`${text.en} ${next?.en ?? ''}`)?.[0].replace(/\.$/, '');
+  if (setting) buttons.set(vscode.l10n.t('Open Settings'), ['workbench.action.openSettings', `@id:${setting}`]);
+  if (code === 'no-folder') buttons.set(vscode.l10n.t('Open Folder'), ['vscode.openFolder']);
+  if (code === 'untrusted-workspace') buttons.set(vscode.l10n.t('Manage Trust'), ['workbench.trust.manage']);
+  if (!notTheMachine.has(code) && !code.startsWith('history')) buttons.set(vscode.l10n.t('Doctor'), [commands.doctor]);
+  return buttons.set(vscode.l10n.t('Show Log'), [commands.showLog]);
 }

@@ -1,52 +1,34 @@
 import * as vscode from 'vscode';
 import type { FromPanel } from '../protocol/panel.ts';
-import type { Actions, Parts } from './actions.ts';
-import type { ExerciseActions } from './exercise-actions.ts';
+import type { Host } from './actions/host.ts';
+import { abortScene, runScene } from './actions/run-scene.ts';
+import { leaveReplay, openGuide, refreshPanel, resetLab, select } from './actions.ts';
+import { markDone, openExercise, showHint, showSolution, startNextLab } from './exercise-actions.ts';
 import { contexts } from './ids.ts';
-import type { Learning } from './learning.ts';
-import { showError } from './messages.ts';
-import type { PastRuns } from './past-runs.ts';
 
-/** What messages end in. */
-export interface Deeds {
-  readonly actions: Actions;
-  readonly exercise: ExerciseActions;
-  readonly learning: Learning;
-  readonly pastRuns: PastRuns;
-}
-
-/** Does what the panel's page asks; never throws, errors are shown. */
-export async function obeyPanel(message: FromPanel, deeds: Deeds, parts: Parts): Promise<void> {
-  try {
-    await obey(message, deeds, parts);
-  } catch (error) {
-    showError(error, parts.log);
-  }
-}
-
-async function obey(message: FromPanel, deeds: Deeds, { process, code, session }: Parts): Promise<unknown> {
-  const { actions, exercise, learning, pastRuns } = deeds;
+export async function handlePanelMessage(host: Host, message: FromPanel): Promise<unknown> {
+  const { process, code, session, learning, pastRuns } = host;
   switch (message.type) {
     case 'ready':
-      await actions.refreshPanel();
+      await refreshPanel(host);
       await learning.refresh();
       return pastRuns.refresh();
     case 'choose':
-      await actions.leaveReplay();
-      return actions.choose({ scene: message.scene, client: message.client });
+      await leaveReplay(host);
+      return select(host, { scene: message.scene, client: message.client });
     case 'run':
-      return actions.run(await actions.leaveReplay());
+      return runScene(host, await leaveReplay(host));
     case 'abort':
-      return actions.abort();
+      return abortScene(host);
     case 'reset':
-      await actions.leaveReplay();
-      return actions.reset();
+      await leaveReplay(host);
+      return resetLab(host);
     case 'guide':
-      return actions.openGuide();
+      return openGuide(host);
     case 'share':
-      return actions.shareRun();
+      return (await import('./replay.ts')).shareRun(host);
     case 'exercise':
-      return obeyCard(message.action, exercise);
+      return exerciseActions[message.action](host);
     case 'fault':
       return process.ask({ method: 'fault', fault: message.fault, target: message.target, on: message.on });
     case 'goto':
@@ -55,21 +37,11 @@ async function obey(message: FromPanel, deeds: Deeds, { process, code, session }
   }
 }
 
-type CardAction = Extract<FromPanel, { type: 'exercise' }>['action'];
-
-function obeyCard(action: CardAction, exercise: ExerciseActions): Promise<unknown> {
-  switch (action) {
-    case 'open':
-      return exercise.open();
-    case 'hint':
-      return exercise.hint();
-    case 'solution':
-      return exercise.showSolution();
-    case 'done':
-      return exercise.markDone();
-    case 'break':
-      return exercise.breakIt({}, false);
-    case 'next':
-      return exercise.next();
-  }
-}
+const exerciseActions = {
+  open: openExercise,
+  hint: showHint,
+  solution: showSolution,
+  done: markDone,
+  break: async (host: Host): Promise<void> => (await import('./break.ts')).breakMyCode(host, {}, false),
+  next: startNextLab,
+};

@@ -7,18 +7,22 @@ import { panelType } from './ids.ts';
 import { languageNow } from './language.ts';
 import { WebviewPage } from './webview-page.ts';
 
+const drawTimeoutMs = 5_000;
+
+type Replay = { readonly file: string; readonly view: View };
+
 export class Panel implements vscode.WebviewPanelSerializer {
   readonly #messages = new vscode.EventEmitter<FromPanel>();
   /** Each message of the page that is in the protocol; 'ready' asks for a snapshot. */
   readonly onMessage: vscode.Event<FromPanel> = this.#messages.event;
-  readonly #page: WebviewPage;
+  readonly page: WebviewPage;
   /** Whether the page has a snapshot that batches can build on. */
   #hasSnapshot = false;
   /** A run from a file, in sight instead of the lab. */
-  #replay: View | undefined;
+  #replay: Replay | undefined;
 
   constructor(extension: vscode.Uri) {
-    this.#page = new WebviewPage({
+    this.page = new WebviewPage({
       extension,
       viewType: panelType,
       bundle: 'panel',
@@ -27,28 +31,13 @@ export class Panel implements vscode.WebviewPanelSerializer {
     });
   }
 
-  /** Whether the person can see it. */
-  get visible(): boolean {
-    return this.#page.visible;
-  }
-
   get #inSync(): boolean {
-    return this.#page.listening && this.#hasSnapshot;
+    return this.page.listening && this.#hasSnapshot;
   }
 
-  /** Shows it beside the first column, where the code is, without taking the focus. One that is seen stays where it is. */
-  show(): void {
-    this.#page.show();
-  }
-
-  /** Resolves when the page can show what happens, and in any case after `limit` ms. */
-  drawn(limit: number): Promise<void> {
-    return this.#page.until(() => this.#inSync, limit);
-  }
-
-  /** See {@link WebviewPage.loaded}. */
-  loaded(): Promise<void> {
-    return this.#page.loaded();
+  /** Resolves when the page can display a run, or after a timeout. */
+  drawn(): Promise<void> {
+    return this.page.until(() => this.#inSync, drawTimeoutMs);
   }
 
   /** Tells the page in which language it speaks. */
@@ -58,18 +47,18 @@ export class Panel implements vscode.WebviewPanelSerializer {
 
   /** Takes over the panel that a reloaded window has kept. */
   async deserializeWebviewPanel(panel: vscode.WebviewPanel): Promise<void> {
-    this.#page.restore(panel);
+    this.page.restore(panel);
   }
 
   /** What is replayed from a file; nothing while the panel shows the lab. */
-  get replayed(): View | undefined {
+  get replayed(): Replay | undefined {
     return this.#replay;
   }
 
   /** Shows a run from a file, until {@link endReplay}. */
-  replay(view: View): void {
-    this.#replay = view;
-    if (this.#page.listening) this.#postReplay(view);
+  replay(file: string, view: View): void {
+    this.#replay = { file, view };
+    if (this.page.listening) this.#postReplay(view);
   }
 
   /** From now on the lab is shown again, beginning with the next snapshot. */
@@ -79,7 +68,7 @@ export class Panel implements vscode.WebviewPanelSerializer {
 
   /** Passes a message of the lab process on; a hidden page gets none, it asks for a snapshot when it is back. */
   update(message: ViewMessage): void {
-    if (!this.#page.listening || this.#replay) return;
+    if (!this.page.listening || this.#replay) return;
     this.#postView(message);
   }
 
@@ -95,7 +84,7 @@ export class Panel implements vscode.WebviewPanelSerializer {
 
   /** Shows how far the learner has come, or earlier runs; a page that is not drawn yet asks when it is. */
   tell(message: Extract<ToPanel, { type: 'exercise' | 'past' }>): void {
-    if (this.#page.listening) this.#post(message);
+    if (this.page.listening) this.#post(message);
   }
 
   async #check(message: unknown): Promise<void> {
@@ -105,9 +94,9 @@ export class Panel implements vscode.WebviewPanelSerializer {
     if (!read) return;
     if (read.type === 'ready') {
       this.#hasSnapshot = false;
-      this.#page.markReady();
+      this.page.markReady();
       this.speak();
-      if (this.#replay) return this.#postReplay(this.#replay);
+      if (this.#replay) return this.#postReplay(this.#replay.view);
     }
     this.#messages.fire(read);
   }
@@ -119,12 +108,12 @@ export class Panel implements vscode.WebviewPanelSerializer {
   #postView(message: ViewMessage): void {
     if (message.type === 'snapshot') {
       this.#hasSnapshot = true;
-      this.#page.markReady();
+      this.page.markReady();
     }
     if (this.#hasSnapshot) this.#post({ type: 'view', message });
   }
 
   #post(message: ToPanel): void {
-    void this.#page.post(message);
+    void this.page.post(message);
   }
 }

@@ -6,31 +6,25 @@ import { byTrack, type LabInfo, type SceneInfo, trackTitles } from '../protocol/
 import { codeChoices } from '../protocol/choices.ts';
 import type { Text } from '../protocol/text.ts';
 import { say } from './messages.ts';
-import type { Result } from './session.ts';
+import type { Result, Session } from './session.ts';
 import { courseLine, sceneLine } from './tree-model.ts';
+import { iconOf } from './trees.ts';
 
 interface Item<T> extends vscode.QuickPickItem {
   readonly value?: T;
 }
 
-/**
- * Labs in the order of the course, each with the question that it answers, and how far it was gone through.
- * @param resultsOf what the scenes of a lab have come to
- */
-export async function pickLab(
-  labs: readonly LabInfo[],
-  resultsOf: (lab: string) => readonly Result[],
-): Promise<LabInfo | undefined> {
+/** Lists the labs in course order, each with its interview question and the user's progress. */
+export async function pickLab(labs: readonly LabInfo[], session: Session): Promise<LabInfo | undefined> {
   const items = byTrack(labs).flatMap(({ track, labs }): Item<LabInfo>[] => [
     { label: say(trackTitles[track]), kind: vscode.QuickPickItemKind.Separator },
     ...labs.map((lab) => {
-      const { icon, description } = courseLine(lab, resultsOf(lab.id));
-      const color = icon.color === undefined ? undefined : new vscode.ThemeColor(icon.color);
+      const { icon, description } = courseLine(lab, session.resultsOf(lab.id));
       return {
         label: say(lab.title),
         description: say(description),
         detail: plain(lab.card?.question ?? lab.summary),
-        iconPath: new vscode.ThemeIcon(icon.id, color),
+        iconPath: iconOf(icon),
         value: lab,
       };
     }),

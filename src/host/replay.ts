@@ -1,15 +1,80 @@
-/** A history from a file, shown in the panel as its run was. Apart, because it loads the reader and its schemas. */
+/** Opens, replays and shares history files. Loaded on demand, because it imports the history schemas. */
+import { join } from 'node:path';
+import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { containsHistory } from '../history/page.ts';
 import { readHistory } from '../history/read.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
+import { HumanError } from '../protocol/errors.ts';
 import type { RunHeader } from '../protocol/history.ts';
 import { brokenScene, brokenSceneInfo } from '../protocol/search.ts';
-import type { View } from '../protocol/view.ts';
+import { text } from '../protocol/text.ts';
+import { emptyView } from '../protocol/view.ts';
+import { registerPasswordsIn } from '../redaction/secrets.ts';
+import { sharePage } from '../sharing/page.ts';
+import { readShared } from '../sharing/read.ts';
+import type { Host } from './actions/host.ts';
 import { findLab } from './catalogue.ts';
+import { currentSettings } from './current-settings.ts';
+import { languageNow } from './language.ts';
+import { announcePage, askWhereToSave } from './ui/save-page-dialogs.ts';
 
-/** The history that the person means, or the page of a shared run: the history in the active editor, else what they choose; nothing when they turn away. */
-export async function chooseHistory(): Promise<string | undefined> {
+/** Shows the latest history as text. */
+export async function openHistory({ session }: Host): Promise<void> {
+  if (!session.latestHistory) throw noHistory();
+  await vscode.window.showTextDocument(vscode.Uri.file(session.latestHistory), { viewColumn: vscode.ViewColumn.One });
+}
+
+/** Shows a stored run in the panel. @throws HumanError 'no-history', 'damaged-history', 'foreign-history', 'unknown-lab' */
+export async function replayHistory({ catalogue, panel, code }: Host): Promise<void> {
+  const file = await chooseHistory();
+  if (!file) return;
+  const shared = await readShared(file);
+  const labs = await catalogue();
+  const { history, truncated } = await readHistory(file);
+  if (truncated) {
+    void vscode.window.showInformationMessage(
+      vscode.l10n.t('The file breaks off in the middle of a line; what is before it is shown.'),
+    );
+  }
+  const { header, events } = history;
+  const { scene, client } = header;
+  // Only the shared page describes a lab from someone else's workspace.
+  const lab = labOf(header, shared && !labs.some(({ id }) => id === shared.lab.id) ? [shared.lab] : labs);
+  if (shared) code.lend(shared.files);
+  await code.showClient(lab, client);
+  panel.replay(file, { ...emptyView, lab, scene, client, run: { header, events: [...events] } });
+  panel.page.show();
+}
+
+/** Saves the panel's run as a page. @throws HumanError 'no-history', 'damaged-history', 'unknown-lab', 'page-unwritable' */
+export async function shareRun({ catalogue, session, process, panel, dist }: Host): Promise<void> {
+  const { standing } = session;
+  const selected = standing.results.find(({ scene, client }) => scene === standing.scene && client === standing.client);
+  const file = panel.replayed?.file ?? selected?.file ?? session.latestHistory;
+  if (!file) throw noHistory();
+  const { history } = await readHistory(file);
+  const { lab, scene, client } = history.header;
+  const page = await askWhereToSave(vscode.l10n.t('Share this run'), `${lab}-${scene}-${client}.html`);
+  if (!page) return;
+  // The history may predate redaction, and no lab may have been opened yet.
+  registerPasswordsIn(currentSettings());
+  const { mine } = session.standing;
+  await sharePage(history, page.fsPath, {
+    lab: labOf(history.header, await catalogue()),
+    mine: mine ?? undefined,
+    isOwn: (path) => path === mine || vscode.workspace.getWorkspaceFolder(vscode.Uri.file(path)) !== undefined,
+    maskable: async (words) =>
+      v.parse(v.array(v.string()), await process.ask({ method: 'maskable', lab, file, words })),
+    package: dist,
+    assets: join(dist, 'webview'),
+    language: languageNow(),
+  });
+  await announcePage(page);
+}
+
+/** The history or shared page in the active editor, or else the file that the user picks. */
+async function chooseHistory(): Promise<string | undefined> {
   const active = vscode.window.activeTextEditor?.document;
   // A very large file has a tab but no text editor.
   const tab = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
@@ -27,33 +92,14 @@ export async function chooseHistory(): Promise<string | undefined> {
   return chosen?.[0]?.fsPath;
 }
 
-/**
- * The view of a history.
- * @throws HumanError 'no-history', 'damaged-history', 'foreign-history', 'unknown-lab'
- */
-export async function viewOf(file: string, labs: readonly LabInfo[]): Promise<View> {
-  const { history, truncated } = await readHistory(file);
-  const { header, events } = history;
-  if (truncated) {
-    void vscode.window.showInformationMessage(
-      vscode.l10n.t('The file breaks off in the middle of a line; what is before it is shown.'),
-    );
-  }
-  return {
-    lab: labOf(header, labs),
-    scene: header.scene,
-    client: header.client,
-    mine: null,
-    phase: 'closed',
-    services: [],
-    results: [],
-    run: { header, events: [...events] },
-  };
-}
-
-/** The lab of a run, with the scene that a search had found for it. @throws HumanError 'unknown-lab' */
-export function labOf({ lab, scene, processes }: RunHeader, labs: readonly LabInfo[]): LabInfo {
+/** A run's lab, including the scene that a search generated. @throws HumanError 'unknown-lab' */
+function labOf({ lab, scene, processes }: RunHeader, labs: readonly LabInfo[]): LabInfo {
   const known = findLab(labs, lab);
   const found = scene === brokenScene ? [brokenSceneInfo(processes)] : [];
   return { ...known, scenes: [...known.scenes, ...found] };
+}
+
+function noHistory(): HumanError {
+  const cause = text('There is no history yet.', '还没有历史文件。');
+  return new HumanError('no-history', cause, text('Run a scene first.', '请先运行一个场景。'));
 }

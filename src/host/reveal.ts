@@ -7,9 +7,6 @@ import { scheme } from './ids.ts';
 import type { Panel } from './panel.ts';
 import type { Session } from './session.ts';
 
-/** How long the panel may take to be drawn, ms. */
-const drawing = 5_000;
-
 /** Leads from the learner's file, and from the labs' own code, to the panel. */
 export class Reveal implements vscode.Disposable {
   readonly #session: Session;
@@ -43,15 +40,15 @@ export class Reveal implements vscode.Disposable {
       );
       return;
     }
-    this.#panel.show();
-    await this.#panel.drawn(drawing);
+    this.#panel.page.show();
+    await this.#panel.drawn();
     this.#panel.reveal(line);
   }
 
   /** The person's clicks are followed while the panel is seen and the run has ended; not the cursor of one who types. */
   #clicked({ textEditor, selections, kind }: vscode.TextEditorSelectionChangeEvent): void {
     const clicked = kind === vscode.TextEditorSelectionChangeKind.Mouse && selections.length === 1;
-    if (!clicked || !selections[0]?.isEmpty || !this.#panel.visible || !this.#session.verdict) return;
+    if (!clicked || !selections[0]?.isEmpty || !this.#panel.page.visible || !this.#session.verdict) return;
     const line = this.#lineAt(textEditor);
     if (line) this.#panel.reveal(line);
   }

@@ -11,7 +11,7 @@ import type { Mode } from './inspector/session.ts';
 import { onLanguageChange } from './language.ts';
 import { say } from './messages.ts';
 import type { Session } from './session.ts';
-import { serviceLine, stateIcons } from './tree-model.ts';
+import { stateIcons, stateLabels } from './tree-model.ts';
 import { iconOf, onNews } from './trees.ts';
 
 type InspectedServer = ServerRecord & { readonly mode: Mode };
@@ -85,12 +85,12 @@ function inspectedItem({ id, mode, kind, state, version, address, error }: Inspe
 }
 
 function labItem(service: ServiceStatus): vscode.TreeItem {
-  const { icon, description, state } = serviceLine(service);
+  const state = stateLabels[service.state];
   const item = new vscode.TreeItem(service.id);
   item.id = service.id;
   item.contextValue = service.address ? 'service.address' : 'service';
-  item.description = description || say(state);
+  item.description = [service.version, service.address].filter(Boolean).join(' · ') || say(state);
   item.tooltip = [service.id, service.kind, service.version, service.runtime, service.address, say(state)].join(' · ');
-  item.iconPath = iconOf(icon);
+  item.iconPath = iconOf(stateIcons[service.state]);
   return item;
 }

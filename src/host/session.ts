@@ -20,6 +20,8 @@ export interface Choice {
 }
 
 export class Session {
+  /** The absolute path of the history that this window wrote last. */
+  latestHistory: string | undefined;
   #standing = nothing;
   #header: RunHeader | undefined;
   #verdict: Verdict | undefined;

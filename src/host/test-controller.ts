@@ -1,14 +1,14 @@
 /** Registers the labs with the Test Explorer; what lists and runs them is loaded when it is first needed. */
 import * as vscode from 'vscode';
-import type { Actions, Parts } from './actions.ts';
+import type { Host } from './actions/host.ts';
 import type { Tests } from './testing.ts';
 
 /** @param changed fires when labs may have come, gone or changed */
-export function registerTests(actions: Actions, parts: Parts, changed: vscode.Event<void>): vscode.Disposable {
+export function registerTests(host: Host, changed: vscode.Event<void>): vscode.Disposable {
   const controller = vscode.tests.createTestController('distributedLab', vscode.l10n.t('Distributed Lab'));
   let made: Promise<Tests> | undefined;
   const tests = (): Promise<Tests> =>
-    (made ??= import('./testing.ts').then(({ Tests }) => new Tests(controller, actions, parts)));
+    (made ??= import('./testing.ts').then(({ Tests }) => new Tests(controller, host)));
   controller.resolveHandler = async (item) => {
     if (!item) await (await tests()).resolve();
   };

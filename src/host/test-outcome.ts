@@ -1,4 +1,4 @@
-/** What a verdict is in the words of the Test Explorer. Pure; `testing.ts` gives it to VS Code. */
+/** What a verdict is in the words of the Test Explorer. Pure; `scene-tests.ts` gives it to VS Code. */
 import { isAbsolute } from 'node:path';
 import type { LogLine, SourceLine, Verdict } from '../protocol/history.ts';
 import type { Language, Text } from '../protocol/text.ts';

@@ -5,38 +5,37 @@ import { serialQueue } from '../platform/serial-queue.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
 import { cancelledError } from '../protocol/errors.ts';
 import { redactedReport } from '../redaction/reports.ts';
-import type { Actions, Parts } from './actions.ts';
+import type { Host } from './actions/host.ts';
+import { runScene } from './actions/run-scene.ts';
 import { debugScene } from './debug.ts';
 import { languageNow } from './language.ts';
 import { say } from './messages.ts';
-import { onExerciseSaved } from './saves.ts';
 import { outputOf, testOutcome } from './test-outcome.ts';
+import { onExerciseSaved } from './watch.ts';
 
 type Kind = 'run' | 'debug';
 
 export class Tests {
   readonly #controller: vscode.TestController;
-  readonly #actions: Actions;
-  readonly #parts: Parts;
+  readonly #host: Host;
   /** What is asked for while something runs comes after it. */
   readonly #enqueue = serialQueue();
 
-  constructor(controller: vscode.TestController, actions: Actions, parts: Parts) {
+  constructor(controller: vscode.TestController, host: Host) {
     this.#controller = controller;
-    this.#actions = actions;
-    this.#parts = parts;
+    this.#host = host;
   }
 
   /** Lists the labs and their scenes. */
   async resolve(): Promise<void> {
-    const labs = await this.#parts.catalogue();
+    const labs = await this.#host.catalogue();
     this.#controller.items.replace(await Promise.all(labs.map((lab, i) => this.#itemOf(lab, i))));
   }
 
   /** Lists a lab anew when its exercise is opened for the first time: only then there is a file to show it beside. */
   async opened({ uri }: vscode.TextDocument): Promise<void> {
-    const labs = await this.#parts.catalogue();
-    const lab = this.#parts.exercises.labOf(uri, labs);
+    const labs = await this.#host.catalogue();
+    const lab = this.#host.exercises.labOf(uri, labs);
     const item = lab && this.#controller.items.get(lab.id);
     if (item && !item.uri) this.#controller.items.add(await this.#itemOf(lab, labs.indexOf(lab)));
   }
@@ -51,7 +50,7 @@ export class Tests {
   /** Runs the scenes of a lab whenever its exercise is saved, the latest save first. */
   #watch(request: vscode.TestRunRequest, token: vscode.CancellationToken): void {
     let current: vscode.CancellationTokenSource | undefined;
-    const saves = onExerciseSaved(this.#actions, this.#parts, (lab) => {
+    const saves = onExerciseSaved(this.#host, (lab) => {
       const items = this.#scenesOf(request).filter((item) => item.parent?.id === lab.id);
       if (items.length === 0) return;
       current?.cancel();
@@ -116,10 +115,10 @@ export class Tests {
     try {
       const [lab, scene] = item.id.split('/') as [string, string];
       const target = { lab, scene, client: mine };
-      const manner = { quiet: kind === 'run', aside, signal: abort.signal };
+      const options = { quiet: kind === 'run', aside, signal: abort.signal };
       const judged = await (kind === 'debug'
-        ? debugScene(this.#actions, this.#parts, target, manner)
-        : this.#actions.run(target, manner));
+        ? debugScene(this.#host, target, options)
+        : runScene(this.#host, target, options));
       if (!judged) return run.skipped(item);
       const outcome = testOutcome(judged.verdict);
       const language = languageNow();
@@ -135,7 +134,7 @@ export class Tests {
     } catch (error) {
       const report = redactedReport(error);
       if (report.code === 'cancelled') return run.skipped(item);
-      this.#parts.log.error(report.stack ?? `${report.code}: ${report.text.en}`);
+      this.#host.log.error(report.stack ?? `${report.code}: ${report.text.en}`);
       const words = [report.text, report.next].filter((part) => part !== undefined).map(say);
       run.errored(item, new vscode.TestMessage(words.join('\n')), performance.now() - began);
     } finally {
@@ -145,7 +144,7 @@ export class Tests {
 
   /** The learner's file, where there is one already. */
   async #fileOf(lab: LabInfo): Promise<vscode.Uri | undefined> {
-    const workspace = await this.#parts.exercises.workspace(lab).catch(() => undefined);
+    const workspace = await this.#host.exercises.workspace(lab).catch(() => undefined);
     if (workspace === undefined) return undefined;
     const uri = vscode.Uri.file(exerciseFile(workspace, lab.id));
     return vscode.workspace.fs.stat(uri).then(

@@ -1,4 +1,4 @@
-/** What the trees show, as data; `trees.ts` gives it to VS Code. */
+/** The labels and icons of the trees, quick picks and status bar, as data. */
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { codeChoices } from '../protocol/choices.ts';
 import type { Language, Text } from '../protocol/text.ts';
@@ -17,30 +17,21 @@ export interface Icon {
   readonly color?: string;
 }
 
-const outcomeIcons: Readonly<Record<Result['outcome'], Icon>> = {
-  holds: { id: 'pass', color: 'testing.iconPassed' },
-  violated: { id: 'error', color: 'testing.iconFailed' },
-  unknown: { id: 'question', color: 'testing.iconQueued' },
-  aborted: { id: 'circle-slash', color: 'testing.iconSkipped' },
-};
-
-const outcomeWords: Readonly<Record<Result['outcome'], Text>> = {
-  holds: text('held', '守住了'),
-  violated: text('broken', '没守住'),
-  unknown: text('not proven', '无法证明'),
-  aborted: text('not judged', '未判定'),
+const outcomes: Readonly<Record<Result['outcome'], { icon: Icon; label: Text; sign: string }>> = {
+  holds: { icon: { id: 'pass', color: 'testing.iconPassed' }, label: text('held', '守住了'), sign: '✓' },
+  violated: { icon: { id: 'error', color: 'testing.iconFailed' }, label: text('broken', '没守住'), sign: '✗' },
+  unknown: { icon: { id: 'question', color: 'testing.iconQueued' }, label: text('not proven', '无法证明'), sign: '?' },
+  aborted: {
+    icon: { id: 'circle-slash', color: 'testing.iconSkipped' },
+    label: text('not judged', '未判定'),
+    sign: '–',
+  },
 };
 
 /** Icon of a verdict; of a scene that never ran where there is none. */
 export function outcomeIcon(outcome: Result['outcome'] | undefined): Icon {
-  return outcome ? outcomeIcons[outcome] : { id: 'circle-outline' };
+  return outcome ? outcomes[outcome].icon : { id: 'circle-outline' };
 }
-
-export function outcomeWord(outcome: Result['outcome']): Text {
-  return outcomeWords[outcome];
-}
-
-const marks: Readonly<Record<Result['outcome'], string>> = { holds: '✓', violated: '✗', unknown: '?', aborted: '–' };
 
 export interface SceneLine {
   /** Of the latest result. */
@@ -59,9 +50,9 @@ export function sceneLine(lab: LabInfo, scene: string, results: readonly Result[
     return result ? [{ outcome: result.outcome, title }] : [];
   });
   const short = (language: Language): string =>
-    parts.map(({ outcome, title }) => `${marks[outcome]} ${title[language]}`).join(' · ');
+    parts.map(({ outcome, title }) => `${outcomes[outcome].sign} ${title[language]}`).join(' · ');
   const spoken = (language: Language): string =>
-    parts.map(({ outcome, title }) => `${title[language]}: ${outcomeWord(outcome)[language]}`).join(', ');
+    parts.map(({ outcome, title }) => `${title[language]}: ${outcomes[outcome].label[language]}`).join(', ');
   return {
     icon: outcomeIcon(own.at(-1)?.outcome),
     description: text(short('en'), short('zh-cn')),
@@ -98,18 +89,12 @@ export const stateIcons: Readonly<Record<ServiceStatus['state'], Icon>> = {
   failed: { id: 'error', color: 'testing.iconFailed' },
 };
 
-const stateWords: Readonly<Record<ServiceStatus['state'], Text>> = {
+export const stateLabels: Readonly<Record<ServiceStatus['state'], Text>> = {
   stopped: text('stopped', '已停止'),
   starting: text('starting', '启动中'),
   ready: text('ready', '就绪'),
   failed: text('failed', '失败'),
 };
-
-/** A service's line in the tree. */
-export function serviceLine(service: ServiceStatus): { icon: Icon; description: string; state: Text } {
-  const facts = [service.version, service.address].filter((fact) => fact !== '');
-  return { icon: stateIcons[service.state], description: facts.join(' · '), state: stateWords[service.state] };
-}
 
 const phaseWords: Readonly<Record<Standing['phase'], Text>> = {
   closed: text('closed', '未启动'),
@@ -126,7 +111,7 @@ export function statusLine(standing: Standing, language: Language): { icon: stri
   const scene = lab.scenes.find(({ id }) => id === standing.scene);
   const result = standing.results.findLast((r) => r.scene === standing.scene && r.client === standing.client);
   const settled = phase === 'ready' && result;
-  const state = settled ? outcomeWord(result.outcome) : phaseWords[phase];
+  const state = settled ? outcomes[result.outcome].label : phaseWords[phase];
   const icon = settled ? outcomeIcon(result.outcome).id : phase === 'ready' ? 'beaker' : 'sync~spin';
   const words = [lab.title, scene?.title, state].filter((part) => part !== undefined).map((part) => part[language]);
   return { icon, text: words.join(' · ') };

@@ -1,28 +1,28 @@
 /** Watch mode: the chosen scene runs again on the learner's file whenever that is saved. */
 import * as vscode from 'vscode';
-import { mine } from '../protocol/catalogue.ts';
-import type { Actions, Parts, Target } from './actions.ts';
+import { type LabInfo, mine } from '../protocol/catalogue.ts';
+import type { Host, Target } from './actions/host.ts';
+import { runScene } from './actions/run-scene.ts';
+import { resolveScene } from './actions.ts';
+import { isDebugging } from './debug.ts';
 import { commands } from './ids.ts';
-import { say, showError } from './messages.ts';
-import { onExerciseSaved } from './saves.ts';
+import { say, showingErrors } from './messages.ts';
 
 export class Watch implements vscode.Disposable {
-  readonly #actions: Actions;
-  readonly #parts: Parts;
+  readonly #host: Host;
   #watching: vscode.Disposable | undefined;
 
-  constructor(actions: Actions, parts: Parts) {
-    this.#actions = actions;
-    this.#parts = parts;
+  constructor(host: Host) {
+    this.#host = host;
   }
 
   /** Begins with a run, or ends it. @throws HumanError 'untrusted-workspace', 'no-folder'… */
   async toggle(target: Target = {}): Promise<void> {
     if (this.#watching) return this.dispose();
-    const meant = await this.#actions.meant(target);
+    const meant = await resolveScene(this.#host, target);
     if (!meant) return;
     const { lab } = meant;
-    await this.#parts.exercises.ensure(lab);
+    await this.#host.exercises.ensure(lab);
     if (this.#watching) return;
     const sign = vscode.window.createStatusBarItem('distributedLab.watch', vscode.StatusBarAlignment.Left);
     sign.name = vscode.l10n.t('Distributed Lab: watch');
@@ -30,13 +30,13 @@ export class Watch implements vscode.Disposable {
     sign.tooltip = vscode.l10n.t('The scene runs whenever you save your file. Click to stop.');
     sign.backgroundColor = new vscode.ThemeColor('statusBarItem.warningBackground');
     const draw = async (): Promise<void> => {
-      const now = await this.#actions.meant({ lab: lab.id });
+      const now = await resolveScene(this.#host, { lab: lab.id });
       sign.text = `$(eye) ${vscode.l10n.t('Watching: {0}', say((now ?? meant).scene.title))}`;
     };
     this.#watching = vscode.Disposable.from(
       sign,
-      { dispose: this.#parts.session.onChange(() => void draw()) },
-      onExerciseSaved(this.#actions, this.#parts, (saved) => {
+      { dispose: this.#host.session.onChange(() => void draw()) },
+      onExerciseSaved(this.#host, (saved) => {
         if (saved.id === lab.id) void this.#run({ lab: lab.id });
       }),
     );
@@ -50,11 +50,17 @@ export class Watch implements vscode.Disposable {
     this.#watching = undefined;
   }
 
-  async #run(target: Target): Promise<void> {
-    try {
-      await this.#actions.run({ ...target, client: mine });
-    } catch (error) {
-      showError(error, this.#parts.log);
-    }
+  #run(target: Target): Promise<void> {
+    return showingErrors(this.#host.log, () => runScene(this.#host, { ...target, client: mine }));
   }
+}
+
+/** Reports saves of an exercise, except those made for a run or during debugging. */
+export function onExerciseSaved(host: Host, saved: (lab: LabInfo) => void): vscode.Disposable {
+  return vscode.workspace.onDidSaveTextDocument(async ({ uri }) => {
+    // Checked before the await, because the flag is set only during the save.
+    if (host.exercises.saving || isDebugging()) return;
+    const lab = host.exercises.labOf(uri, await host.catalogue());
+    if (lab) saved(lab);
+  });
 }

@@ -5,6 +5,7 @@ import * as vscode from 'vscode';
 import { folderName } from '../exercises/places.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import type { WorkspaceLabs as Found } from '../protocol/host.ts';
+import { localFolders } from './current-settings.ts';
 import type { LabProcess } from './lab-process.ts';
 
 const nothing: Found = { labs: [], broken: [] };
@@ -89,11 +90,10 @@ function isBeside({ path }: vscode.Uri): boolean {
 /** Folders of a trusted workspace in which there may be labs; absolute paths. */
 async function foldersWithLabs(): Promise<string[]> {
   if (!vscode.workspace.isTrusted) return [];
-  const folders = (vscode.workspace.workspaceFolders ?? []).filter(({ uri }) => uri.scheme === 'file');
   const found = await Promise.all(
-    folders.map(async ({ uri }) => {
-      const entries = await readdir(join(uri.fsPath, folderName), { withFileTypes: true }).catch(() => []);
-      return entries.some((entry) => !entry.isFile() && entry.name !== 'node_modules') ? [uri.fsPath] : [];
+    localFolders().map(async (folder) => {
+      const entries = await readdir(join(folder, folderName), { withFileTypes: true }).catch(() => []);
+      return entries.some((entry) => !entry.isFile() && entry.name !== 'node_modules') ? [folder] : [];
     }),
   );
   return found.flat();

@@ -35,7 +35,9 @@ const runs = globSync(['runs/*redis-lock-wrong-release-naive*.jsonl', 'run.html'
 for (const file of runs) await record(['check', file]);
 
 const exercises = existsSync(join(workspace, 'distributed-lab')) ? 'distributed-lab' : '.distributed-lab';
-const progress = await import(pathToFileURL(join(checkout, 'src/exercises/progress.ts')).href);
+// The folder's location differs between releases.
+const [progressModule = ''] = globSync('src/**/exercises/progress.ts', { cwd: checkout });
+const progress = await import(pathToFileURL(join(checkout, progressModule)).href);
 const lab = progress.withMark(progress.withPass(progress.untouched, 'wrong-release', new Date()), 'one-at-a-time');
 writeFileSync(join(workspace, exercises, 'progress.json'), progress.formatProgress({ labs: { 'redis-lock': lab } }));
 

@@ -7,12 +7,11 @@ import { serviceName } from '../../protocol/servers.ts';
 import { text } from '../../protocol/text.ts';
 import { redact, registerPasswordsIn } from '../../redaction/secrets.ts';
 import { copySecret } from '../clipboard.ts';
-import { currentSettings } from '../current-settings.ts';
+import { currentSettings, localFolders } from '../current-settings.ts';
 import { say, withoutLinks } from '../messages.ts';
 import { withProgress } from '../progress.ts';
 import type { InspectorPanel } from './panel.ts';
 import type { InspectorSession } from './session.ts';
-import { localFolders } from './workspace.ts';
 
 type UrlFormat = 'url' | 'jdbcUrl';
 

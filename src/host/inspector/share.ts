@@ -5,10 +5,10 @@ import type { Inspection } from '../../protocol/inspector/state.ts';
 import { text } from '../../protocol/text.ts';
 import { writePage } from '../../sharing/document.ts';
 import { inspectionPage } from '../../sharing/inspection-page.ts';
+import { localFolders } from '../current-settings.ts';
 import { languageNow } from '../language.ts';
 import { say } from '../messages.ts';
-import { announcePage, askWhereToSave } from '../share.ts';
-import { localFolders } from './workspace.ts';
+import { announcePage, askWhereToSave } from '../ui/save-page-dialogs.ts';
 
 export async function shareInspection(inspection: Inspection | undefined, dist: string): Promise<void> {
   if (!inspection) {

@@ -1,16 +1,13 @@
-/** The window's folders and settings, as the Inspector may use them under Workspace Trust. */
+/** Edits the Inspector's key patterns in the workspace or user settings. */
 import * as vscode from 'vscode';
 import { serialQueue } from '../../platform/serial-queue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
+import { localFolders } from '../current-settings.ts';
 import { section } from '../ids.ts';
 import { say } from '../messages.ts';
 
 export const patternSettings = `${section}.inspector`;
-
-export function localFolders(): string[] {
-  return (vscode.workspace.workspaceFolders ?? []).flatMap(({ uri }) => (uri.scheme === 'file' ? [uri.fsPath] : []));
-}
 
 /** Otherwise key patterns belong in the user settings. */
 function usesWorkspaceSettings(): boolean {

@@ -17,7 +17,7 @@ describe('instructions for dlab', function () {
     const files = globSync(patterns, { cwd: root }).filter(
       (file) => !/\.(br|png|gif)$/.test(file) && statSync(join(root, file)).isFile(),
     );
-    assert.ok(files.includes('README.md') && files.includes(join('src', 'cli', 'commands.ts')));
+    assert.ok(files.includes('README.md') && files.includes(join('src', 'cli', 'main.ts')));
     assert.deepEqual(
       files.filter((file) => download.test(read(file))),
       [],

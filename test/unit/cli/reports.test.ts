@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import fc from 'fast-check';
 import { junitXml } from '../../../src/cli/junit-xml.ts';
 import { formatLines } from '../../../src/cli/output.ts';
@@ -47,7 +47,10 @@ describe('CLI reports', () => {
     const writers = globSync('**/*.ts', { cwd }).filter((file) =>
       /process\.std(out|err)\.write|console\.\w+\(/.test(readFileSync(join(cwd, file), 'utf8')),
     );
-    assert.deepEqual(writers, ['output.ts']);
+    assert.deepEqual(
+      writers.map((file) => basename(file)),
+      ['output.ts'],
+    );
   });
 
   it('pass a search only if nothing is left to test', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
-import { afterEdit, markOf } from '../../../src/host/marks.ts';
+import { afterEdit } from '../../../src/host/edits.ts';
+import { markOf } from '../../../src/host/marks.ts';
 import { outputOf, testOutcome } from '../../../src/host/test-outcome.ts';
 import type { RunHeader, Verdict } from '../../../src/protocol/history.ts';
 import { text } from '../../../src/protocol/text.ts';

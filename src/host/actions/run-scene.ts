@@ -1,0 +1,93 @@
+/** Builds the selected client's code and runs a scene with it. */
+import * as vscode from 'vscode';
+import { extensionOf, isModule } from '../../languages.ts';
+import { type LabInfo, mine } from '../../protocol/catalogue.ts';
+import { libraryIn } from '../../protocol/libraries.ts';
+import { lastLabKey, leaveReplay, resolveLab, setSelection, showLab, startServers } from '../actions.ts';
+import type { Judged } from '../checks.ts';
+import { commands, contexts } from '../ids.ts';
+import type { Ask, AskOptions } from '../lab-process.ts';
+import { offerCommand, say } from '../messages.ts';
+import { pickScene } from '../pick.ts';
+import { withProgress } from '../progress.ts';
+import { editorPython } from '../selected-python.ts';
+import type { Host, Target } from './host.ts';
+
+export interface SceneOptions {
+  /** Asks for the scene if none is named. */
+  readonly ask?: boolean;
+  readonly signal?: AbortSignal;
+  /** Shows neither the panel nor the verdict, because the caller reports it. */
+  readonly quiet?: boolean;
+  /** Runs in the background, in parallel with other scenes. */
+  readonly aside?: boolean;
+  /** The client that waits for a debugger. */
+  readonly debug?: { readonly process: string; readonly onReady: NonNullable<AskOptions['debugger']> };
+}
+
+/** Starts the lab if necessary, and runs a scene. Resolves with undefined if the user cancels a prompt. */
+export async function runScene(host: Host, target: Target, options: SceneOptions = {}): Promise<Judged | undefined> {
+  const { session, process, panel } = host;
+  const { ask, quiet, aside, signal, debug } = options;
+  const lab = await resolveLab(host, target.lab);
+  if (!lab) return undefined;
+  const chosen = session.chosenIn(lab);
+  const scene = target.scene ?? (ask ? await pickScene(lab, session.resultsOf(lab.id), chosen.scene) : chosen.scene);
+  if (scene === undefined) return undefined;
+  const client = target.client ?? chosen.client;
+  const code = await (client === mine ? prepareExercise(host, lab) : prepareLibrary(host, lab, client));
+  await leaveReplay(host);
+  await host.memory.update(lastLabKey, lab.id);
+  if (!quiet && (!panel.page.visible || session.standing.lab?.id !== lab.id)) await showLab(host, lab, client);
+  await startServers(host, lab);
+  // A scene takes only seconds, so the user would miss much of it while the panel loads.
+  if (!aside) await panel.drawn();
+  setSelection(host, aside ? code : { scene, client, ...code });
+  const request = { method: 'run', scene, client, ...code, debug: debug?.process, ...(aside && { aside }) } as const;
+  const response = await process.ask(request, { signal, debugger: debug?.onReady });
+  const result = (await import('../checks.ts')).readJudged(response);
+  await setLatestHistory(host, result.file);
+  if (!panel.page.visible && !quiet && session.verdict) {
+    offerCommand(say(session.verdict.sentence), vscode.l10n.t('Open Panel'), commands.openPanel);
+  }
+  return result;
+}
+
+export async function abortScene({ session, process }: Host): Promise<void> {
+  if (session.live) await process.ask({ method: 'abort' });
+}
+
+export async function setLatestHistory({ session }: Host, file: string): Promise<void> {
+  session.latestHistory = file;
+  await vscode.commands.executeCommand('setContext', contexts.hasHistory, true);
+}
+
+/** Saves the learner's file and compiles it if necessary. @throws HumanError 'untrusted-workspace', 'no-folder'… */
+export async function prepareExercise(host: Host, lab: LabInfo): Promise<{ mine: string; program?: string }> {
+  const file = await host.exercises.ensure(lab);
+  await host.exercises.saveForRun(file);
+  if (isModule(file.fsPath)) return { mine: file.fsPath };
+  const program = await build(host, vscode.l10n.t('Preparing your code'), async () => {
+    const python = extensionOf(file.fsPath) === '.py' ? await editorPython(file) : undefined;
+    return { method: 'compile', mine: file.fsPath, python };
+  });
+  return { mine: file.fsPath, program };
+}
+
+/** Builds the client if it is a library. */
+async function prepareLibrary(host: Host, lab: LabInfo, client: string): Promise<{ mine?: string; program?: string }> {
+  const library = libraryIn(lab.id, client);
+  if (!library) return {};
+  const program = await build(host, vscode.l10n.t('Preparing the library'), async () => {
+    const python = library.manifest === 'requirements.txt' ? await editorPython() : undefined;
+    return { method: 'build', library: client, python };
+  });
+  return { program };
+}
+
+async function build({ opening, process }: Host, title: string, request: () => Promise<Ask>): Promise<string> {
+  await opening.configure();
+  return withProgress(title, vscode.ProgressLocation.Notification, async (options) =>
+    String(await process.ask(await request(), options)),
+  );
+}

@@ -1,0 +1,23 @@
+/** The dialogs for saving a shared run or inspection. */
+import { homedir } from 'node:os';
+import { basename } from 'node:path';
+import * as vscode from 'vscode';
+
+export function askWhereToSave(title: string, fileName: string): Thenable<vscode.Uri | undefined> {
+  const folder = vscode.workspace.workspaceFolders?.[0]?.uri ?? vscode.Uri.file(homedir());
+  return vscode.window.showSaveDialog({
+    title,
+    defaultUri: vscode.Uri.joinPath(folder, fileName),
+    filters: { [vscode.l10n.t('Web page')]: ['html'] },
+  });
+}
+
+/** Reports that a page was saved, and offers to open it. */
+export async function announcePage(page: vscode.Uri): Promise<void> {
+  const saved = vscode.l10n.t('{0} opens in any browser, also without a network.', basename(page.fsPath));
+  const open = vscode.l10n.t('Open in Browser');
+  // A browser beside a remote machine has no way to its files.
+  const isHere = vscode.env.remoteName === undefined && vscode.env.uiKind === vscode.UIKind.Desktop;
+  const chosen = await vscode.window.showInformationMessage(saved, ...(isHere ? [open] : []));
+  if (chosen === open) await vscode.env.openExternal(page);
+}

@@ -1,21 +1,26 @@
-/** What scenes of services are played with: processes that run, and the servers' last word on everything. */
+/** The base class of lab harnesses: runs long-lived services and tracks the latest state that the servers reported. */
+
 import type { Operation, Stage } from '../engine/stage.ts';
-import type { ServerState, Unrecorded } from '../protocol/history.ts';
+import type { ServerState } from '../protocol/history.ts';
+import { rowOf } from '../workloads/services/table-rows.ts';
 
 export class Floor {
   protected readonly stage: Stage;
-  /** The last word on each key. */
+  /** The latest state, by server and key: 'orders orders/order-1'. */
   protected readonly words = new Map<string, ServerState>();
   /** Services that run, by process. */
   readonly #running = new Map<string, Operation>();
 
   constructor(stage: Stage) {
     this.stage = stage;
-    stage.listen((event) => this.#hear(event));
+    stage.listen((event) => {
+      if (event.type === 'state') this.words.set(`${event.service} ${event.key}`, event as ServerState);
+    });
   }
 
-  #hear(event: Unrecorded): void {
-    if (event.type === 'state') this.words.set(`${event.service} ${event.key}`, event as ServerState);
+  /** The current rows of a table. */
+  protected rows<Row>(table: string): Row[] {
+    return [...this.words.values()].flatMap((state) => rowOf<Row>(table, state) ?? []);
   }
 
   /** Has a relay or a consumer run from now on. */

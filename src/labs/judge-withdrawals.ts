@@ -1,4 +1,4 @@
-/** Whether each order that was committed has taken a book out of the stock, once, and no other has; told of books. */
+/** Checks that each committed order, and no other, withdrew exactly one book from the stock. */
 import { effectsOf, type Found, type WantedIn } from '../checkers/effects.ts';
 import { findMiscount, judgeExactlyOnce, type Miscount } from '../checkers/judge-exactly-once.ts';
 import type { Judgement } from '../checkers/judgement.ts';
@@ -7,13 +7,16 @@ import type { HistoryEvent } from '../protocol/history.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { ordered, withdrawn } from './withdrawals.ts';
 
-/** @param wanted what is to take effect */
-export function judgeWithdrawals(events: readonly HistoryEvent[], wanted: WantedIn = ordered): Judgement {
-  const judgement = judgeExactlyOnce(events, { effect: withdrawn, wanted });
+/** Returns the result, and the first miscount so that the lab can explain it. `wanted` lists the orders that must take effect. */
+export function judgeWithdrawals(
+  events: readonly HistoryEvent[],
+  wanted: WantedIn = ordered,
+): { result: Judgement; miscount: Miscount | undefined } {
+  const result = judgeExactlyOnce(events, { effect: withdrawn, wanted });
   const found = effectsOf(events, withdrawn);
   const miscount = findMiscount(found, wanted(events));
-  const sentence = miscount ? wrong(miscount) : found.length > 0 ? right(found) : judgement.sentence;
-  return { ...judgement, sentence };
+  const sentence = miscount ? wrong(miscount) : found.length > 0 ? right(found) : result.sentence;
+  return { result: { ...result, sentence }, miscount };
 }
 
 function wrong(miscount: Miscount): Text {

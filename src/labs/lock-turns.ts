@@ -1,4 +1,4 @@
-/** A client's turns at a lock, in a search. */
+/** One client's acquire, work and release loop in a lock search. */
 import type { Actor, Stage } from '../engine/stage.ts';
 import type { Completion } from '../protocol/history.ts';
 
@@ -25,22 +25,16 @@ interface TurnsOptions {
 export class Turns {
   readonly #stage: Stage;
   readonly #key: string;
-  readonly #client: Actor;
-  readonly #tasks: readonly Task[];
-  readonly #writes: boolean;
-  readonly #atLeast: (process: string) => number;
+  readonly #options: TurnsOptions;
   #alive = true;
   #taken = 0;
 
-  constructor(stage: Stage, key: string, { client, tasks, writes, atLeast = () => 0 }: TurnsOptions) {
+  constructor(stage: Stage, key: string, options: TurnsOptions) {
     this.#stage = stage;
     this.#key = key;
-    this.#client = client;
-    this.#tasks = tasks;
-    this.#writes = writes;
-    this.#atLeast = atLeast;
+    this.#options = options;
     stage.listen((event) => {
-      if (event.type === 'life' && event.of === client.name && event.phase === 'exit') this.#alive = false;
+      if (event.type === 'life' && event.of === options.client.name && event.phase === 'exit') this.#alive = false;
     });
   }
 
@@ -51,7 +45,7 @@ export class Turns {
 
   /** @param done whether all have done their parts */
   async take(done: () => boolean): Promise<void> {
-    for (const task of this.#tasks) {
+    for (const task of this.#options.tasks) {
       if (done()) return;
       await this.#do(task);
     }
@@ -59,14 +53,15 @@ export class Turns {
 
   /** Does the last of its tasks once more. */
   async takeOnce(): Promise<void> {
-    const last = this.#tasks.at(-1);
+    const last = this.#options.tasks.at(-1);
     if (last) await this.#do(last);
   }
 
   async #do({ ms, lease: asked }: Task): Promise<void> {
+    const { client, writes, atLeast } = this.#options;
     if ((await this.#attempt('acquire', asked)) === 'ok') {
-      await this.#attempt('work', Math.max(ms, this.#atLeast(this.#client.name)));
-      if (this.#writes) await this.#attempt('write', `${this.#client.name}’s ${this.#taken + 1}`);
+      await this.#attempt('work', Math.max(ms, atLeast?.(client.name) ?? 0));
+      if (writes) await this.#attempt('write', `${client.name}’s ${this.#taken + 1}`);
       await this.#attempt('release');
     }
     this.#taken += 1;
@@ -75,7 +70,7 @@ export class Turns {
   /** How an operation ended; undefined: it did not, or there is nobody to ask. */
   async #attempt(operation: string, value?: number | string): Promise<Completion['type'] | undefined> {
     if (!this.#alive || this.#stage.signal.aborted) return undefined;
-    const end = await this.#client.invoke(operation, this.#key, value).done.catch(() => undefined);
+    const end = await this.#options.client.invoke(operation, this.#key, value).done.catch(() => undefined);
     return end?.type;
   }
 }

@@ -1,40 +1,38 @@
-/** Moments of a run that scenes of services wait for. */
+/** Waits for events of a run. Only events recorded after the call count. */
+
 import { isCompletion, type Stage } from '../engine/stage.ts';
+import type { Unrecorded } from '../protocol/history.ts';
 
-/** Resolves when, from now on, a process has sent so many of these commands. */
-export function asked(stage: Stage, process: string, operations: readonly string[], times = 1): Promise<void> {
+/** Resolves when `count` events have matched. */
+export function waitForEvent(stage: Stage, matches: (event: Unrecorded) => boolean, count = 1): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  let sent = 0;
+  let matched = 0;
   const unlisten = stage.listen((event) => {
-    if (event.type !== 'invoke' || event.process !== process || !operations.includes(event.operation)) return;
-    sent += 1;
-    if (sent < times) return;
+    if (!matches(event) || ++matched < count) return;
     unlisten();
     resolve();
   });
   return promise;
 }
 
-/** Resolves when the first operation of this kind that a process is asked for, from now on, is over. */
+/** Resolves when a process has sent `count` of these commands. */
+export function asked(stage: Stage, process: string, operations: readonly string[], count = 1): Promise<void> {
+  const isCommand = (event: Unrecorded): boolean =>
+    event.type === 'invoke' && event.process === process && operations.includes(event.operation);
+  return waitForEvent(stage, isCommand, count);
+}
+
+/** Resolves when the next operation of this name that a process starts has completed. */
 export function firstServed(stage: Stage, process: string, operation: string): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
   let first: number | undefined;
-  const unlisten = stage.listen((event) => {
+  return waitForEvent(stage, (event) => {
     if (event.type === 'invoke' && event.process === process && event.operation === operation) first ??= event.op;
-    if (!isCompletion(event) || event.op !== first) return;
-    unlisten();
-    resolve();
+    return isCompletion(event) && event.op === first;
   });
-  return promise;
 }
 
-/** Resolves when a server says, from now on, that `process` waits for a lock. */
+/** Resolves when a server reports that `process` is waiting for a lock. */
 export function waits(stage: Stage, process: string): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const unlisten = stage.listen((event) => {
-    if (event.type !== 'state' || event.key !== `waiting/${process}` || event.value === null) return;
-    unlisten();
-    resolve();
-  });
-  return promise;
+  const key = `waiting/${process}`;
+  return waitForEvent(stage, (event) => event.type === 'state' && event.key === key && event.value !== null);
 }

@@ -1,5 +1,8 @@
-/** What the locks of several labs protect: an order in a Postgres, which itself tells of each change that it takes. */
+/** The resource that several lock labs protect: an order in Postgres, with a trigger that reports each change. */
+
 import type { Store } from '../checkers/store-writes.ts';
+import { turnsAtOneServer } from '../checkers/turns.ts';
+import type { LabService } from '../engine/servers/server-spec.ts';
 
 /** The order; the lock has its name. */
 export const order = 'order-42';
@@ -35,3 +38,8 @@ export const orderStore: Store = {
 
 /** The tables that servers are asked about. */
 export const orderTables = 'orders';
+
+export const orderServer: LabService = { id: 'postgres', kind: 'postgres', content: orderContent };
+
+/** Tells the write checker and the search where the order is stored. */
+export const protectedOrder = { service: 'postgres', watch: orderTables, store: orderStore, turnsOf: turnsAtOneServer };

@@ -1,13 +1,12 @@
-/** How an order is judged: by the rows that it leaves in each database, and by what is prepared there. */
+/** Checks orders by the rows and the prepared transactions that they leave in each database. */
 import { allOf } from '../checkers/all-of.ts';
-import { fatesOf, type Transactions } from '../checkers/fates.ts';
-import { judgeAtomicity } from '../checkers/judge-atomicity.ts';
+import { type Fate, fatesOf, judgeAtomicity, type Transactions } from '../checkers/judge-atomicity.ts';
 import { judgeBlocked } from '../checkers/judge-blocked.ts';
 import { judgeConservation } from '../checkers/judge-conservation.ts';
 import { judgeUnfinished } from '../checkers/judge-unfinished.ts';
 import type { Judgement } from '../checkers/judgement.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import { text } from '../protocol/text.ts';
+import { type Text, text } from '../protocol/text.ts';
 
 /** The table of each database whose row says that an order was done there. */
 const evidence: Readonly<Record<string, string>> = { orders: 'orders', inventory: 'shipments', accounts: 'payments' };
@@ -41,17 +40,21 @@ export function ordersIn(databases: readonly string[]): OrdersJudge {
     whole: (events) => judge(events),
     wholeAndFree: (events) => judge(events, judgeBlocked(events)),
     done(events, id) {
-      const judgement = judge(events);
-      const fate = fatesOf(events, orders).find(({ transaction }) => transaction === id);
-      if (judgement.outcome === 'violated' || !fate || fate.done.length > 0) return judgement;
-      return {
-        outcome: 'violated',
-        name: 'needless-refusal',
-        sentence: text(`${id} was not done, though nothing stood in its way.`, `什么问题也没有，${id} 却没有做成。`),
-        operations: fate.asked.map(({ invoke }) => invoke.op),
-      };
+      const sentence = text(
+        `${id} was not done, though nothing stood in its way.`,
+        `什么问题也没有，${id} 却没有做成。`,
+      );
+      return requireCompleted(judge(events), fatesOf(events, orders), id, sentence);
     },
   };
+}
+
+/** Extends a result to require that order `id` took effect. Code that rejects every order passes all other checks. */
+export function requireCompleted(result: Judgement, outcomes: readonly Fate[], id: string, sentence: Text): Judgement {
+  const order = outcomes.find(({ transaction }) => transaction === id);
+  if (result.outcome === 'violated' || !order || order.done.length > 0) return result;
+  const operations = order.asked.map(({ invoke }) => invoke.op);
+  return { outcome: 'violated', name: 'needless-refusal', sentence, operations };
 }
 
 export interface OrdersJudge {

@@ -1,10 +1,7 @@
-import type { Lab } from '../engine/lab.ts';
+import type { LabService } from '../engine/servers/server-spec.ts';
 
 /**
- * A lab whose Redis carries messages in streams. They are taken over from dead consumers by XAUTOCLAIM and XPENDING … IDLE, which
- * came with Redis 6.2. Source: src/commands/xautoclaim.json and xpending.json of github.com/redis/redis
+ * A Redis server that carries messages in streams. Claiming a dead consumer's messages needs XAUTOCLAIM and XPENDING … IDLE,
+ * both added in Redis 6.2. Source: src/commands/xautoclaim.json and xpending.json of github.com/redis/redis
  */
-export function passingMessages(lab: Lab): Lab {
-  const services = lab.services.map((each) => (each.kind === 'redis' ? { ...each, version: '6.2' } : each));
-  return { ...lab, services };
-}
+export const redisBroker: LabService = { id: 'broker', kind: 'redis', version: '6.2' };

@@ -25,7 +25,7 @@ export interface Majority {
 export class Ensemble {
   readonly #stage: Stage;
   readonly #registry: Registry;
-  readonly #attendance: Attendance;
+  readonly #tracker: Attendance;
   /** What a fault is on at present. */
   readonly #struck = new Set<string>();
   readonly leader: string;
@@ -34,7 +34,7 @@ export class Ensemble {
   private constructor(stage: Stage, registry: Registry, leader: string) {
     this.#stage = stage;
     this.#registry = registry;
-    this.#attendance = new Attendance(stage);
+    this.#tracker = new Attendance(stage);
     stage.listen((event) => {
       if (event.type !== 'fault') return;
       if (event.phase === 'begin') this.#struck.add(event.target);
@@ -88,7 +88,7 @@ export class Ensemble {
 
   /** Whether the client of a server has an address to tell; it is asked when it is there. */
   async ask(server: string): Promise<boolean> {
-    await this.#attendance.back();
+    await this.#tracker.back();
     const { type, value } = await this.question(server).done;
     return type === 'ok' && isAnswer(value);
   }

@@ -1,6 +1,6 @@
 /** Whether every answer was right when it was given, and was given where it could be; and how it came about. */
 import { blame } from '../checkers/explanation.ts';
-import type { Judgement } from '../checkers/judgement.ts';
+import { inconclusive, type Judgement, passed } from '../checkers/judgement.ts';
 import { childrenOf, lastCommandOf, type Operations, operationsOf } from '../checkers/operations.ts';
 import { listing } from '../checkers/sentences.ts';
 import { formatDuration } from '../protocol/duration.ts';
@@ -28,21 +28,15 @@ export function judgeLookups(events: readonly HistoryEvent[], registry: Registry
   );
   if (refusal) return judgeRefusal(operations, registry, refusal);
   const known = lookups.filter(({ address }) => address !== undefined).length;
-  if (known === 0) {
-    const nobody = text('Nobody was told an address.', '没有客户端得到过地址。');
-    return { outcome: 'unknown', name: 'nobody-answered', sentence: nobody, operations: [] };
-  }
+  if (known === 0)
+    return inconclusive('nobody-answered', text('Nobody was told an address.', '没有客户端得到过地址。'));
   const election = electionSentence(events);
   const refused = refusalSentence(lookups);
-  return {
-    outcome: 'holds',
-    name: 'no-stale-read',
-    sentence: text(
-      `${refused.en}No answer was out of date.${election.en}`,
-      `${refused['zh-cn']}没有读到旧地址。${election['zh-cn']}`,
-    ),
-    operations: [],
-  };
+  const sentence = text(
+    `${refused.en}No answer was out of date.${election.en}`,
+    `${refused['zh-cn']}没有读到旧地址。${election['zh-cn']}`,
+  );
+  return passed('no-stale-read', sentence);
 }
 
 function judgeOutdated(events: readonly HistoryEvent[], operations: Operations, lookup: Lookup): Judgement {

@@ -1,7 +1,9 @@
-/** What the labs of messages are about: an order in one database, of which a message tells another, where books leave the stock. */
+/** The data of the messaging labs: an order in one database causes a stock withdrawal in another. */
+
 import { committed, type Effect } from '../checkers/effects.ts';
 import type { ServerState } from '../protocol/history.ts';
 import type { Meanings } from '../protocol/meanings.ts';
+import { rowOf } from '../workloads/services/table-rows.ts';
 import { shop } from './shop.ts';
 
 /** What a customer orders; `amount` in cents. */
@@ -32,11 +34,6 @@ CREATE TRIGGER withdraw AFTER INSERT ON withdrawal FOR EACH ROW EXECUTE FUNCTION
 /** An order of one thing, a book by default: 'order-1'. */
 export function order(number: number, customer = 'ann', item = 'book'): Order {
   return { id: `order-${number}`, customer, item, quantity: 1, amount: shop.price };
-}
-
-/** A row of a table, read; undefined: another's, or it has gone. */
-export function rowOf<Row>(table: string, { key, value }: ServerState): Row | undefined {
-  return key.startsWith(`${table}/`) && value !== null ? (JSON.parse(value) as Row) : undefined;
 }
 
 /** The effect of a message: something has left the stock for an order. */

@@ -1,10 +1,11 @@
-/** What the scenes of this lab are played with: payments, the sender that runs, and the servers' word on what has come of them. */
+/** Drives payments and their notifications, and tracks their state in both databases. */
 
 import { isCompletion, type Stage } from '../../engine/stage.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
 import { Floor } from '../floor.ts';
+import { waitForEvent } from '../moments.ts';
 import type { Payment } from './naive.ts';
-import { orderIn, rowOf } from './payments.ts';
+import { orderIn } from './payments.ts';
 
 export const [sender, receiver] = ['account-service', 'order-service'] as const;
 /** The way of the notices. */
@@ -18,13 +19,11 @@ export class Desk extends Floor {
 
   constructor(stage: Stage) {
     super(stage);
-    stage.listen((event) => this.#hear(event));
-  }
-
-  #hear(event: Unrecorded): void {
-    if (event.type === 'invoke' && event.process === receiver && event.operation === 'notify')
-      this.#taking.add(event.op);
-    if (isCompletion(event)) this.#taking.delete(event.op);
+    stage.listen((event) => {
+      if (event.type === 'invoke' && event.process === receiver && event.operation === 'notify')
+        this.#taking.add(event.op);
+      if (isCompletion(event)) this.#taking.delete(event.op);
+    });
   }
 
   /** Kills the sender and starts it again: it knows only what its database knows. */
@@ -54,13 +53,9 @@ export class Desk extends Floor {
 
   /** Resolves when no notice is pending any more: each is acknowledged, or given up. Code that notes none has none. */
   settled(): Promise<void> {
-    return this.until(() => this.#isSettled, 'no notice is pending');
-  }
-
-  get #isSettled(): boolean {
-    return ![...this.words.values()].some(
-      (state) => rowOf<{ state: string }>('notification', state)?.state === 'pending',
-    );
+    const isSettled = (): boolean =>
+      this.rows<{ state: string }>('notification').every((row) => row.state !== 'pending');
+    return this.until(isSettled, 'no notice is pending');
   }
 
   /** Resolves when the receiver has taken in that an order is paid. */
@@ -74,30 +69,17 @@ export class Desk extends Floor {
 
   /** Resolves when so many tries to tell the receiver of something have come to their end, counted from now on. */
   tried(times = 1): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const trying = new Set<number>();
-    let left = times;
-    const unlisten = this.stage.listen((event) => {
-      if (event.type === 'invoke' && event.process === sender && event.operation === telling) trying.add(event.op);
-      if (!isCompletion(event) || !trying.delete(event.op)) return;
-      left -= 1;
-      if (left > 0) return;
-      unlisten();
-      resolve();
-    });
-    return promise;
+    const attempts = new Set<number>();
+    const endsAttempt = (event: Unrecorded): boolean => {
+      if (event.type === 'invoke' && event.process === sender && event.operation === telling) attempts.add(event.op);
+      return isCompletion(event) && attempts.delete(event.op);
+    };
+    return waitForEvent(this.stage, endsAttempt, times);
   }
 
   /** Resolves when the receiver is at no notice any more, and its database has said what came of all. */
   async quiet(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const look = (): void => {
-      if (this.#taking.size === 0) resolve();
-    };
-    const unlisten = this.stage.listen(look);
-    look();
-    await promise;
-    unlisten();
+    if (this.#taking.size > 0) await waitForEvent(this.stage, () => this.#taking.size === 0);
     await this.stage.look();
   }
 }

@@ -1,8 +1,9 @@
 /** Whether the order service knows in the end what each payment has become, and has shipped the books that are paid for. */
+
 import { allOf } from '../../checkers/all-of.ts';
 import { changesOf, commandOf, lastStates } from '../../checkers/changes.ts';
-import { blame } from '../../checkers/explanation.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import { blame, blameCommands } from '../../checkers/explanation.ts';
+import { inconclusive, type Judgement, passed } from '../../checkers/judgement.ts';
 import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../checkers/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
@@ -47,13 +48,7 @@ export function failedQuery(events: readonly HistoryEvent[]): Judgement | undefi
 function judgeKnowledge(events: readonly HistoryEvent[]): Judgement {
   const last = lastStates(events);
   const payments = last.flatMap((state) => paymentIn(state) ?? []);
-  if (payments.length === 0)
-    return {
-      outcome: 'unknown',
-      name: 'nothing-paid',
-      sentence: text('Nothing was paid.', '什么都没有付款。'),
-      operations: [],
-    };
+  if (payments.length === 0) return inconclusive('nothing-paid', text('Nothing was paid.', '什么都没有付款。'));
   const orders = Map.groupBy(last, (state) => orderIn(state)?.id);
   for (const { id, status } of payments) {
     const has = orders.get(id)?.[0];
@@ -69,7 +64,7 @@ function judgeKnowledge(events: readonly HistoryEvent[]): Judgement {
   }));
   const [en, zh] = [all.map((one) => one.en).join(' and '), all.map((one) => one['zh-cn']).join('，')];
   const sentence = text(`${receiver} knows that ${en}.`, `${receiver} 知道 ${zh}。`);
-  return { outcome: 'holds', name: 'services-agree', sentence, operations: [] };
+  return passed('services-agree', sentence);
 }
 
 type Paid = NonNullable<ReturnType<typeof paymentIn>>;
@@ -94,8 +89,7 @@ function explain(events: readonly HistoryEvent[], { id, status }: Paid, has: Ser
         `${receiver} knew at ${since} that it is ${is.en}. At ${at} the older notice, '${believed.en}', changed that back.`,
         `${receiver} 在 ${since} 已经知道它${is['zh-cn']}，${at} 又照着更早的“${believed['zh-cn']}”通知改了回去。`,
       ),
-      operations: undone?.invoke.parent === undefined ? [] : [undone.invoke.parent],
-      ...(undone ? blame(operations, undone.invoke.op) : {}),
+      ...blameCommands(operations, undone),
       interval: { from: knew.state.time, to: has.time },
     };
   }

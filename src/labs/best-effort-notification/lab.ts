@@ -1,3 +1,4 @@
+import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { CrashPoint, Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
@@ -42,20 +43,20 @@ const receiverDown: Scene = {
   id: 'receiver-down',
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
   async play(stage) {
-    const desk = new Desk(stage);
-    desk.run(sender);
+    const harness = new Desk(stage);
+    harness.run(sender);
     const halves = ['into received', 'update orders'].map(
       (words) => ({ side: 'after', service: 'orders', words }) as const,
     );
     const points = await Promise.all(halves.map((where) => stage.crashPoint(receiver, where)));
-    const over = desk.pay(first).then(() => desk.settled());
+    const over = harness.pay(first).then(() => harness.settled());
     if (await stands(points, over)) {
       // The first try fails halfway and is answered with an error, the second is not answered at all.
-      const refused = desk.tried();
+      const refused = harness.tried();
       await stage.fault('sever', `${receiver}>orders`);
       for (const point of points) point.letGo();
       await Promise.race([refused, over]);
-      const unanswered = desk.tried();
+      const unanswered = harness.tried();
       await stage.fault('cut', link);
       await Promise.race([unanswered, over]);
       // What waited in the link is lost; only what is sent from now on arrives.
@@ -63,7 +64,7 @@ const receiverDown: Scene = {
       await stage.heal('cut', link);
     }
     await over;
-    await desk.quiet();
+    await harness.quiet();
   },
 };
 
@@ -81,20 +82,20 @@ const senderDies: Scene = {
   id: 'sender-dies',
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
   async play(stage) {
-    const desk = new Desk(stage);
-    desk.run(sender);
+    const harness = new Desk(stage);
+    harness.run(sender);
     for (const [i, paying] of [first, second].entries()) {
       const points = await Promise.all((deaths[i] ?? []).map((where) => stage.crashPoint(sender, where)));
-      const over = desk.pay(paying).then(() => desk.settled());
+      const over = harness.pay(paying).then(() => harness.settled());
       if (await stands(points, over)) {
-        await desk.restartSender();
+        await harness.restartSender();
         // Ann sees that it was not paid, and pays again.
-        if (!desk.isPaid(paying)) await desk.pay(paying);
-        desk.run(sender);
+        if (!harness.isPaid(paying)) await harness.pay(paying);
+        harness.run(sender);
       } else for (const point of points) point.letGo();
-      await desk.settled();
+      await harness.settled();
     }
-    await desk.quiet();
+    await harness.quiet();
   },
 };
 
@@ -103,15 +104,15 @@ const lostReply: Scene = {
   id: 'lost-reply',
   expect: { naive: 'holds', endless: 'violated', reference: 'holds' },
   async play(stage) {
-    const desk = new Desk(stage);
-    desk.run(sender);
+    const harness = new Desk(stage);
+    harness.run(sender);
     await stage.fault('hold', link);
-    const over = desk.pay(first).then(() => desk.settled());
-    await Promise.race([desk.hears(first), over]);
+    const over = harness.pay(first).then(() => harness.settled());
+    await Promise.race([harness.hears(first), over]);
     await stage.fault('sever', link);
     await stage.heal('hold', link);
     await over;
-    await desk.quiet();
+    await harness.quiet();
   },
 };
 
@@ -120,20 +121,20 @@ const lateNotice: Scene = {
   id: 'late-notice',
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
   async play(stage) {
-    const desk = new Desk(stage);
-    desk.run(sender);
+    const harness = new Desk(stage);
+    harness.run(sender);
     const point = await stage.crashPoint(receiver, { side: 'before', service: 'orders' });
-    const paid = desk.pay(first);
+    const paid = harness.pay(first);
     await stands(
       [point],
-      paid.then(() => desk.settled()),
+      paid.then(() => harness.settled()),
     );
     await paid;
-    await desk.refund(first);
-    await desk.settled();
+    await harness.refund(first);
+    await harness.settled();
     // The first notice has stood in the receiver all the while.
     point.letGo();
-    await desk.quiet();
+    await harness.quiet();
   },
 };
 
@@ -142,16 +143,16 @@ const downForLong: Scene = {
   id: 'down-for-long',
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
   async play(stage) {
-    const desk = new Desk(stage);
-    desk.run(sender);
-    await desk.pay(first);
-    await desk.settled();
-    await desk.quiet();
+    const harness = new Desk(stage);
+    harness.run(sender);
+    await harness.pay(first);
+    await harness.settled();
+    await harness.quiet();
     await stage.fault('kill', receiver);
-    const insisting = desk.tried(manyTries).then(() => true);
-    await desk.refund(first);
-    await desk.pay(second);
-    if (await Promise.race([insisting, desk.settled().then(() => false)])) return;
+    const insisting = harness.tried(manyTries).then(() => true);
+    await harness.refund(first);
+    await harness.pay(second);
+    if (await Promise.race([insisting, harness.settled().then(() => false)])) return;
     await stage.heal('kill', receiver);
     // What it asks for twice is news once.
     for (let i = 0; i < 2; i += 1) await stage.client(receiver).ask('reconcile', {}).done;
@@ -160,31 +161,17 @@ const downForLong: Scene = {
   judge: judgeWithTries,
 };
 
-export const bestEffortNotification: Lab = {
+export const bestEffortNotification: Lab = defineLab({
   id: 'best-effort-notification',
   track: 'transactions',
   position: 150,
   services,
   clients: [
-    {
-      id: 'naive',
-      title: text('naive: tells once', '朴素写法：只通知一次'),
-      file: 'best-effort-notification/naive.ts',
-    },
-    {
-      id: 'endless',
-      title: text('again and again, for ever', '没完没了地重试'),
-      file: 'best-effort-notification/endless.ts',
-    },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'best-effort-notification/reference.ts',
-      shown: '../patterns/best-effort-notification.ts',
-    },
+    { id: 'naive', title: text('naive: tells once', '朴素写法：只通知一次') },
+    { id: 'endless', title: text('again and again, for ever', '没完没了地重试') },
+    { ...referenceClient, pattern: 'best-effort-notification.ts' },
   ],
-  exercise: { file: 'best-effort-notification/exercise.ts', solution: 'best-effort-notification/solution.ts' },
   scenes: [receiverDown, senderDies, lostReply, lateNotice, downForLong],
   meanings,
   search: noticeSearch({ processes, watch }),
-};
+});

@@ -1,8 +1,10 @@
 /** What is paid and told in the scenes of this lab, and how its rows are read. */
-import type { LabService } from '../../engine/lab.ts';
+
+import type { LabService } from '../../engine/servers/server-spec.ts';
 import { notificationSchema, receivedSchema } from '../../patterns/best-effort-notification.ts';
 import type { ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
 import { shop, shopDatabases } from '../shop.ts';
 import type { Payment } from './naive.ts';
 
@@ -56,11 +58,6 @@ export const statuses: Readonly<Record<Status, Text>> = {
   paid: text('paid', '已付款'),
   refunded: text('refunded', '已退款'),
 };
-
-/** A row of a table, read; undefined: another's, or it has gone. */
-export function rowOf<Row>(table: string, { key, value }: ServerState): Row | undefined {
-  return key.startsWith(`${table}/`) && value !== null ? (JSON.parse(value) as Row) : undefined;
-}
 
 /** An order as the order service has it. */
 export function orderIn(state: ServerState): { readonly id: string; readonly status: Status } | undefined {

@@ -1,9 +1,10 @@
 /** Whether a book was shipped for each order that is paid, once, and for none of which the order service knew better. */
+
 import { changesOf, commandOf, lastStates, operationOf } from '../../checkers/changes.ts';
 import { effectsOf, type Found } from '../../checkers/effects.ts';
-import { blame } from '../../checkers/explanation.ts';
+import { blameCommands } from '../../checkers/explanation.ts';
 import { findMiscount } from '../../checkers/judge-exactly-once.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import { type Judgement, passed } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
@@ -60,7 +61,7 @@ export function judgeShipments(events: readonly HistoryEvent[]): Judgement {
               `${shipped.length === 0 ? 'No' : shipped.length} books were shipped.`,
               shipped.length === 0 ? '没有发货。' : `发货 ${shipped.length} 次。`,
             );
-      return { outcome: 'holds', name: 'exactly-once', sentence, operations: [] };
+      return passed('exactly-once', sentence);
     }
   }
 }
@@ -96,15 +97,13 @@ function shippedLate(events: readonly HistoryEvent[]): { readonly found: Found; 
 function violated(events: readonly HistoryEvent[], name: string, sentence: Text, found: readonly Found[]): Judgement {
   const operations = operationsOf(events);
   const commands = found.map(({ state }) => commandOf(operations, state));
-  const last = commands.at(-1);
   const times = found.map(({ state }) => state.time);
   const [from, to] = [times[0], times.at(-1)];
   return {
     outcome: 'violated',
     name,
     sentence,
-    operations: [...new Set(commands.flatMap((command) => command?.invoke.parent ?? []))],
-    ...(last ? blame(operations, last.invoke.op) : {}),
+    ...blameCommands(operations, ...commands),
     ...(from !== undefined && to !== undefined ? { interval: { from, to } } : {}),
   };
 }

@@ -1,6 +1,6 @@
 /** How often the order service was told of one thing, and whether ever more rarely. */
-import { blame } from '../../checkers/explanation.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import { blameCommands } from '../../checkers/explanation.ts';
+import { type Judgement, passed } from '../../checkers/judgement.ts';
 import { type Operation, operationsOf } from '../../checkers/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
@@ -40,11 +40,7 @@ export function judgeTries(events: readonly HistoryEvent[]): Judgement {
   const last = longest.at(-1)?.invoke;
   const { key = '?', body = 'paid' } = (last?.value ?? {}) as Partial<Notice>;
   const what = text(`that ${key} is ${body}`, `“${key} ${statuses[body]['zh-cn']}”`);
-  const proof = {
-    operations: last?.parent === undefined ? [] : [last.parent],
-    ...(last ? blame(operations, last.op) : {}),
-    interval: { from, to },
-  };
+  const proof = { ...blameCommands(operations, longest.at(-1)), interval: { from, to } };
   if (count > mostTries) {
     const sentence = text(
       `Within ${length} ${sender} told ${receiver} ${count} times ${what.en}, and it would not stop.`,
@@ -72,5 +68,5 @@ export function judgeTries(events: readonly HistoryEvent[]): Judgement {
           `A notice took ${count} tries at the most, within ${length}.`,
           `每条通知最多发了 ${count} 次，历时 ${length}。`,
         );
-  return { outcome: 'holds', name: 'tries-bounded', sentence, operations: [] };
+  return passed('tries-bounded', sentence);
 }

@@ -1,4 +1,4 @@
-/** What this lab is played with: a service that moves, in each of the systems. */
+/** Registers and looks up a service in each of the compared registries. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Operation } from '../../engine/stage.ts';
 import { Floor } from '../floor.ts';

@@ -1,7 +1,7 @@
 /** What each system's client said last, in one sentence; each is held against the word of its own system's servers. */
 
 import { blame } from '../../checkers/explanation.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import { inconclusive, type Judgement, passed } from '../../checkers/judgement.ts';
 import { lastCommandOf, operationsOf } from '../../checkers/operations.ts';
 import { listing } from '../../checkers/sentences.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
@@ -36,9 +36,9 @@ export function judge(events: readonly HistoryEvent[], systems: readonly System[
     );
     return broken('stale-read', telling, cause);
   }
-  if (asked.length < systems.length) return { outcome: 'unknown', name: 'nobody-answered', sentence, operations: [] };
+  if (asked.length < systems.length) return inconclusive('nobody-answered', sentence);
   const mute = asked.find(({ hasAnswered }) => !hasAnswered);
-  if (!mute) return { outcome: 'holds', name: 'no-stale-read', sentence, operations: [] };
+  if (!mute) return passed('no-stale-read', sentence);
   const cause = text(`${mute.client} did not know before the cut, either.`, `${mute.client} 在分区之前也说不知道。`);
   return broken('needless-refusal', mute.telling, cause);
 }

@@ -1,6 +1,6 @@
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
-import { text } from '../../protocol/text.ts';
 import { standing } from '../registry.ts';
 import { first, moved, SystemsFloor } from './floor.ts';
 import { judge } from './judge.ts';
@@ -27,28 +27,26 @@ const sameQuestion: Scene = {
   expect: { naive: 'violated', reference: 'holds' },
   judge,
   async play(stage) {
-    const floor = new SystemsFloor(stage);
+    const harness = new SystemsFloor(stage);
     const inEach = (act: (system: System) => Promise<unknown>): Promise<unknown> => Promise.all(systems.map(act));
-    await inEach((system) => floor.register(system, first, system.servers));
-    await inEach((system) => floor.lookupUntilAnswered(system));
-    await inEach((system) => floor.cut(system));
-    await inEach((system) => floor.register(system, moved, system.servers.slice(0, stage.faultless ? undefined : -1)));
-    await inEach((system) => floor.lookup(system).done);
+    await inEach((system) => harness.register(system, first, system.servers));
+    await inEach((system) => harness.lookupUntilAnswered(system));
+    await inEach((system) => harness.cut(system));
+    await inEach((system) =>
+      harness.register(system, moved, system.servers.slice(0, stage.faultless ? undefined : -1)),
+    );
+    await inEach((system) => harness.lookup(system).done);
     await inEach(({ last }) => stage.heal('cut', last));
-    await inEach((system) => floor.have(system, system.servers, moved));
+    await inEach((system) => harness.have(system, system.servers, moved));
   },
 };
 
-export const capCompared: Lab = {
+export const capCompared: Lab = defineLab({
   id: 'cap-compared',
   track: 'services',
   position: 196,
   services: systems.flatMap(({ kind, servers }) => servers.map((id) => ({ id, kind, group: kind }))),
-  clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'cap-compared/naive.ts' },
-    { id: 'reference', title: text('reference', '参考实现'), file: 'cap-compared/solution.ts' },
-  ],
-  exercise: { file: 'cap-compared/exercise.ts', solution: 'cap-compared/solution.ts' },
+  clients: [naiveClient, { ...referenceClient, file: 'solution.ts' }],
   scenes: [sameQuestion],
   search: lookupSearch(sameQuestion),
-};
+});

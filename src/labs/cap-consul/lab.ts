@@ -1,3 +1,4 @@
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import { text } from '../../protocol/text.ts';
@@ -17,20 +18,15 @@ const payments = part('payments', {
 });
 const { cutFollower, cutLeader } = registryScenes(registry, payments);
 
-export const capConsul: Lab = {
+export const capConsul: Lab = defineLab({
   id: 'cap-consul',
   track: 'services',
   position: 190,
   services: registry.servers.map((id) => ({ id, kind: 'consul', group: 'consul' })),
-  clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'cap-consul/naive.ts' },
-    { id: 'default', title: text('by default', '默认读'), file: 'cap-consul/default.ts' },
-    { id: 'reference', title: text('reference', '参考实现'), file: 'cap-consul/reference.ts' },
-  ],
-  exercise: { file: 'cap-consul/exercise.ts', solution: 'cap-consul/solution.ts' },
+  clients: [naiveClient, { id: 'default', title: text('by default', '默认读') }, referenceClient],
   scenes: [
     { ...cutFollower, expect: { naive: 'violated', default: 'holds', reference: 'holds' } },
     { ...cutLeader, expect: { naive: 'violated', default: 'holds', reference: 'holds' } },
   ],
   search: consulSearch(registry, cutFollower),
-};
+});

@@ -1,3 +1,4 @@
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import { text } from '../../protocol/text.ts';
@@ -23,21 +24,16 @@ const payments = part('payments', {
 });
 const { cutFollower, cutLeader, deposedLeader } = registryScenes(registry, payments);
 
-export const cap: Lab = {
+export const cap: Lab = defineLab({
   id: 'cap',
   track: 'services',
   position: 180,
   services: registry.servers.map((id) => ({ id, kind: 'zookeeper', group: 'ensemble', sessionTimeout })),
-  clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'cap/naive.ts' },
-    { id: 'sync', title: text('with sync', '加 sync'), file: 'cap/sync.ts' },
-    { id: 'reference', title: text('reference', '参考实现'), file: 'cap/reference.ts' },
-  ],
-  exercise: { file: 'cap/exercise.ts', solution: 'cap/solution.ts' },
+  clients: [naiveClient, { id: 'sync', title: text('with sync', '加 sync') }, referenceClient],
   scenes: [
     { ...cutFollower, expect: { naive: 'violated', sync: 'holds', reference: 'holds' } },
     { ...cutLeader, expect: { naive: 'violated', sync: 'holds', reference: 'holds' } },
     { ...deposedLeader, expect: { naive: 'violated', sync: 'violated', reference: 'holds' } },
   ],
   search: registrySearch(registry, cutFollower),
-};
+});

@@ -1,4 +1,4 @@
-/** What this lab is played with: instances that come and go, and payments. */
+/** Starts payment instances, waits for Eureka to list them, and makes payments. */
 import { Floor } from '../floor.ts';
 
 export const servers = ['eureka-1', 'eureka-2'];

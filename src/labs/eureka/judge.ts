@@ -2,7 +2,7 @@
 import { blame } from '../../checkers/explanation.ts';
 import { activeFaults, type FaultAt, statesByService } from '../../checkers/history-indexes.ts';
 import { type GroupedIndex, memoized } from '../../checkers/interval-index.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import { inconclusive, type Judgement, passed } from '../../checkers/judgement.ts';
 import { childrenOf, type Operation, type Operations, operationsOf } from '../../checkers/operations.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
@@ -23,28 +23,21 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
     const { id } = pay.value as { id: string };
     const commands = childrenOf(operations, pay.op).filter(({ invoke }) => invoke.process === pay.process);
     const broken = (name: string, sentence: Text, guilty?: Operation): Judgement => ({
-      ...{
-        outcome: 'violated',
-        name,
-        sentence,
-        operations: [pay.op],
-        interval: { from: pay.time, to: completion.time },
-      },
+      outcome: 'violated',
+      name,
+      sentence,
+      operations: [pay.op],
+      interval: { from: pay.time, to: completion.time },
       ...blame(operations, guilty?.invoke.op ?? pay.op),
     });
     const guess = commands.find((call) => isCall(call) && !wasNamed(call));
     if (guess) {
       const { service } = guess.invoke;
-      return [
-        broken(
-          'made-up-answer',
-          text(
-            `checkout called ${service}, which no Eureka had named to it.`,
-            `checkout 调用了 ${service}，可没有哪台 Eureka 告诉过它这个实例。`,
-          ),
-          guess,
-        ),
-      ];
+      const sentence = text(
+        `checkout called ${service}, which no Eureka had named to it.`,
+        `checkout 调用了 ${service}，可没有哪台 Eureka 告诉过它这个实例。`,
+      );
+      return [broken('made-up-answer', sentence, guess)];
     }
     const [charged, again] = commands.filter(isCall).filter(isOk);
     if (again) return [broken('duplicate-effect', text(`${id} was charged twice.`, `${id} 扣了两次款。`), again)];
@@ -69,13 +62,14 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
     const sentence = cause
       ? text(`${cause.en} ${id} reached ${service} all the same.`, `${cause['zh-cn']}${id} 还是在 ${service} 付成了。`)
       : text('Each payment reached an instance that was up.', '每笔付款都找到了活着的实例。');
-    return [{ outcome: 'holds', name: cause ? 'found-another-way' : 'all-served', sentence, operations: [] }];
+    return [passed(cause ? 'found-another-way' : 'all-served', sentence)];
   });
   const none = text('No payment came to its end.', '没有一笔付款走完。');
   return (
     judged.find(({ outcome }) => outcome === 'violated') ??
     judged.findLast(({ name }) => name === 'found-another-way') ??
-    judged[0] ?? { outcome: 'unknown', name: 'nobody-answered', sentence: none, operations: [] }
+    judged[0] ??
+    inconclusive('nobody-answered', none)
   );
 }
 

@@ -1,6 +1,6 @@
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
-import { text } from '../../protocol/text.ts';
 import { instances, RegistryFloor, servers } from './floor.ts';
 import { judge } from './judge.ts';
 import { checkoutSearch } from './search.ts';
@@ -26,18 +26,18 @@ const twoLists: Scene = {
   ...common,
   id: 'two-lists',
   async play(stage) {
-    const floor = new RegistryFloor(stage);
-    await floor.start('payments-1');
-    await floor.pay(1);
+    const harness = new RegistryFloor(stage);
+    await harness.start('payments-1');
+    await harness.pay(1);
     await stage.fault('cut', 'eureka-2');
-    floor.run('payments-2');
+    harness.run('payments-2');
     await stage.client('payments-1').ask('leave', {}).done;
     await stage.look();
-    await floor.lists('eureka-1', ['payments-2']);
+    await harness.lists('eureka-1', ['payments-2']);
     await stage.fault('kill', 'payments-1');
-    await floor.pay(2);
+    await harness.pay(2);
     await stage.heal('cut', 'eureka-2');
-    await floor.lists('eureka-2', ['payments-2']);
+    await harness.lists('eureka-2', ['payments-2']);
   },
 };
 
@@ -45,13 +45,13 @@ const selfPreservation: Scene = {
   ...common,
   id: 'self-preservation',
   async play(stage) {
-    const floor = new RegistryFloor(stage);
-    await floor.start(...instances);
-    const favourite = (await floor.pay(1)) ?? 'payments-1';
+    const harness = new RegistryFloor(stage);
+    await harness.start(...instances);
+    const favourite = (await harness.pay(1)) ?? 'payments-1';
     await stage.fault('kill', favourite);
-    if (!stage.faultless) await floor.lists('eureka-2', [favourite], 'overdue/payments');
+    if (!stage.faultless) await harness.lists('eureka-2', [favourite], 'overdue/payments');
     // Twice, for those who take turns.
-    for (const number of [2, 3]) await floor.pay(number);
+    for (const number of [2, 3]) await harness.pay(number);
   },
 };
 
@@ -59,24 +59,20 @@ const noRegistry: Scene = {
   ...common,
   id: 'no-registry',
   async play(stage) {
-    const floor = new RegistryFloor(stage);
-    await floor.start('payments-1');
-    await floor.pay(1);
+    const harness = new RegistryFloor(stage);
+    await harness.start('payments-1');
+    await harness.pay(1);
     for (const server of servers) await stage.fault('cut', `checkout>${server}`);
-    await floor.pay(2);
+    await harness.pay(2);
   },
 };
 
-export const eureka: Lab = {
+export const eureka: Lab = defineLab({
   id: 'eureka',
   track: 'services',
   position: 193,
   services: servers.map((id) => ({ id, kind: 'eureka', group: 'eureka' })),
-  clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'eureka/naive.ts' },
-    { id: 'reference', title: text('reference', '参考实现'), file: 'eureka/solution.ts' },
-  ],
-  exercise: { file: 'eureka/exercise.ts', solution: 'eureka/solution.ts' },
+  clients: [naiveClient, { ...referenceClient, file: 'solution.ts' }],
   scenes: [twoLists, selfPreservation, noRegistry],
   search: checkoutSearch(common),
-};
+});

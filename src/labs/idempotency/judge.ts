@@ -1,10 +1,11 @@
 /** Whether each payment was charged once, and every request with its key was told so. */
+
 import { allOf } from '../../checkers/all-of.ts';
 import { commandOf } from '../../checkers/changes.ts';
-import { blame } from '../../checkers/explanation.ts';
+import { blame, blameCommands } from '../../checkers/explanation.ts';
 import { memoized } from '../../checkers/interval-index.ts';
 import { judgeConservation } from '../../checkers/judge-conservation.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import { inconclusive, type Judgement, passed } from '../../checkers/judgement.ts';
 import { lastCommandOf, type Operations, operationsOf } from '../../checkers/operations.ts';
 import { listing } from '../../checkers/sentences.ts';
 import { formatDuration } from '../../protocol/duration.ts';
@@ -25,12 +26,7 @@ function judgePayments(events: readonly HistoryEvent[]): Judgement {
   const operations = operationsOf(events);
   const [asked, charges] = [askedOf(operations), chargesOf(events)];
   if (asked.length === 0)
-    return {
-      outcome: 'unknown',
-      name: 'nobody-answered',
-      sentence: text('Nobody was answered.', '没有任何请求得到回答。'),
-      operations: [],
-    };
+    return inconclusive('nobody-answered', text('Nobody was answered.', '没有任何请求得到回答。'));
   const byOrder = Map.groupBy(charges, ({ order }) => order);
   const firstCharge: FirstCharge = (order) => byOrder.get(order)?.[0];
   const twice = judgeTwice(events, operations, charges, firstCharge);
@@ -54,7 +50,6 @@ function judgeTwice(
   const first = second && firstCharge(second.order);
   if (!first || !second) return undefined;
   const commands = [first, second].map(({ state }) => commandOf(operations, state));
-  const last = commands.at(-1);
   const cause = causeOfSecond(events, operations, first, second);
   const told = ({ amount, made, state }: Charge): { by: string; sum: string; at: string } => ({
     by: state.by ?? '?',
@@ -70,8 +65,7 @@ function judgeTwice(
       `Ann 的 ${first.order} 被扣了两次款：${a.at} 由 ${a.by} 扣了 ${a.sum}，${b.at} 由 ${b.by} 又扣了 ${b.sum}。`,
     ),
     ...(cause ? { cause } : {}),
-    operations: [...new Set(commands.flatMap((command) => command?.invoke.parent ?? []))],
-    ...(last ? blame(operations, last.invoke.op) : {}),
+    ...blameCommands(operations, ...commands),
     interval: { from: first.made, to: Math.max(first.made, second.made) },
   };
 }
@@ -220,13 +214,9 @@ function holds(asked: readonly Asked[], charges: readonly Charge[]): Judgement {
   const rest = refused
     ? text(' The one for another amount was refused.', '金额变了的那个请求被拒绝了。')
     : text('', '');
-  return {
-    outcome: 'holds',
-    name: 'idempotent',
-    sentence: text(
-      `Charged once: ${paid.en}. Every request for that got the same answer.${rest.en}`,
-      `只扣了一次款：${paid['zh-cn']}。同样的请求，得到的都是同一个回答。${rest['zh-cn']}`,
-    ),
-    operations: [],
-  };
+  const sentence = text(
+    `Charged once: ${paid.en}. Every request for that got the same answer.${rest.en}`,
+    `只扣了一次款：${paid['zh-cn']}。同样的请求，得到的都是同一个回答。${rest['zh-cn']}`,
+  );
+  return passed('idempotent', sentence);
 }

@@ -1,3 +1,4 @@
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
@@ -151,7 +152,7 @@ const redisForgets: Scene = {
     }),
 };
 
-export const idempotency: Lab = {
+export const idempotency: Lab = defineLab({
   id: 'idempotency',
   track: 'services',
   position: 160,
@@ -160,23 +161,12 @@ export const idempotency: Lab = {
     { id: 'redis', kind: 'redis' },
   ],
   clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'idempotency/naive.ts' },
-    { id: 'looks-first', title: text('looks first', '先查再扣'), file: 'idempotency/looks-first.ts' },
-    {
-      id: 'redis',
-      title: text('key in Redis', 'key 放在 Redis'),
-      file: 'idempotency/redis.ts',
-      shown: '../patterns/idempotency-key-redis.ts',
-    },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'idempotency/reference.ts',
-      shown: '../patterns/idempotency-key.ts',
-    },
+    naiveClient,
+    { id: 'looks-first', title: text('looks first', '先查再扣') },
+    { id: 'redis', title: text('key in Redis', 'key 放在 Redis'), pattern: 'idempotency-key-redis.ts' },
+    { ...referenceClient, pattern: 'idempotency-key.ts' },
   ],
-  exercise: { file: 'idempotency/exercise.ts', solution: 'idempotency/solution.ts' },
   scenes: [doubleClick, lostAnswer, otherAmount, instanceDies, redisForgets],
   search: paymentSearch(paymentScene, [payment(1), payment(2)], pay),
   meanings: { money: ['amount', 'balance'], requests: [{ operation: 'pay', key: 'key' }] },
-};
+});

@@ -1,14 +1,15 @@
 import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeWrites } from '../../checkers/judge-writes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
-import { turnsAtOneServer } from '../../checkers/turns.ts';
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { clients } from '../../engine/participants.ts';
 import type { Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
-import { order as key, orderContent, orderStore, orderTables } from '../order-store.ts';
+import { waitForEvent } from '../moments.ts';
+import { order as key, orderServer, orderTables, protectedOrder } from '../order-store.ts';
 import { enter, frozenAtWork, frozenInWrite, pair } from '../paused-holder.ts';
 
 /** Length of the lease, ms: long enough to be watched, short enough not to bore. */
@@ -17,22 +18,19 @@ const ttl = 1000;
 const task = 200;
 const asked = { key, lease: ttl, task };
 
-const leaseScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B') } as const;
+const leaseScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B'), judge } as const;
 
 function judge(events: readonly HistoryEvent[], slow?: string): Judgement {
-  const options = { store: orderStore, turnsOf: turnsAtOneServer, ...(slow ? { slow } : {}) };
+  const options = { ...protectedOrder, ...(slow ? { slow } : {}) };
   return judgeLock(events, key, (seen) => judgeWrites(seen, key, options));
 }
 
 /** Resolves when Redis says after `time` (ns) that the lock is still `owner`'s. */
 function keptAt(stage: Stage, owner: string, time: number): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const unlisten = stage.listen((event) => {
-    if (event.type !== 'state' || event.key !== key || event.owner !== owner || event.time < time) return;
-    unlisten();
-    resolve();
-  });
-  return promise;
+  return waitForEvent(
+    stage,
+    (event) => event.type === 'state' && event.key === key && event.owner === owner && event.time >= time,
+  );
 }
 
 const frozenWriter: Scene = {
@@ -40,7 +38,6 @@ const frozenWriter: Scene = {
   id: 'frozen-writer',
   expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
   play: (stage) => frozenAtWork(stage, asked),
-  judge: (events) => judge(events),
 };
 
 const inFlight: Scene = {
@@ -48,21 +45,20 @@ const inFlight: Scene = {
   id: 'in-flight',
   expect: { naive: 'violated', watchdog: 'violated', reference: 'holds' },
   play: (stage) => frozenInWrite(stage, asked),
-  judge: (events) => judge(events),
 };
 
-/** A writes twice, and the store is slow to answer the first; what else is in A's way begins before that and ends with it. */
-async function slowly(stage: Stage, more: () => Promise<void>, less: () => Promise<void>): Promise<void> {
+/** A writes twice, and the store's first response is held. `cutLink`, if given, is cut for the same period. */
+async function writeSlowly(stage: Stage, cutLink?: string): Promise<void> {
   const [a, b] = pair(stage);
   const { time } = await a.invoke('acquire', key, ttl).ok();
-  await more();
+  if (cutLink) await stage.fault('cut', cutLink);
   await stage.fault('hold', 'A>postgres');
   const first = a.invoke('write', key, 'picked by A');
   const entering = enter(b, asked);
   entering.catch(() => {});
   // Until A's lease, as it was given, is over: then either B is in, or somebody has made it longer.
   await Promise.race([first.ok(), entering, keptAt(stage, 'A', time + ttl * 1e6)]);
-  await less();
+  if (cutLink) await stage.heal('cut', cutLink);
   await stage.heal('hold', 'A>postgres');
   await first.ok();
   await a.invoke('work', key, task).ok();
@@ -76,12 +72,7 @@ const slowWork: Scene = {
   ...leaseScene,
   id: 'slow-work',
   expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
-  play: (stage) =>
-    slowly(
-      stage,
-      async () => {},
-      async () => {},
-    ),
+  play: (stage) => writeSlowly(stage),
   judge: (events) => judge(events, 'A'),
 };
 
@@ -89,39 +80,19 @@ const cutOff: Scene = {
   ...leaseScene,
   id: 'cut-off',
   expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
-  play: (stage) =>
-    slowly(
-      stage,
-      () => stage.fault('cut', 'A>redis'),
-      () => stage.heal('cut', 'A>redis'),
-    ),
-  judge: (events) => judge(events),
+  play: (stage) => writeSlowly(stage, 'A>redis'),
 };
 
-export const leasePause: Lab = {
+export const leasePause: Lab = defineLab({
   id: 'lease-pause',
   track: 'locks',
   position: 20,
-  services: [
-    { id: 'redis', kind: 'redis' },
-    { id: 'postgres', kind: 'postgres', content: orderContent },
-  ],
+  services: [{ id: 'redis', kind: 'redis' }, orderServer],
   clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'lease-pause/naive.ts' },
-    { id: 'watchdog', title: text('with a watchdog', '加看门狗'), file: 'lease-pause/watchdog.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'lease-pause/reference.ts',
-      shown: '../patterns/redis-fenced-lock.ts',
-    },
+    naiveClient,
+    { id: 'watchdog', title: text('with a watchdog', '加看门狗') },
+    { ...referenceClient, pattern: 'redis-fenced-lock.ts' },
   ],
-  exercise: { file: 'lease-pause/exercise.ts', solution: 'lease-pause/solution.ts' },
   scenes: [frozenWriter, inFlight, slowWork, cutOff],
-  search: lockSearch({
-    key,
-    services: ['redis'],
-    survivesRestart: true,
-    protects: { service: 'postgres', watch: orderTables, store: orderStore, turnsOf: turnsAtOneServer },
-  }),
-};
+  search: lockSearch({ key, services: ['redis'], survivesRestart: true, protects: protectedOrder }),
+});

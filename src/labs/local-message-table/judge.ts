@@ -1,45 +1,44 @@
 /** Whether each order that was committed has taken a book out of the stock, once, and no other has; and how it came about. */
+
 import { commandOf } from '../../checkers/changes.ts';
-import { effectsOf, type WantedIn } from '../../checkers/effects.ts';
-import { blame, type Explanation } from '../../checkers/explanation.ts';
-import { findMiscount } from '../../checkers/judge-exactly-once.ts';
+import type { WantedIn } from '../../checkers/effects.ts';
+import { blame, blameCommands, type Explanation } from '../../checkers/explanation.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { type Operation, type Operations, operationsOf } from '../../checkers/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { judgeWithdrawals } from '../judge-withdrawals.ts';
-import { ordered, withdrawn } from '../withdrawals.ts';
+import { ordered } from '../withdrawals.ts';
 
 /** @param wanted what is to take effect */
 export function judge(events: readonly HistoryEvent[], wanted: WantedIn = ordered): Judgement {
-  const judgement = judgeWithdrawals(events, wanted);
-  const miscount = findMiscount(effectsOf(events, withdrawn), wanted(events));
-  if (!miscount) return judgement;
+  const { result, miscount } = judgeWithdrawals(events, wanted);
+  if (!miscount) return result;
   const operations = operationsOf(events);
   switch (miscount.kind) {
     case 'never': {
       const sends = sendsOf(operations.values(), miscount.wanted.id);
       const [sent] = sends;
-      if (!sent) return { ...judgement, cause: text('No message about it was ever sent.', '它的消息根本没有发出去。') };
+      if (!sent) return { ...result, cause: text('No message about it was ever sent.', '它的消息根本没有发出去。') };
       const at = formatDuration(sent.invoke.time);
       const cause = text(
         `Its message was sent at ${at}, and nothing came of it.`,
         `它的消息在 ${at} 就发出去了，却没有下文。`,
       );
-      return { ...judgement, cause, ...tooSoon(events, operations, sends) };
+      return { ...result, cause, ...tooSoon(events, operations, sends) };
     }
     case 'unwanted': {
       // The doing of whoever sent the message, and not of whoever believed it.
       const [sent] = sendsOf(operations.values(), miscount.found.id);
-      if (!sent) return judgement;
-      const { process, time, op, parent } = sent.invoke;
+      if (!sent) return result;
+      const { process, time } = sent.invoke;
       const at = formatDuration(time);
       const cause = text(
         `${process} sent its message at ${at}, before a commit that never came.`,
         `${process} 在 ${at} 就发了消息，订单却没有提交。`,
       );
-      return { ...judgement, cause, ...blame(operations, op), operations: parent === undefined ? [] : [parent] };
+      return { ...result, cause, ...blameCommands(operations, sent) };
     }
     case 'twice': {
       const times = sendsOf(operations.values(), miscount.first.id).length;
@@ -53,7 +52,7 @@ export function judge(events: readonly HistoryEvent[], wanted: WantedIn = ordere
               'Its message was delivered again, and the receiver took it for a new one.',
               '它的消息又投递了一次，消费方当成了新的。',
             );
-      return { ...judgement, cause };
+      return { ...result, cause };
     }
   }
 }

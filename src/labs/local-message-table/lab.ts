@@ -1,10 +1,10 @@
 import { judgePoison } from '../../checkers/judge-poison.ts';
+import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { CrashPoint, Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
-import { passingMessages } from '../passing-messages.ts';
 import { effects, order, withdrawn } from '../withdrawals.ts';
 import { judge } from './judge.ts';
 import { services, watch } from './orders.ts';
@@ -21,21 +21,21 @@ const processes = [
   part('stock-service', { part: 'stockService', operations: ['run'], reaches: ['inventory', 'broker'] }),
 ];
 
-const shopScene = { watch, processes } as const;
+const shopScene = { watch, processes, judge } as const;
 
 /** The order service takes Ann's first order and dies at whichever of these places it comes to first. */
 async function dieAt(stage: Stage, places: readonly Where[]): Promise<void> {
-  const floor = new ShopFloor(stage);
-  floor.run('relay');
-  floor.run('stock-service');
+  const harness = new ShopFloor(stage);
+  harness.run('relay');
+  harness.run('stock-service');
   const points: CrashPoint[] = [];
   for (const where of places) points.push(await stage.crashPoint('order-service', where));
-  const first = floor.ask(order(1));
+  const first = harness.ask(order(1));
   const there = points.map((point) => point.reached(first));
   const one = await Promise.race(there);
-  if (one || (await Promise.all(there)).includes(true)) await floor.restart('order-service');
+  if (one || (await Promise.all(there)).includes(true)) await harness.restart('order-service');
   await first.done;
-  await floor.settle(order(2));
+  await harness.settle(order(2));
 }
 
 const diesBeforeSending: Scene = {
@@ -47,7 +47,6 @@ const diesBeforeSending: Scene = {
       { side: 'after', service: 'orders', words: 'commit' },
       { side: 'before', service: 'broker' },
     ]),
-  judge,
 };
 
 const diesBeforeCommitting: Scene = {
@@ -59,7 +58,6 @@ const diesBeforeCommitting: Scene = {
       { side: 'after', operation: 'redis.xadd' },
       { side: 'before', service: 'orders', words: 'commit' },
     ]),
-  judge,
 };
 
 const sentTwice: Scene = {
@@ -67,11 +65,10 @@ const sentTwice: Scene = {
   id: 'sent-twice',
   expect: { naive: 'holds', 'send-first': 'holds', outbox: 'violated', reference: 'holds' },
   async play(stage) {
-    const floor = new ShopFloor(stage);
-    await floor.sendTwice(order(1));
-    await floor.settle(order(2));
+    const harness = new ShopFloor(stage);
+    await harness.sendTwice(order(1));
+    await harness.settle(order(2));
   },
-  judge,
 };
 
 const diesBeforeAcknowledging: Scene = {
@@ -79,24 +76,23 @@ const diesBeforeAcknowledging: Scene = {
   id: 'dies-before-acknowledging',
   expect: { naive: 'violated', 'send-first': 'violated', outbox: 'violated', reference: 'holds' },
   async play(stage) {
-    const floor = new ShopFloor(stage);
+    const harness = new ShopFloor(stage);
     const first = order(1);
-    floor.run('relay');
-    const ordering = floor.ask(first);
+    harness.run('relay');
+    const ordering = harness.ask(first);
     // It dies on either side of its COMMIT, and finds the same message when it is back.
     for (const side of ['before', 'after'] as const) {
       const point = await stage.crashPoint('stock-service', { side, service: 'inventory', words: 'commit' });
       // What is acknowledged too early is not handled yet; once the process has died, it never is.
-      const handled = (): boolean => floor.isAcknowledged(first) && (side === 'after' || floor.isWithdrawn(first));
-      const running = floor.run('stock-service');
+      const handled = (): boolean => harness.isAcknowledged(first) && (side === 'after' || harness.isWithdrawn(first));
+      const running = harness.run('stock-service');
       await ordering.ok();
-      if (!(await floor.stands(point, running, handled, `${first.id} is handled`))) return floor.settle(order(2));
-      await floor.restart('stock-service');
+      if (!(await harness.stands(point, running, handled, `${first.id} is handled`))) return harness.settle(order(2));
+      await harness.restart('stock-service');
     }
-    floor.run('stock-service');
-    await floor.settle(order(2));
+    harness.run('stock-service');
+    await harness.settle(order(2));
   },
-  judge,
 };
 
 /** Ann orders a map, which the stock has never heard of, and then a book; Bob orders books. */
@@ -108,18 +104,18 @@ const poison: Scene = {
   expect: { naive: 'violated', 'send-first': 'violated', outbox: 'violated', reference: 'holds' },
   faults: false,
   async play(stage) {
-    const floor = new ShopFloor(stage);
-    floor.run('relay');
-    floor.run('stock-service');
+    const harness = new ShopFloor(stage);
+    harness.run('relay');
+    harness.run('stock-service');
     const [third, last] = others;
-    for (const one of [map, behind, third]) await floor.ask(one).ok();
-    const given = (): boolean => floor.isWithdrawn(third) && floor.isGivenBack(map);
-    const handled = (): boolean => floor.isWithdrawn(last);
-    const parked = floor.until(given, `${map.id} is given back, and ${third.id} is handled`).then(async () => {
-      await floor.ask(last).ok();
-      await floor.until(handled, `${last.id} is handled`);
+    for (const one of [map, behind, third]) await harness.ask(one).ok();
+    const given = (): boolean => harness.isWithdrawn(third) && harness.isGivenBack(map);
+    const handled = (): boolean => harness.isWithdrawn(last);
+    const parked = harness.until(given, `${map.id} is given back, and ${third.id} is handled`).then(async () => {
+      await harness.ask(last).ok();
+      await harness.until(handled, `${last.id} is handled`);
     });
-    await Promise.race([parked, floor.fails(mostFailures)]);
+    await Promise.race([parked, harness.fails(mostFailures)]);
   },
   judge: (events) =>
     judgePoison(events, {
@@ -131,36 +127,18 @@ const poison: Scene = {
     }),
 };
 
-export const localMessageTable: Lab = passingMessages({
+export const localMessageTable: Lab = defineLab({
   id: 'local-message-table',
   track: 'transactions',
   position: 130,
   services,
   clients: [
-    {
-      id: 'naive',
-      title: text('naive: commit, then send', '朴素写法：先提交，再发送'),
-      file: 'local-message-table/naive.ts',
-    },
-    {
-      id: 'send-first',
-      title: text('send, then commit', '先发送，再提交'),
-      file: 'local-message-table/send-first.ts',
-    },
-    {
-      id: 'outbox',
-      title: text('outbox without inbox', '只有消息表'),
-      file: 'local-message-table/outbox.ts',
-    },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'local-message-table/reference.ts',
-      shown: '../patterns/local-message-table.ts',
-    },
+    { id: 'naive', title: text('naive: commit, then send', '朴素写法：先提交，再发送') },
+    { id: 'send-first', title: text('send, then commit', '先发送，再提交') },
+    { id: 'outbox', title: text('outbox without inbox', '只有消息表') },
+    { ...referenceClient, pattern: 'local-message-table.ts' },
   ],
-  exercise: { file: 'local-message-table/exercise.ts', solution: 'local-message-table/solution.ts' },
   scenes: [diesBeforeSending, diesBeforeCommitting, sentTwice, diesBeforeAcknowledging, poison],
-  search: messageTableSearch(shopScene),
+  search: messageTableSearch({ watch, processes }),
   meanings: { money: ['amount', 'balance'], branches: effects },
 });

@@ -1,7 +1,9 @@
 /** The servers of this lab, and what is watched of them. */
-import type { LabService } from '../../engine/lab.ts';
+
+import type { LabService } from '../../engine/servers/server-spec.ts';
 import { outboxTables } from '../../patterns/local-message-table.ts';
 import { inboxTables } from '../../patterns/message-inbox.ts';
+import { redisBroker } from '../passing-messages.ts';
 import { shopDatabases } from '../shop.ts';
 import { withdrawals } from '../withdrawals.ts';
 
@@ -10,7 +12,7 @@ export const stream = 'messages';
 
 export const services: readonly LabService[] = [
   ...shopDatabases(['orders', 'inventory'], { orders: outboxTables, inventory: `${withdrawals}\n${inboxTables}` }),
-  { id: 'broker', kind: 'redis' },
+  redisBroker,
 ];
 
 /** What the servers are asked about. */

@@ -1,10 +1,12 @@
-/** What the scenes of this lab are played with: orders, and the servers' word on what has come of them. */
+/** Places orders, and tracks their messages through the outbox, the stream and the inbox. */
 
 import type { CrashPoint } from '../../engine/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
 import type { ServerState } from '../../protocol/history.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
 import { Floor } from '../floor.ts';
-import { type Order, rowOf, withdrawn } from '../withdrawals.ts';
+import { waitForEvent } from '../moments.ts';
+import { type Order, withdrawn } from '../withdrawals.ts';
 import { stream } from './orders.ts';
 
 interface Group {
@@ -91,8 +93,7 @@ export class ShopFloor extends Floor {
 
   /** Whether every row of the outbox is marked as sent. */
   get isAllSent(): boolean {
-    const rows = [...this.words.values()].flatMap((state) => rowOf<{ sent_at: string | null }>('outbox', state) ?? []);
-    return rows.every(({ sent_at }) => sent_at !== null);
+    return this.rows<{ sent_at: string | null }>('outbox').every(({ sent_at }) => sent_at !== null);
   }
 
   /** Whether an entry of the stream that is about the order was handed out. */
@@ -118,14 +119,7 @@ export class ShopFloor extends Floor {
 
   /** Resolves when the database of the stock refuses another statement after so many, counted from now on. */
   fails(times: number): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    let left = times;
-    const unlisten = this.stage.listen((event) => {
-      if (event.type !== 'fail' || event.service !== 'inventory' || left-- > 0) return;
-      unlisten();
-      resolve();
-    });
-    return promise;
+    return waitForEvent(this.stage, (event) => event.type === 'fail' && event.service === 'inventory', times + 1);
   }
 
   /** What is pending in each group that was handed an entry about the order. */
@@ -144,9 +138,7 @@ export class ShopFloor extends Floor {
 
 /** Whether an entry of a stream comes at or before another. */
 function isUpTo(id: string, other: string): boolean {
-  const [[time = 0, n = 0], [otherTime = 0, otherN = 0]] = [id, other].map((one) => one.split('-').map(Number)) as [
-    number[],
-    number[],
-  ];
+  const [time = 0, n = 0] = id.split('-').map(Number);
+  const [otherTime = 0, otherN = 0] = other.split('-').map(Number);
   return time < otherTime || (time === otherTime && n <= otherN);
 }

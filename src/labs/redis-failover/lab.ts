@@ -2,25 +2,25 @@ import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeWrites } from '../../checkers/judge-writes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { byLeader } from '../../checkers/leader.ts';
-import { turnsAtOneServer } from '../../checkers/turns.ts';
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { clients } from '../../engine/participants.ts';
 import type { Actor, Stage } from '../../engine/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
-import { order as key, orderContent, orderStore, orderTables } from '../order-store.ts';
+import { waitForEvent } from '../moments.ts';
+import { order as key, orderServer, orderTables, protectedOrder } from '../order-store.ts';
+import { enter, pair } from '../paused-holder.ts';
 
 /** Length of the lease, ms: longer than a failover takes on a busy machine, so that no lease runs out here. */
 const ttl = 6000;
 /** What a holder has to do, ms. */
 const task = 200;
-const pair = ['primary', 'replica'] as const;
-
-const written = { store: orderStore, turnsOf: turnsAtOneServer };
+const redisServers = ['primary', 'replica'] as const;
 
 function judge(events: readonly HistoryEvent[]): Judgement {
-  return judgeLock(byLeader(events, pair), key, (seen) => judgeWrites(seen, key, written));
+  return judgeLock(byLeader(events, redisServers), key, (seen) => judgeWrites(seen, key, protectedOrder));
 }
 
 const failoverScene = {
@@ -29,19 +29,12 @@ const failoverScene = {
   judge,
 } as const;
 
-function both(stage: Stage): readonly [a: Actor, b: Actor] {
-  return [stage.client('A'), stage.client('B')];
-}
-
 /** Resolves when this server says that the lock is A's. */
-function heardFrom(stage: Stage, service: (typeof pair)[number]): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const unlisten = stage.listen((event) => {
-    if (event.type !== 'state' || event.service !== service || event.key !== key || event.owner !== 'A') return;
-    unlisten();
-    resolve();
-  });
-  return promise;
+function heardFrom(stage: Stage, service: (typeof redisServers)[number]): Promise<void> {
+  return waitForEvent(
+    stage,
+    (event) => event.type === 'state' && event.service === service && event.key === key && event.owner === 'A',
+  );
 }
 
 /** @param goesOn who has something to do at the new primary: resolves when they are connected to it */
@@ -69,7 +62,7 @@ async function finish(client: Actor, value: string): Promise<void> {
  * Without the faults A gives the lock back before B gets it.
  */
 async function goesOnBeside(stage: Stage, won: boolean, lost: () => Promise<void>): Promise<void> {
-  const [a, b] = both(stage);
+  const [a, b] = pair(stage);
   const work = a.invoke('work', key, task);
   await stage.fault('freeze', 'A');
   const ending = (async () => {
@@ -79,9 +72,7 @@ async function goesOnBeside(stage: Stage, won: boolean, lost: () => Promise<void
   // The scene may end, or fail, before it looks at this.
   ending.catch(() => {});
   await lost();
-  await b.invoke('acquire', key, ttl).ok();
-  await b.invoke('write', key, 'shipped by B').ok();
-  await b.invoke('work', key, task).ok();
+  await enter(b, { key, lease: ttl, task });
   await stage.heal('freeze', 'A');
   await ending;
   await b.invoke('release', key).ok();
@@ -92,8 +83,8 @@ const inStep: Scene = {
   id: 'in-step',
   expect: { naive: 'holds', wait: 'holds', reference: 'holds' },
   async play(stage) {
-    const [a, b] = both(stage);
-    const known = Promise.all(pair.map((server) => heardFrom(stage, server)));
+    const [a, b] = pair(stage);
+    const known = Promise.all(redisServers.map((server) => heardFrom(stage, server)));
     await a.invoke('acquire', key, ttl).ok();
     const next = b.invoke('acquire', key, ttl);
     await next.asked();
@@ -123,7 +114,7 @@ const acknowledged: Scene = {
   id: 'acknowledged',
   expect: { naive: 'violated', wait: 'violated', reference: 'holds' },
   async play(stage) {
-    const known = Promise.all(pair.map((server) => heardFrom(stage, server)));
+    const known = Promise.all(redisServers.map((server) => heardFrom(stage, server)));
     const won = await wins(stage.client('A'));
     if (won) await known;
     await goesOnBeside(stage, won, async () => {
@@ -135,32 +126,26 @@ const acknowledged: Scene = {
   },
 };
 
-export const redisFailover: Lab = {
+export const redisFailover: Lab = defineLab({
   id: 'redis-failover',
   track: 'locks',
   position: 30,
   services: [
     { id: 'primary', kind: 'redis', group: 'pair' },
     { id: 'replica', kind: 'redis', group: 'pair' },
-    { id: 'postgres', kind: 'postgres', content: orderContent },
+    orderServer,
   ],
   clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'redis-failover/naive.ts' },
-    { id: 'wait', title: text('with WAIT', '加 WAIT'), file: 'redis-failover/wait.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'redis-failover/reference.ts',
-      shown: '../patterns/store-issued-fence.ts',
-    },
+    naiveClient,
+    { id: 'wait', title: text('with WAIT', '加 WAIT') },
+    { ...referenceClient, pattern: 'store-issued-fence.ts' },
   ],
-  exercise: { file: 'redis-failover/exercise.ts', solution: 'redis-failover/solution.ts' },
   scenes: [inStep, lostLock, acknowledged],
   search: lockSearch({
     key,
     services: ['primary'],
     survivesRestart: false,
     follower: 'replica',
-    protects: { ...written, service: 'postgres', watch: orderTables },
+    protects: protectedOrder,
   }),
-};
+});

@@ -2,10 +2,10 @@ import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
 import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeRecovery } from '../../checkers/judge-recovery.ts';
 import { judgeSelfWait } from '../../checkers/judge-self-wait.ts';
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { clients } from '../../engine/participants.ts';
 import type { Actor, Operation, Stage } from '../../engine/stage.ts';
-import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
 
 const key = 'lock:order-42';
@@ -128,9 +128,7 @@ const wrongRelease: Scene = {
     await next.asked();
     await b.invoke('work', key, task).ok();
     await b.invoke('release', key).ok();
-    await next.ok();
-    await c.invoke('work', key, task).ok();
-    await c.invoke('release', key).ok();
+    await use({ client: c, asking: next });
   },
   judge: (events) => judgeLock(events, key, judgeExclusion),
 };
@@ -147,9 +145,7 @@ const crash: Scene = {
     const waiting = b.invoke('acquire', key, ttl);
     await waiting.asked();
     await stage.fault('kill', 'A');
-    await waiting.ok();
-    await b.invoke('work', key, task).ok();
-    await b.invoke('release', key).ok();
+    await use({ client: b, asking: waiting });
   },
   judge: (events) => judgeLock(events, key, (seen) => judgeRecovery(seen, key, { dead: 'A', slack })),
 };
@@ -164,29 +160,18 @@ const lostReply: Scene = {
     const asking = a.invoke('acquire', key, ttl);
     // Redis has granted it and says so; the answer stays on the way, and then the connection breaks.
     await stage.loseGrant(asking, 'redis', key);
-    await asking.ok();
-    await a.invoke('work', key, task).ok();
-    await a.invoke('release', key).ok();
+    await use({ client: a, asking });
   },
   judge: (events) => judgeLock(events, key, judgeSelfWait),
 };
 
-export const redisLock: Lab = {
+export const redisLock: Lab = defineLab({
   id: 'redis-lock',
   track: 'locks',
   position: 10,
   services: [{ id: 'redis', kind: 'redis' }],
-  clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'redis-lock/naive.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'redis-lock/reference.ts',
-      shown: '../patterns/redis-lock.ts',
-    },
-  ],
-  exercise: { file: 'redis-lock/exercise.ts', solution: 'redis-lock/solution.ts' },
+  clients: [naiveClient, { ...referenceClient, pattern: 'redis-lock.ts' }],
   scenes: [oneAtATime, wrongRelease, crash, lostReply],
   // Our Redis writes down what it does before it answers, so a restart loses no lock.
   search: lockSearch({ key, services: ['redis'], survivesRestart: true }),
-};
+});

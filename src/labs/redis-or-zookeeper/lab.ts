@@ -1,13 +1,13 @@
-import { inTurn } from '../../checkers/in-turn.ts';
+import { inTurn } from '../../checkers/all-of.ts';
 import { judgeCost } from '../../checkers/judge-cost.ts';
 import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
 import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeOrder } from '../../checkers/judge-order.ts';
-import { judgeRecovery } from '../../checkers/judge-recovery.ts';
+import { checkRecovery, judgeRecovery } from '../../checkers/judge-recovery.ts';
 import { judgeSessionEnd } from '../../checkers/judge-session-end.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { statesOf } from '../../checkers/operations.ts';
-import { checkRecovery } from '../../checkers/recovery.ts';
+import { defineLab } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { clients } from '../../engine/participants.ts';
 import type { Actor, Operation, Stage } from '../../engine/stage.ts';
@@ -140,7 +140,7 @@ function judgeCrash(events: readonly HistoryEvent[]): Judgement {
   return waited === undefined ? judgement : { ...judgement, figures: { recovery: waited } };
 }
 
-export const redisOrZookeeper: Lab = {
+export const redisOrZookeeper: Lab = defineLab({
   id: 'redis-or-zookeeper',
   track: 'locks',
   position: 80,
@@ -149,22 +149,11 @@ export const redisOrZookeeper: Lab = {
     { id: 'zookeeper', kind: 'zookeeper', sessionTimeout: ttl },
   ],
   clients: [
-    { id: 'polling', title: text('Redis, polling', 'Redis 轮询'), file: 'redis-or-zookeeper/polling.ts' },
-    {
-      id: 'zookeeper',
-      title: text('ZooKeeper queue', 'ZooKeeper 队列'),
-      file: 'redis-or-zookeeper/zookeeper.ts',
-      shown: '../patterns/zookeeper-lock.ts',
-    },
-    {
-      id: 'waking',
-      title: text('Redis, waking', 'Redis 唤醒'),
-      file: 'redis-or-zookeeper/waking.ts',
-      shown: '../patterns/redis-queue-lock.ts',
-    },
+    { id: 'polling', title: text('Redis, polling', 'Redis 轮询') },
+    { id: 'zookeeper', title: text('ZooKeeper queue', 'ZooKeeper 队列'), pattern: 'zookeeper-lock.ts' },
+    { id: 'waking', title: text('Redis, waking', 'Redis 唤醒'), pattern: 'redis-queue-lock.ts' },
   ],
-  exercise: { file: 'redis-or-zookeeper/exercise.ts', solution: 'redis-or-zookeeper/solution.ts' },
   scenes: [waiting, inLine, crash],
   // Our Redis writes down what it does before it answers, so a restart loses no lock.
   search: lockSearch({ key, services: ['redis'], survivesRestart: true, wakes: true }),
-};
+});

@@ -1,11 +1,11 @@
 import { judgeComeback } from '../../checkers/judge-comeback.ts';
 import { judgeQuorum } from '../../checkers/judge-quorum.ts';
 import { judgeRefusal } from '../../checkers/judge-refusal.ts';
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { clients } from '../../engine/participants.ts';
-import type { Operation, Stage } from '../../engine/stage.ts';
+import type { Actor, Operation, Stage } from '../../engine/stage.ts';
 import type { FaultKind } from '../../protocol/faults.ts';
-import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
 
 const key = 'lock:order-42';
@@ -23,7 +23,16 @@ const refusalLimit = 1000;
 /** So many commands are sent by who asks the masters one by one, and one more. */
 const roundOfCommands = masters.length + 1;
 
-const lockScene = { watch: [key] } as const;
+const lockScene = {
+  watch: [key],
+  processes: clients('lock', 'A', 'B'),
+  judge: (events) => judgeQuorum(events, key, masters),
+} satisfies Partial<Scene>;
+
+async function workAndRelease(client: Actor): Promise<void> {
+  await client.invoke('work', key, task).ok();
+  await client.invoke('release', key).ok();
+}
 
 /** Places a fault on several targets, side by side. */
 async function strike(stage: Stage, kind: FaultKind, targets: readonly string[]): Promise<void> {
@@ -37,7 +46,6 @@ async function heal(stage: Stage, kind: FaultKind, targets: readonly string[]): 
 const minorityDown: Scene = {
   ...lockScene,
   id: 'minority-down',
-  processes: clients('lock', 'A', 'B'),
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
@@ -45,19 +53,15 @@ const minorityDown: Scene = {
     await a.invoke('acquire', key, ttl).ok();
     const waiting = b.invoke('acquire', key, ttl);
     await waiting.asked();
-    await a.invoke('work', key, task).ok();
-    await a.invoke('release', key).ok();
+    await workAndRelease(a);
     await waiting.ok();
-    await b.invoke('work', key, task).ok();
-    await b.invoke('release', key).ok();
+    await workAndRelease(b);
   },
-  judge: (events) => judgeQuorum(events, key, masters),
 };
 
 const noMajority: Scene = {
   ...lockScene,
   id: 'no-majority',
-  processes: clients('lock', 'A', 'B'),
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
@@ -88,10 +92,8 @@ const slowMasters: Scene = {
       await a.invoke('work', key, task).ok();
       await a.invoke('acquire', key, ttl).ok();
     }
-    await a.invoke('work', key, task).ok();
-    await a.invoke('release', key).ok();
+    await workAndRelease(a);
   },
-  judge: (events) => judgeQuorum(events, key, masters),
 };
 
 /** A master's answer to `asking` is lost, once it has voted. */
@@ -105,7 +107,6 @@ async function loseVote(stage: Stage, asking: Operation, master: string): Promis
 const votesLeft: Scene = {
   ...lockScene,
   id: 'votes-left',
-  processes: clients('lock', 'A', 'B'),
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
@@ -118,17 +119,14 @@ const votesLeft: Scene = {
     const asking = a.invoke('acquire', key, ttl);
     await Promise.all(deaf.map((master) => loseVote(stage, asking, master)));
     await asking.ok();
-    await a.invoke('work', key, task).ok();
-    await a.invoke('release', key).ok();
+    await workAndRelease(a);
     // A slow master hears of the release after A's time for it is over. What it heard is not to be undone by its end.
     await stage.owned(key, null, 'redis-3');
     // With one master more down, B needs one of those that A did not hear.
     await stage.fault('kill', 'redis-3');
     await b.invoke('acquire', key, ttl).ok();
-    await b.invoke('work', key, task).ok();
-    await b.invoke('release', key).ok();
+    await workAndRelease(b);
   },
-  judge: (events) => judgeQuorum(events, key, masters),
 };
 
 /** A gets the lock from three masters of five: the other two are down, and are back in a moment. */
@@ -149,7 +147,6 @@ async function reachable(stage: Stage, ids: readonly string[], run: () => Promis
 const restartedEmpty: Scene = {
   ...lockScene,
   id: 'restarted-empty',
-  processes: clients('lock', 'A', 'B'),
   // The cure is in how masters are run.
   beyond: true,
   expect: { naive: 'violated', reference: 'violated' },
@@ -165,13 +162,11 @@ const restartedEmpty: Scene = {
     await a.invoke('release', key).ok();
     await b.invoke('release', key).ok();
   },
-  judge: (events) => judgeQuorum(events, key, masters),
 };
 
 const delayedRestart: Scene = {
   ...lockScene,
   id: 'delayed-restart',
-  processes: clients('lock', 'A', 'B'),
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
@@ -185,29 +180,19 @@ const delayedRestart: Scene = {
     await over;
     await stage.fault('restart-empty', 'redis-3');
     await waiting.ok();
-    await b.invoke('work', key, task).ok();
-    await b.invoke('release', key).ok();
+    await workAndRelease(b);
     await a.invoke('release', key).ok();
   },
   judge: (events) => judgeQuorum(events, key, masters, judgeComeback),
 };
 
-export const redlock: Lab = {
+export const redlock: Lab = defineLab({
   id: 'redlock',
   track: 'locks',
   position: 40,
   services: masters.map((id) => ({ id, kind: 'redis' })),
-  clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'redlock/naive.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'redlock/reference.ts',
-      shown: '../patterns/redlock.ts',
-    },
-  ],
-  exercise: { file: 'redlock/exercise.ts', solution: 'redlock/solution.ts' },
+  clients: [naiveClient, { ...referenceClient, pattern: 'redlock.ts' }],
   scenes: [minorityDown, noMajority, slowMasters, votesLeft, restartedEmpty, delayedRestart],
   // A restart keeps what was answered for; one that does not is a scene of its own, and no client's fault.
   search: lockSearch({ key, services: masters, survivesRestart: true }),
-};
+});

@@ -1,4 +1,4 @@
-/** What the scenes of this lab are played with: orders, the broker's checks, and when all of it has come to its end. */
+/** Places orders, triggers the broker's transaction checks, and waits until all messages are consumed. */
 
 import type { Where } from '../../engine/crash-point.ts';
 import type { Operation } from '../../engine/stage.ts';
@@ -69,8 +69,7 @@ export class MessageFloor extends Floor {
 
   /** Ann orders once more; then what is undecided is decided, and all that was delivered is handled. */
   async settle(number: number): Promise<void> {
-    const last = order(number);
-    await this.ask(last).ok();
+    await this.ask(order(number)).ok();
     await this.checkBack().ok();
     await this.handled();
   }

@@ -1,17 +1,13 @@
 /** Whether each order that was committed has taken a book out of the stock, once, and no other has; and how it came about. */
 import { allOf } from '../../checkers/all-of.ts';
-import { effectsOf } from '../../checkers/effects.ts';
 import { blame, type Explanation } from '../../checkers/explanation.ts';
-import { findMiscount } from '../../checkers/judge-exactly-once.ts';
-import { judgeUnfinished } from '../../checkers/judge-unfinished.ts';
+import { judgeUnfinished, leftOpen, type OpenIn } from '../../checkers/judge-unfinished.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../checkers/operations.ts';
-import { leftOpen, type OpenIn } from '../../checkers/unfinished.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { judgeWithdrawals } from '../judge-withdrawals.ts';
-import { ordered, withdrawn } from '../withdrawals.ts';
 import { type Half, halfIn, halvesOf, isSent } from './halves.ts';
 
 /** What the broker was told of an order, or heard when it asked. */
@@ -22,18 +18,17 @@ interface Word {
 }
 
 export function judge(events: readonly HistoryEvent[]): Judgement {
-  const delivered = judgeWithdrawals(events);
+  const { result, miscount } = judgeWithdrawals(events);
   const operations = operationsOf(events);
-  const miscount = findMiscount(effectsOf(events, withdrawn), ordered(events));
   switch (miscount?.kind) {
     case 'never':
-      return { ...delivered, ...whyNever(events, operations, miscount.wanted.id) };
+      return { ...result, ...whyNever(events, operations, miscount.wanted.id) };
     case 'unwanted':
-      return { ...delivered, ...whyUnwanted(events, operations, miscount.found.id) };
+      return { ...result, ...whyUnwanted(events, operations, miscount.found.id) };
     case 'twice':
-      return delivered;
+      return result;
     default:
-      return allOf(delivered, judgeHalves(events, operations));
+      return allOf(result, judgeHalves(events, operations));
   }
 }
 

@@ -1,9 +1,10 @@
+import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import { inboxTables } from '../../patterns/message-inbox.ts';
 import { transactionTable } from '../../patterns/reliable-message.ts';
 import { text } from '../../protocol/text.ts';
-import { passingMessages } from '../passing-messages.ts';
+import { redisBroker } from '../passing-messages.ts';
 import { shopDatabases } from '../shop.ts';
 import { order, withdrawals } from '../withdrawals.ts';
 import { MessageFloor } from './floor.ts';
@@ -43,15 +44,15 @@ const diesHalfway: Scene = {
   id: 'dies-halfway',
   expect: { naive: 'holds', memory: 'violated', table: 'holds', reference: 'holds' },
   async play(stage) {
-    const floor = new MessageFloor(stage);
-    floor.run('stock-service');
-    await floor.dieAt(order(1), [{ side: 'after', operation: 'call prepare' }]);
-    await floor.dieAt(order(2), [{ side: 'after', service: 'orders', words: 'insert into orders' }]);
-    await floor.dieAt(order(3), [
+    const harness = new MessageFloor(stage);
+    harness.run('stock-service');
+    await harness.dieAt(order(1), [{ side: 'after', operation: 'call prepare' }]);
+    await harness.dieAt(order(2), [{ side: 'after', service: 'orders', words: 'insert into orders' }]);
+    await harness.dieAt(order(3), [
       { side: 'after', operation: 'call commit' },
       { side: 'after', operation: 'call send' },
     ]);
-    await floor.settle(4);
+    await harness.settle(4);
   },
 };
 
@@ -66,11 +67,11 @@ const diesAfterCommitting: Scene = {
   id: 'dies-after-committing',
   expect: { naive: 'violated', memory: 'violated', table: 'holds', reference: 'holds' },
   async play(stage) {
-    const floor = new MessageFloor(stage);
-    floor.run('stock-service');
-    await floor.dieAt(order(1), untold);
-    await floor.dieAt(order(2), [{ side: 'before', operation: 'call prepare' }]);
-    await floor.settle(3);
+    const harness = new MessageFloor(stage);
+    harness.run('stock-service');
+    await harness.dieAt(order(1), untold);
+    await harness.dieAt(order(2), [{ side: 'before', operation: 'call prepare' }]);
+    await harness.settle(3);
   },
 };
 
@@ -79,11 +80,11 @@ const checkedWhileRunning: Scene = {
   id: 'checked-while-running',
   expect: { naive: 'holds', memory: 'holds', table: 'violated', reference: 'holds' },
   async play(stage) {
-    const floor = new MessageFloor(stage);
-    floor.run('stock-service');
-    await floor.checkAt(order(1), { side: 'before', service: 'orders' });
-    await floor.checkAt(order(2), { side: 'after', service: 'orders', words: 'insert into orders' });
-    await floor.settle(3);
+    const harness = new MessageFloor(stage);
+    harness.run('stock-service');
+    await harness.checkAt(order(1), { side: 'before', service: 'orders' });
+    await harness.checkAt(order(2), { side: 'after', service: 'orders', words: 'insert into orders' });
+    await harness.settle(3);
   },
 };
 
@@ -92,22 +93,22 @@ const checksRunOut: Scene = {
   id: 'checks-run-out',
   expect: { naive: 'violated', memory: 'violated', table: 'holds', reference: 'holds' },
   async play(stage) {
-    const floor = new MessageFloor(stage);
+    const harness = new MessageFloor(stage);
     const link = 'order-service>orders';
-    floor.run('stock-service');
-    await floor.dieAt(order(1), untold);
+    harness.run('stock-service');
+    await harness.dieAt(order(1), untold);
     await stage.fault('cut', link);
-    await floor.checkBack(3).ok();
+    await harness.checkBack(3).ok();
     // What waits in the link is lost.
     await stage.fault('sever', link);
     await stage.heal('cut', link);
-    await floor.resume();
-    await floor.settle(2);
+    await harness.resume();
+    await harness.settle(2);
   },
   judge: judgeParked,
 };
 
-export const reliableMessage: Lab = passingMessages({
+export const reliableMessage: Lab = defineLab({
   id: 'reliable-message',
   track: 'transactions',
   position: 140,
@@ -116,24 +117,14 @@ export const reliableMessage: Lab = passingMessages({
       orders: transactionTable,
       inventory: `${withdrawals}\n${inboxTables}`,
     }),
-    { id: 'broker', kind: 'redis' },
+    redisBroker,
   ],
   clients: [
-    {
-      id: 'naive',
-      title: text('naive: commit, then send', '朴素写法：先提交，再发送'),
-      file: 'reliable-message/naive.ts',
-    },
-    { id: 'memory', title: text('answers from memory', '凭记忆回答'), file: 'reliable-message/memory.ts' },
-    { id: 'table', title: text('answers from the orders', '查订单表回答'), file: 'reliable-message/table.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'reliable-message/reference.ts',
-      shown: '../patterns/reliable-message.ts',
-    },
+    { id: 'naive', title: text('naive: commit, then send', '朴素写法：先提交，再发送') },
+    { id: 'memory', title: text('answers from memory', '凭记忆回答') },
+    { id: 'table', title: text('answers from the orders', '查订单表回答') },
+    { ...referenceClient, pattern: 'reliable-message.ts' },
   ],
-  exercise: { file: 'reliable-message/exercise.ts', solution: 'reliable-message/solution.ts' },
   scenes: [diesHalfway, diesAfterCommitting, checkedWhileRunning, checksRunOut],
   search: reliableMessageSearch({ processes, watch: messageScene.watch }),
   meanings,

@@ -1,9 +1,11 @@
 /** What is changed in the scenes of this lab: the lines of a cart; and how its rows are read. */
-import type { LabService } from '../../engine/lab.ts';
+
+import type { LabService } from '../../engine/servers/server-spec.ts';
 import { queueTables } from '../../patterns/keyed-queue.ts';
 import { entryTable } from '../../patterns/versioned-write.ts';
-import type { ServerState } from '../../protocol/history.ts';
+import type { Invoke, ServerState } from '../../protocol/history.ts';
 import { journal } from '../journal.ts';
+import { redisBroker } from '../passing-messages.ts';
 import type { Change } from './naive.ts';
 
 export const sender = 'shop';
@@ -15,7 +17,7 @@ export const queue = 'queue';
 
 export const services: readonly LabService[] = [
   { id: 'carts', kind: 'postgres', content: `${entryTable}\n${queueTables}\n${journal}` },
-  { id: 'broker', kind: 'redis' },
+  redisBroker,
 ];
 
 /** What the servers are asked about: rows, queues and who has come how far in them, locks, and who waits for whom. */
@@ -34,14 +36,6 @@ export function lineIn({ service, key, value }: ServerState): { readonly quantit
 }
 
 /** The change that a request to `send` is about. */
-export function changeIn({
-  process,
-  operation,
-  value,
-}: {
-  process: string;
-  operation: string;
-  value?: unknown;
-}): Change | undefined {
+export function changeIn({ process, operation, value }: Invoke): Change | undefined {
   return process === sender && operation === 'send' ? (value as Change) : undefined;
 }

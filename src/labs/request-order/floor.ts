@@ -1,9 +1,10 @@
-/** What the scenes of this lab are played with: a shop that sends changes, two instances, and the servers' word on what has come of them. */
+/** Sends cart changes, and tracks the statements and queues of the two service instances. */
 
 import type { CrashPoint } from '../../engine/crash-point.ts';
 import { isCompletion, type Operation, type Stage } from '../../engine/stage.ts';
 import type { Unrecorded } from '../../protocol/history.ts';
 import { Floor } from '../floor.ts';
+import { waitForEvent } from '../moments.ts';
 import { type Instance, instances, queue, sender } from './cart.ts';
 import type { Change } from './naive.ts';
 
@@ -42,9 +43,10 @@ export class CartFloor extends Floor {
     stage.listen((event) => this.#follow(event));
   }
 
-  /** Has both instances run from now on. */
-  open(): void {
+  /** Starts both service instances. */
+  open(): this {
     for (const instance of instances) this.run(instance);
+    return this;
   }
 
   /** The shop sends a change. */
@@ -85,18 +87,21 @@ export class CartFloor extends Floor {
 
   /** Resolves when an operation has asked a process; never, when it does not. */
   asks({ op }: Operation, process: string): Promise<void> {
-    return this.#hears((event) => event.type === 'invoke' && event.parent === op && event.service === process);
+    return waitForEvent(
+      this.stage,
+      (event) => event.type === 'invoke' && event.parent === op && event.service === process,
+    );
   }
 
   /** Resolves when a process has answered a call of an operation, from now on: it has done it, or has sent it back. */
   answers({ op }: Operation, process: string): Promise<void> {
-    return this.#hears((event) => isCompletion(event) && event.parent === op && event.service === process);
+    return waitForEvent(this.stage, (event) => isCompletion(event) && event.parent === op && event.service === process);
   }
 
   /** Resolves when a server has answered an instance, from now on. */
   answered(instance: Instance, service: string): Promise<void> {
     const sent = new Set<number>();
-    return this.#hears((event) => {
+    return waitForEvent(this.stage, (event) => {
       if (event.type === 'invoke' && event.process === instance && event.service === service) sent.add(event.op);
       return isCompletion(event) && sent.has(event.op);
     });
@@ -109,7 +114,7 @@ export class CartFloor extends Floor {
   async rests(instance: Instance): Promise<void> {
     const busy = this.#busy[instance];
     const before = busy.written;
-    const rested = this.#hears(() => busy.written > before && busy.underWay.size === 0 && busy.open === 0);
+    const rested = waitForEvent(this.stage, () => busy.written > before && busy.underWay.size === 0 && busy.open === 0);
     const never = this.stage.told(`${instance} has come to the end of what it was at`, () => false);
     await Promise.race([rested, never]);
   }
@@ -128,16 +133,6 @@ export class CartFloor extends Floor {
     if (statement?.includes('entry')) busy.written += 1;
     // An outcome that is unknown is a session that broke, and its transaction with it.
     if (/^(COMMIT|ROLLBACK)$/i.test(statement ?? '') || event.type === 'info') busy.open = Math.max(0, busy.open - 1);
-  }
-
-  #hears(fits: (event: Unrecorded) => boolean): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const unlisten = this.stage.listen((event) => {
-      if (!fits(event)) return;
-      unlisten();
-      resolve();
-    });
-    return promise;
   }
 
   /** Whether all that is in the queues has been done, by the servers' last word. */

@@ -1,7 +1,7 @@
 /** Whether each line of the cart is as its last change left it, and which change came too late. */
 import { changesOf, commandOf, lastStates } from '../../checkers/changes.ts';
 import { blame } from '../../checkers/explanation.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import { inconclusive, type Judgement, passed } from '../../checkers/judgement.ts';
 import { type Operation, type Operations, operationsOf } from '../../checkers/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
@@ -35,13 +35,7 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
   const operations = operationsOf(events);
   const last = new Map(lastStates(events).map((state) => [state.key, lineIn(state)?.quantity]));
   const sent = [...sentIn(operations)].filter(([, changes]) => changes.some(({ sending }) => sending));
-  if (sent.length === 0)
-    return {
-      outcome: 'unknown',
-      name: 'nothing-sent',
-      sentence: text('No change was sent.', '一次变更也没有发出。'),
-      operations: [],
-    };
+  if (sent.length === 0) return inconclusive('nothing-sent', text('No change was sent.', '一次变更也没有发出。'));
   for (const [key, changes] of sent) {
     const certain = changes.findLastIndex(({ sending }) => sending);
     const is = last.get(`entry/${key}`) ?? null;
@@ -49,12 +43,7 @@ export function judge(events: readonly HistoryEvent[]): Judgement {
     if (changes.slice(certain).some(({ change }) => change.quantity === is)) continue;
     return wrong(events, operations, changes[certain] as Required<Sent>, is);
   }
-  return {
-    outcome: 'holds',
-    name: 'last-change-kept',
-    sentence: right(sent.map(([, changes]) => changes)),
-    operations: [],
-  };
+  return passed('last-change-kept', right(sent.map(([, changes]) => changes)));
 }
 
 function right(sent: readonly (readonly Sent[])[]): Text {

@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { defineLab } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { waits } from '../moments.ts';
-import { passingMessages } from '../passing-messages.ts';
 import { instances, puts, sender, services, takesOut, watch } from './cart.ts';
 import { judgeWithCost } from './cost.ts';
 import { CartFloor } from './floor.ts';
@@ -30,18 +30,17 @@ const onTheWay: Scene = {
   id: 'on-the-way',
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
   async play(stage) {
-    const floor = new CartFloor(stage);
-    floor.open();
+    const harness = new CartFloor(stage).open();
     const [first] = instances;
     const link = `${sender}>${first}`;
     await stage.fault('cut', link);
-    const put = floor.send(puts);
+    const put = harness.send(puts);
     // It is in the link, or has taken another way; where nothing holds it back it is let arrive.
-    await (stage.faultless ? put.done : Promise.race([floor.asks(put, first), put.done]));
-    const taken = floor.send(takesOut);
-    await Promise.race([floor.asks(taken, first), floor.done(taken)]);
+    await (stage.faultless ? put.done : Promise.race([harness.asks(put, first), put.done]));
+    const taken = harness.send(takesOut);
+    await Promise.race([harness.asks(taken, first), harness.done(taken)]);
     await stage.heal('cut', link);
-    await comeToAnEnd(floor, [put, taken]);
+    await comeToAnEnd(harness, [put, taken]);
   },
 };
 
@@ -50,18 +49,17 @@ const standstill: Scene = {
   id: 'standstill',
   expect: { naive: 'violated', lock: 'holds', reference: 'holds', queue: 'holds' },
   async play(stage) {
-    const floor = new CartFloor(stage);
-    floor.open();
-    const points = await floor.pointsBeforeWrite();
-    const put = floor.send(puts);
-    const standing = await floor.stands(points, put);
+    const harness = new CartFloor(stage).open();
+    const points = await harness.pointsBeforeWrite();
+    const put = harness.send(puts);
+    const standing = await harness.stands(points, put);
     const others = instances.filter((instance) => instance !== standing?.instance);
-    const waiting = others.flatMap((other) => [waits(stage, other), floor.answered(other, 'broker')]);
-    const taken = floor.send(takesOut);
+    const waiting = others.flatMap((other) => [waits(stage, other), harness.answered(other, 'broker')]);
+    const taken = harness.send(takesOut);
     // The other has done it, has sent it back as too early, or waits.
-    await Promise.race([taken.done, ...others.map((other) => floor.answers(taken, other)), ...waiting]);
+    await Promise.race([taken.done, ...others.map((other) => harness.answers(taken, other)), ...waiting]);
     standing?.point.letGo();
-    await comeToAnEnd(floor, [put, taken]);
+    await comeToAnEnd(harness, [put, taken]);
   },
 };
 
@@ -70,24 +68,23 @@ const frozen: Scene = {
   id: 'frozen',
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
   async play(stage) {
-    const floor = new CartFloor(stage);
-    floor.open();
-    const points = await floor.pointsBeforeWrite();
-    const put = floor.send(puts);
-    const standing = await floor.stands(points, put);
+    const harness = new CartFloor(stage).open();
+    const points = await harness.pointsBeforeWrite();
+    const put = harness.send(puts);
+    const standing = await harness.stands(points, put);
     if (standing) {
       const { instance, point } = standing;
       await stage.fault('freeze', instance);
       point.letGo();
       const waiting = instances.map((one) => waits(stage, one));
-      const taken = floor.send(takesOut);
+      const taken = harness.send(takesOut);
       // Somebody else has done it, or all wait for who is frozen.
-      await Promise.race([floor.done(taken), floor.asks(taken, instance), ...waiting, pause(longPause)]);
-      const rested = floor.rests(instance);
+      await Promise.race([harness.done(taken), harness.asks(taken, instance), ...waiting, pause(longPause)]);
+      const rested = harness.rests(instance);
       await stage.heal('freeze', instance);
       await rested;
-      await comeToAnEnd(floor, [put, taken]);
-    } else await comeToAnEnd(floor, [put, floor.send(takesOut)]);
+      await comeToAnEnd(harness, [put, taken]);
+    } else await comeToAnEnd(harness, [put, harness.send(takesOut)]);
   },
 };
 
@@ -97,10 +94,9 @@ const sentAgain: Scene = {
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
   faults: false,
   async play(stage) {
-    const floor = new CartFloor(stage);
-    floor.open();
+    const harness = new CartFloor(stage).open();
     // The shop does not remember whether it was answered the first time.
-    for (const change of [puts, takesOut, puts]) await comeToAnEnd(floor, [floor.send(change)]);
+    for (const change of [puts, takesOut, puts]) await comeToAnEnd(harness, [harness.send(change)]);
   },
 };
 
@@ -109,10 +105,10 @@ const load = { lines: 8, changes: 5 } as const;
 const measured = 'line-';
 
 /** One change of each line after the other: all that is asked for at once is of different lines. */
-async function change(floor: CartFloor, key: string, changes: number): Promise<void> {
+async function change(harness: CartFloor, key: string, changes: number): Promise<void> {
   for (let version = 1; version <= changes; version += 1) {
     const quantity = version === load.changes ? null : version;
-    await floor.send({ key, version, quantity }).ok();
+    await harness.send({ key, version, quantity }).ok();
   }
 }
 
@@ -122,46 +118,34 @@ const cost: Scene = {
   expect: { naive: 'holds', lock: 'holds', reference: 'holds', queue: 'holds' },
   faults: false,
   async play(stage: Stage) {
-    const floor = new CartFloor(stage);
-    floor.open();
+    const harness = new CartFloor(stage).open();
     const lines = Array.from({ length: load.lines }, (_, i) => i + 1);
-    await Promise.all(lines.map((i) => change(floor, `warm-${i}`, 1)));
-    await floor.settled();
-    await Promise.all(lines.map((i) => change(floor, `${measured}${i}`, load.changes)));
-    await floor.settled();
+    await Promise.all(lines.map((i) => change(harness, `warm-${i}`, 1)));
+    await harness.settled();
+    await Promise.all(lines.map((i) => change(harness, `${measured}${i}`, load.changes)));
+    await harness.settled();
     await stage.look();
   },
   judge: (events) => judgeWithCost(events, measured),
 };
 
 /** All that was sent is answered, and done; and the servers have said what has come of it. */
-async function comeToAnEnd(floor: CartFloor, sent: readonly { ok(): Promise<unknown> }[]): Promise<void> {
+async function comeToAnEnd(harness: CartFloor, sent: readonly { ok(): Promise<unknown> }[]): Promise<void> {
   await Promise.all(sent.map((sending) => sending.ok()));
-  await floor.settled();
+  await harness.settled();
 }
 
-export const requestOrder: Lab = passingMessages({
+export const requestOrder: Lab = defineLab({
   id: 'request-order',
   track: 'services',
   position: 170,
   services,
   clients: [
-    { id: 'naive', title: text('naive: as they come', '朴素写法：来了就写'), file: 'request-order/naive.ts' },
-    { id: 'lock', title: text('with a lock', '加锁'), file: 'request-order/lock.ts' },
-    {
-      id: 'reference',
-      title: text('reference: versions', '参考实现：版本号'),
-      file: 'request-order/reference.ts',
-      shown: '../patterns/versioned-write.ts',
-    },
-    {
-      id: 'queue',
-      title: text('one queue per key', '每个 key 一个队列'),
-      file: 'request-order/queue.ts',
-      shown: '../patterns/keyed-queue.ts',
-    },
+    { id: 'naive', title: text('naive: as they come', '朴素写法：来了就写') },
+    { id: 'lock', title: text('with a lock', '加锁') },
+    { id: 'reference', title: text('reference: versions', '参考实现：版本号'), pattern: 'versioned-write.ts' },
+    { id: 'queue', title: text('one queue per key', '每个 key 一个队列'), pattern: 'keyed-queue.ts' },
   ],
-  exercise: { file: 'request-order/exercise.ts', solution: 'request-order/solution.ts' },
   scenes: [onTheWay, standstill, frozen, sentAgain, cost],
   search: cartSearch(cartScene),
 });

@@ -1,8 +1,8 @@
-/** What the scenes of this lab are played with. The broker checks by its own clock; the producer hears it once it runs. */
+/** Drives the producer and tracks its half messages. The broker schedules checks itself; only a running producer receives them. */
 import type { CrashPoint, Where } from '../../engine/crash-point.ts';
 import type { Operation } from '../../engine/stage.ts';
 import { Floor } from '../floor.ts';
-import { type Order, rowOf } from '../withdrawals.ts';
+import type { Order } from '../withdrawals.ts';
 
 /** A half message, as the broker tells of it. */
 export interface Half {
@@ -65,22 +65,18 @@ export class BrokerFloor extends Floor {
   async quiet(): Promise<void> {
     await this.stage.look();
     await this.until(() => !this.#isChecking, 'the broker checks no more');
-    await this.until(() => this.#all('messages').length === 0, 'all messages are acknowledged');
+    await this.until(() => this.rows('messages').length === 0, 'all messages are acknowledged');
   }
 
   /** The same; what is given up, a person has checked once more. */
   async settle(): Promise<void> {
     await this.quiet();
-    if (this.#all('half').length === 0) return;
+    if (this.rows('half').length === 0) return;
     await this.stage.client('operator').ask('resume', {}).ok();
     await this.quiet();
   }
 
   get #isChecking(): boolean {
-    return this.#all<Half>('half').some(({ state }) => state === undefined);
-  }
-
-  #all<Row>(topic: string): Row[] {
-    return [...this.words.values()].flatMap((word) => rowOf<Row>(topic, word) ?? []);
+    return this.rows<Half>('half').some(({ state }) => state === undefined);
   }
 }

@@ -1,23 +1,22 @@
 /** Whether each order that was committed has taken one book out of the stock, and what the broker did on the way there. */
-import { effectsOf } from '../../checkers/effects.ts';
 import { blame, type Explanation } from '../../checkers/explanation.ts';
-import { findMiscount, type Miscount } from '../../checkers/judge-exactly-once.ts';
+import type { Miscount } from '../../checkers/judge-exactly-once.ts';
 import { judgeUnfinished } from '../../checkers/judge-unfinished.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
 import { judgeWithdrawals } from '../judge-withdrawals.ts';
-import { ordered, rowOf, withdrawn } from '../withdrawals.ts';
+import { ordered } from '../withdrawals.ts';
 import type { Half } from './floor.ts';
 
 type Events = readonly HistoryEvent[];
 
 export function judge(events: Events): Judgement {
-  const judgement = judgeWithdrawals(events);
-  const miscount = findMiscount(effectsOf(events, withdrawn), ordered(events));
-  if (miscount) return { ...judgement, ...explain(events, miscount) };
+  const { result, miscount } = judgeWithdrawals(events);
+  if (miscount) return { ...result, ...explain(events, miscount) };
   const left = judgeUnfinished(events, (state) => {
     const half = rowOf<Half>('half', state);
     return half && { id: half.key, what: text('a half message', '半消息') };
@@ -25,9 +24,9 @@ export function judge(events: Events): Judgement {
   if (left.outcome === 'violated') return left;
   const byOrder = Map.groupBy(events, messageKeyOf);
   const [way] = ordered(events).flatMap(({ id }) => wayOf(byOrder.get(id) ?? [], id) ?? []);
-  if (!way || judgement.outcome !== 'holds') return judgement;
-  const { en, 'zh-cn': zh } = judgement.sentence;
-  return { ...judgement, name: way.name, sentence: text(`${way.words.en} ${en}`, way.words['zh-cn'] + zh) };
+  if (!way || result.outcome !== 'holds') return result;
+  const { en, 'zh-cn': zh } = result.sentence;
+  return { ...result, name: way.name, sentence: text(`${way.words.en} ${en}`, way.words['zh-cn'] + zh) };
 }
 
 /** The key of the message that a command or a broker state refers to. It is the order's ID. */

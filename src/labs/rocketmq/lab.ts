@@ -1,7 +1,7 @@
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import { transactionTable } from '../../patterns/reliable-message.ts';
-import { text } from '../../protocol/text.ts';
 import { shopDatabases } from '../shop.ts';
 import { effects, order, withdrawals } from '../withdrawals.ts';
 import { BrokerFloor, committing, consumer, producer } from './floor.ts';
@@ -26,12 +26,12 @@ const checkBack: Scene = {
   id: 'check-back',
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
-    const floor = new BrokerFloor(stage);
-    floor.run(consumer);
-    await floor.dieAt(order(1), written);
-    await floor.dieAt(order(2), committing);
-    floor.run(producer);
-    await floor.settle();
+    const harness = new BrokerFloor(stage);
+    harness.run(consumer);
+    await harness.dieAt(order(1), written);
+    await harness.dieAt(order(2), committing);
+    harness.run(producer);
+    await harness.settle();
   },
 };
 
@@ -40,13 +40,13 @@ const slowTransaction: Scene = {
   id: 'slow-transaction',
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
-    const floor = new BrokerFloor(stage);
-    floor.run(consumer);
-    const { ordering, point } = await floor.standAt(order(1), written);
-    await floor.check();
+    const harness = new BrokerFloor(stage);
+    harness.run(consumer);
+    const { ordering, point } = await harness.standAt(order(1), written);
+    await harness.check();
     point?.letGo();
     await ordering.done;
-    await floor.settle();
+    await harness.settle();
   },
 };
 
@@ -55,11 +55,11 @@ const slowThenDead: Scene = {
   id: 'slow-then-dead',
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
-    const floor = new BrokerFloor(stage);
-    floor.run(consumer);
-    const { ordering, point } = await floor.standAt(order(1), written);
-    await floor.check();
-    await floor.goOnAndDie(ordering, point);
+    const harness = new BrokerFloor(stage);
+    harness.run(consumer);
+    const { ordering, point } = await harness.standAt(order(1), written);
+    await harness.check();
+    await harness.goOnAndDie(ordering, point);
   },
 };
 
@@ -68,17 +68,17 @@ const committedTwice: Scene = {
   id: 'committed-twice',
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
-    const floor = new BrokerFloor(stage);
-    floor.run(consumer);
-    const { ordering, point } = await floor.standAt(order(1), committing);
-    floor.run(producer);
-    await floor.settle();
+    const harness = new BrokerFloor(stage);
+    harness.run(consumer);
+    const { ordering, point } = await harness.standAt(order(1), committing);
+    harness.run(producer);
+    await harness.settle();
     if (!point) return;
-    await floor.restart(consumer);
-    floor.run(consumer);
+    await harness.restart(consumer);
+    harness.run(consumer);
     point.letGo();
     await ordering.done;
-    await floor.quiet();
+    await harness.quiet();
   },
 };
 
@@ -87,18 +87,18 @@ const givenUp: Scene = {
   id: 'given-up',
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
-    const floor = new BrokerFloor(stage);
-    floor.run(consumer);
-    const { point } = await floor.standAt(order(1), committing);
+    const harness = new BrokerFloor(stage);
+    harness.run(consumer);
+    const { point } = await harness.standAt(order(1), committing);
     if (point) await stage.fault('kill', producer);
-    await floor.quiet();
+    await harness.quiet();
     await stage.heal('kill', producer);
-    floor.run(producer);
-    await floor.settle();
+    harness.run(producer);
+    await harness.settle();
   },
 };
 
-export const rocketMq: Lab = {
+export const rocketMq: Lab = defineLab({
   id: 'rocketmq',
   track: 'transactions',
   position: 145,
@@ -109,12 +109,8 @@ export const rocketMq: Lab = {
     }),
     { id: 'rocketmq', kind: 'rocketmq' },
   ],
-  clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'rocketmq/naive.ts' },
-    { id: 'reference', title: text('reference', '参考实现'), file: 'rocketmq/solution.ts' },
-  ],
-  exercise: { file: 'rocketmq/exercise.ts', solution: 'rocketmq/solution.ts' },
+  clients: [naiveClient, { ...referenceClient, file: 'solution.ts' }],
   scenes: [checkBack, slowTransaction, slowThenDead, committedTwice, givenUp],
   search: brokerSearch(common),
   meanings: { money: ['amount'], branches: effects, halfMessages: [{ stream: 'half', transaction: 'key' }] },
-};
+});

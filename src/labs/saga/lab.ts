@@ -1,3 +1,4 @@
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { CrashPoint, Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
@@ -181,7 +182,7 @@ const takenBack: Scene = {
   judge: judgeWhatWasSeen,
 };
 
-export const saga: Lab = {
+export const saga: Lab = defineLab({
   id: 'saga',
   track: 'transactions',
   position: 120,
@@ -191,11 +192,10 @@ export const saga: Lab = {
     accounts: sagaStepSchema,
   }),
   clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'saga/naive.ts' },
-    { id: 'compensating', title: text('with compensation', '加补偿'), file: 'saga/compensating.ts' },
-    { id: 'reference', title: text('reference', '参考实现'), file: 'saga/reference.ts', shown: '../patterns/saga.ts' },
+    naiveClient,
+    { id: 'compensating', title: text('with compensation', '加补偿') },
+    { ...referenceClient, pattern: 'saga.ts' },
   ],
-  exercise: { file: 'saga/exercise.ts', solution: 'saga/solution.ts' },
   scenes: [lateRefusal, deadCoordinator, failingCompensation, lateStep, takenBack],
   search: sagaSearch(
     // It does not wait for whoever is cut off.
@@ -203,4 +203,4 @@ export const saga: Lab = {
     [book, atlas, { ...book, id: 'order-4' }],
   ),
   meanings,
-};
+});

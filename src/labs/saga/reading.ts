@@ -1,17 +1,19 @@
-/** How the rows and the replies of this lab are read, and what each of its scenes is judged by. */
+/** Checks sagas for atomicity, completion, conservation of money and stock, and dirty reads. */
+
 import { allOf } from '../../checkers/all-of.ts';
 import { blame } from '../../checkers/explanation.ts';
-import { fatesOf, type Transactions } from '../../checkers/fates.ts';
-import { judgeAtomicity } from '../../checkers/judge-atomicity.ts';
+import { fatesOf, judgeAtomicity, type Transactions } from '../../checkers/judge-atomicity.ts';
 import { judgeConservation } from '../../checkers/judge-conservation.ts';
 import { judgeIsolation } from '../../checkers/judge-isolation.ts';
+import type { Open } from '../../checkers/judge-unfinished.ts';
 import { judgeUnfinished } from '../../checkers/judge-unfinished.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
-import type { Open } from '../../checkers/unfinished.ts';
 import type { Completion, HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { formatMoney } from '../../protocol/money.ts';
 import { text } from '../../protocol/text.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
+import { requireCompleted } from '../orders-judge.ts';
 import { findLostBooks } from './stock.ts';
 
 interface OrderRow {
@@ -25,16 +27,12 @@ interface StepRow {
   readonly state: 'done' | 'refused' | 'compensated';
 }
 
-function rowOf<Row>({ key, value }: ServerState, table: string): Row | undefined {
-  return key.startsWith(`${table}/`) && value !== null ? (JSON.parse(value) as Row) : undefined;
-}
-
 const transactions: Transactions = {
   branches: ['orders', 'inventory', 'accounts'],
   branch(state) {
-    const order = rowOf<OrderRow>(state, 'orders');
+    const order = rowOf<OrderRow>('orders', state);
     if (order) return { transaction: order.id, branch: 'orders', done: order.status === 'approved' };
-    const step = state.service === 'orders' ? undefined : rowOf<StepRow>(state, 'saga_step');
+    const step = state.service === 'orders' ? undefined : rowOf<StepRow>('saga_step', state);
     return step && { transaction: step.saga, branch: state.service, done: step.state === 'done' };
   },
   asked: ({ operation, parent, value }) =>
@@ -46,12 +44,12 @@ const transactions: Transactions = {
 };
 
 function pendingOrder(state: ServerState): Open | undefined {
-  const order = rowOf<OrderRow>(state, 'orders');
+  const order = rowOf<OrderRow>('orders', state);
   return order?.status === 'pending' ? { id: order.id, what: text('a pending order', '没有定论的订单') } : undefined;
 }
 
 function balanceIn(state: ServerState): number | undefined {
-  return rowOf<{ balance: number }>(state, 'account')?.balance;
+  return rowOf<{ balance: number }>('account', state)?.balance;
 }
 
 /** Blames who has asked for it, and not the service, which did what it was asked for. */
@@ -74,15 +72,8 @@ export function judgeOrders(events: readonly HistoryEvent[]): Judgement {
 
 /** Besides, an order that nothing stood in the way of was carried out: who rejects everything leaves nothing behind. */
 export function judgeOrdersWith(events: readonly HistoryEvent[], id: string): Judgement {
-  const judgement = judgeOrders(events);
-  const fate = fatesOf(events, transactions).find(({ transaction }) => transaction === id);
-  if (judgement.outcome === 'violated' || !fate || fate.done.length > 0) return judgement;
-  return {
-    outcome: 'violated',
-    name: 'needless-refusal',
-    sentence: text(`${id} was rejected, though nothing stood in its way.`, `什么问题也没有，${id} 却被拒绝了。`),
-    operations: fate.asked.map(({ invoke }) => invoke.op),
-  };
+  const sentence = text(`${id} was rejected, though nothing stood in its way.`, `什么问题也没有，${id} 却被拒绝了。`);
+  return requireCompleted(judgeOrders(events), fatesOf(events, transactions), id, sentence);
 }
 
 /** Besides, nobody has seen money that was taken back later. */
@@ -90,7 +81,7 @@ export function judgeWhatWasSeen(events: readonly HistoryEvent[]): Judgement {
   const isolation = judgeIsolation(events, {
     value: balanceIn,
     step(state) {
-      const step = rowOf<StepRow>(state, 'saga_step');
+      const step = rowOf<StepRow>('saga_step', state);
       return step && step.state !== 'refused'
         ? { saga: step.saga, compensation: step.state === 'compensated' }
         : undefined;

@@ -1,7 +1,7 @@
 /** Whether the reports said what the tables say, whoever owns them and whoever is there, and what they have cost. */
 import { allOf } from '../../checkers/all-of.ts';
 import { blame } from '../../checkers/explanation.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import { inconclusive, type Judgement, passed } from '../../checkers/judgement.ts';
 import { operationsOf } from '../../checkers/operations.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
@@ -19,10 +19,7 @@ export function judgeReports(events: readonly HistoryEvent[]): Judgement {
   const operations = operationsOf(events);
   const reports = reportsOf(events);
   const [last] = reports.slice(-1);
-  if (!last) {
-    const none = text('There was no report.', '没有出过报表。');
-    return { outcome: 'unknown', name: 'no-report', sentence: none, operations: [] };
-  }
+  if (!last) return inconclusive('no-report', text('There was no report.', '没有出过报表。'));
   for (const report of reports) {
     const wrong = judgeFailure(events, report) ?? judgeLines(operations, report);
     if (wrong) return wrong;
@@ -116,10 +113,5 @@ function judgeCalls(events: readonly HistoryEvent[]): Judgement {
       figures: { calls: calls.length },
     };
   }
-  return {
-    outcome: 'holds',
-    name: 'calls-batched',
-    sentence: text('No owner was asked line by line.', '没有逐行去问。'),
-    operations: [],
-  };
+  return passed('calls-batched', text('No owner was asked line by line.', '没有逐行去问。'));
 }

@@ -1,3 +1,4 @@
+import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { namesOf, type Participant, part } from '../../engine/participants.ts';
 import type { Stage } from '../../engine/stage.ts';
@@ -159,22 +160,16 @@ const ownerDown: Scene = {
   judge: judgeDown,
 };
 
-export const splitSystem: Lab = {
+export const splitSystem: Lab = defineLab({
   id: 'split-system',
   track: 'services',
   position: 200,
   services,
   clients: [
-    { id: 'naive', title: text('naive: joins', '朴素写法：照旧联表'), file: 'split-system/naive.ts' },
-    { id: 'chatty', title: text('a call for each line', '一行一次调用'), file: 'split-system/chatty.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'split-system/reference.ts',
-      shown: '../patterns/api-composition.ts',
-    },
+    { id: 'naive', title: text('naive: joins', '朴素写法：照旧联表') },
+    { id: 'chatty', title: text('a call for each line', '一行一次调用') },
+    { ...referenceClient, pattern: 'api-composition.ts' },
   ],
-  exercise: { file: 'split-system/exercise.ts', solution: 'split-system/solution.ts' },
   scenes: [oneSchema, split, change, splitAgain, ownerDown],
   search: reportSearch(together(dba, ...others, stock, ...ofTheOrders, reporting('roundOne'))),
-};
+});

@@ -1,11 +1,11 @@
 /** What a change of one table has touched: whose statements Postgres does not understand any more. Those who only asked one of them wait for its answer. */
-import type { Judgement } from '../../checkers/judgement.ts';
+import { inconclusive, type Judgement } from '../../checkers/judgement.ts';
 import { childrenOf, type Operation, operationsOf } from '../../checkers/operations.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { type Doing, monolithic, operations } from './operations.ts';
 
-export interface Touched {
+interface Touched {
   /** A statement of theirs has to be rewritten. */
   readonly broken: readonly Doing[];
   /** They failed by the failure of another. */
@@ -13,7 +13,7 @@ export interface Touched {
 }
 
 /** The n-th change of the price, from 0; undefined: it was not made, or not all was tried after it. */
-export function touchedBy(events: readonly HistoryEvent[], nth: number, doings: readonly Doing[]): Touched | undefined {
+function touchedBy(events: readonly HistoryEvent[], nth: number, doings: readonly Doing[]): Touched | undefined {
   const all = operationsOf(events);
   const asked = [...all.values()].filter(({ invoke }) => invoke.parent === undefined);
   const changes = asked.filter(
@@ -107,12 +107,10 @@ export function judgeTouchedAgain(events: readonly HistoryEvent[]): Judgement {
   };
 }
 
-const nothingChanged: Judgement = {
-  outcome: 'unknown',
-  name: 'change-not-seen',
-  sentence: text('Nothing shows what the change has touched.', '看不出这次改动波及了什么。'),
-  operations: [],
-};
+const nothingChanged: Judgement = inconclusive(
+  'change-not-seen',
+  text('Nothing shows what the change has touched.', '看不出这次改动波及了什么。'),
+);
 
 function named(names: readonly string[]): string[] {
   return [...new Set(names)];

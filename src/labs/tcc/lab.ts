@@ -1,10 +1,12 @@
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Where } from '../../engine/crash-point.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
+import { order, recover, restartAndRecover } from '../../workloads/orders/coordinator-requests.ts';
 import { firstServed, waits } from '../moments.ts';
-import { shop, shopDatabases } from '../shop.ts';
+import { shopDatabases } from '../shop.ts';
 import { meanings } from './meanings.ts';
 import { judgeOrders, judgeOrdersWith } from './reading.ts';
 import { tccSearch } from './search.ts';
@@ -37,17 +39,6 @@ const orderScene = {
   watch: ['orders', 'tcc', 'stock', 'shipment', 'account', 'payment'],
   judge: judgeOrders,
 } as const;
-
-/** Ann orders books. */
-function order(stage: Stage, id: string, quantity = 1): Operation {
-  const request = { id, customer: 'ann', item: 'book', quantity, amount: quantity * shop.price };
-  return stage.client('coordinator').ask('order', request);
-}
-
-/** The coordinator ends what it has begun. */
-async function recover(stage: Stage): Promise<void> {
-  await stage.client('coordinator').ask('recover', {}).ok();
-}
 
 /** The moment before the account service is asked to confirm: all have reserved, and it is decided. */
 const beforeConfirm: Where = { side: 'before', operation: 'call confirm', service: 'account-service' };
@@ -168,33 +159,26 @@ const deadCoordinator: Scene = {
       const ordering = order(stage, `order-${i + 1}`);
       if (await point.reached(ordering)) await stage.fault('kill', 'coordinator');
       await ordering.done;
-      await stage.heal('kill', 'coordinator');
-      await recover(stage);
+      await restartAndRecover(stage);
     }
   },
   judge: (events) => judgeOrdersWith(events, 'order-1'),
 };
 
-export const tcc: Lab = {
+export const tcc: Lab = defineLab({
   id: 'tcc',
   track: 'transactions',
   position: 110,
   services: shopDatabases(undefined, tables),
   clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'tcc/naive.ts' },
-    { id: 'recorded', title: text('with a record', '加操作记录'), file: 'tcc/recorded.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'tcc/reference.ts',
-      shown: '../patterns/tcc-participant.ts',
-    },
+    naiveClient,
+    { id: 'recorded', title: text('with a record', '加操作记录') },
+    { ...referenceClient, pattern: 'tcc-participant.ts' },
   ],
-  exercise: { file: 'tcc/exercise.ts', solution: 'tcc/solution.ts' },
   scenes: [refused, lateTry, cancelBesideTry, deadService, deadCoordinator],
   search: tccSearch(
     { processes: [{ ...coordinator, callLimit: hastyLimit }, ...services], watch: orderScene.watch },
     order,
   ),
   meanings,
-};
+});

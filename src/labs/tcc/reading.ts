@@ -1,9 +1,9 @@
-/** How the rows and the replies of this lab are read, and what each of its scenes is judged by. */
+/** Checks TCC orders for atomicity, duplicate payments, open reservations and conservation of money. */
+
 import { allOf } from '../../checkers/all-of.ts';
 import { committed } from '../../checkers/effects.ts';
 import { blame } from '../../checkers/explanation.ts';
-import { fatesOf, type Transactions } from '../../checkers/fates.ts';
-import { judgeAtomicity } from '../../checkers/judge-atomicity.ts';
+import { fatesOf, judgeAtomicity, type Transactions } from '../../checkers/judge-atomicity.ts';
 import { judgeConservation } from '../../checkers/judge-conservation.ts';
 import { judgeExactlyOnce } from '../../checkers/judge-exactly-once.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
@@ -11,9 +11,10 @@ import { lastCommandOf, operationsOf } from '../../checkers/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
+import { requireCompleted } from '../orders-judge.ts';
 import { shopServices } from '../shop.ts';
 import { branchOf, judgeLeft, judgeReservations, moneyIn, servedBy } from './reservations.ts';
-import { rowOf } from './rows.ts';
 
 interface OrderRow {
   readonly id: string;
@@ -22,9 +23,9 @@ interface OrderRow {
 
 /** The row of each database that says that its part of an order was done. */
 function doneIn(state: ServerState): string | undefined {
-  const order = rowOf<OrderRow>(state, 'orders');
+  const order = rowOf<OrderRow>('orders', state);
   if (order) return order.status === 'placed' ? order.id : undefined;
-  return rowOf<{ id: string }>(state, 'shipment')?.id ?? rowOf<{ order_id: string }>(state, 'payment')?.order_id;
+  return rowOf<{ id: string }>('shipment', state)?.id ?? rowOf<{ order_id: string }>('payment', state)?.order_id;
 }
 
 const transactions: Transactions = {
@@ -65,11 +66,11 @@ function blameService(events: readonly HistoryEvent[], judgement: Judgement): Ju
 function judgePayments(events: readonly HistoryEvent[]): Judgement[] {
   const judgement = judgeExactlyOnce(events, {
     effect(state) {
-      const payment = rowOf<{ order_id: string }>(state, 'payment');
+      const payment = rowOf<{ order_id: string }>('payment', state);
       return payment && { id: payment.order_id };
     },
     wanted: committed((state) => {
-      const order = rowOf<OrderRow>(state, 'orders');
+      const order = rowOf<OrderRow>('orders', state);
       return order?.status === 'placed' ? order.id : undefined;
     }),
   });
@@ -107,13 +108,6 @@ export function judgeOrders(events: readonly HistoryEvent[]): Judgement {
 
 /** Besides, an order that nothing stood in the way of was placed: who reserves nothing has nothing to end. */
 export function judgeOrdersWith(events: readonly HistoryEvent[], id: string): Judgement {
-  const judgement = judgeOrders(events);
-  const fate = fatesOf(events, transactions).find(({ transaction }) => transaction === id);
-  if (judgement.outcome === 'violated' || !fate || fate.done.length > 0) return judgement;
-  return {
-    outcome: 'violated',
-    name: 'needless-refusal',
-    sentence: text(`${id} was cancelled, though nothing stood in its way.`, `什么问题也没有，${id} 却被取消了。`),
-    operations: fate.asked.map(({ invoke }) => invoke.op),
-  };
+  const sentence = text(`${id} was cancelled, though nothing stood in its way.`, `什么问题也没有，${id} 却被取消了。`);
+  return requireCompleted(judgeOrders(events), fatesOf(events, transactions), id, sentence);
 }

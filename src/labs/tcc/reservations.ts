@@ -1,15 +1,15 @@
 /** What is set aside in the accounts: nothing is given back or paid that was not, and all of it comes to an end. */
+
 import { type Change, changesOf, commandOf, operationOf } from '../../checkers/changes.ts';
-import { blame } from '../../checkers/explanation.ts';
-import { judgeUnfinished } from '../../checkers/judge-unfinished.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import { blame, blameCommands } from '../../checkers/explanation.ts';
+import { judgeUnfinished, leftOpen, type Open } from '../../checkers/judge-unfinished.ts';
+import { type Judgement, passed } from '../../checkers/judgement.ts';
 import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../checkers/operations.ts';
-import { leftOpen, type Open } from '../../checkers/unfinished.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { formatMoney } from '../../protocol/money.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { rowOf } from './rows.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
 
 /** Cents. */
 interface Account {
@@ -19,7 +19,7 @@ interface Account {
 }
 
 function accountIn(state: ServerState): Account | undefined {
-  return rowOf<Account>(state, 'account');
+  return rowOf<Account>('account', state);
 }
 
 /** All that is in an account, whether its owner can spend it or not. */
@@ -33,12 +33,10 @@ export function judgeReservations(events: readonly HistoryEvent[]): Judgement {
   const changes = changesOf(events).filter(({ state }) => accountIn(state));
   const short = changes.find(({ state }) => reservedIn(state) < 0);
   if (!short) {
-    return {
-      outcome: 'holds',
-      name: 'reservations-covered',
-      sentence: text('No order touched money that was reserved for another.', '谁也没有动过别的订单预留的钱。'),
-      operations: [],
-    };
+    return passed(
+      'reservations-covered',
+      text('No order touched money that was reserved for another.', '谁也没有动过别的订单预留的钱。'),
+    );
   }
   const operations = operationsOf(events);
   const { owner, balance, reserved } = accountIn(short.state) as Account;
@@ -53,8 +51,7 @@ export function judgeReservations(events: readonly HistoryEvent[]): Judgement {
       `${at} 时，${owner} 的预留成了 ${aside}，可用余额 ${free}：拿走的比预留的还多。`,
     ),
     ...(taken ? { cause: causeOf(taken) } : {}),
-    operations: guilty?.invoke.parent === undefined ? [] : [guilty.invoke.parent],
-    ...(guilty ? blame(operations, guilty.invoke.op) : {}),
+    ...blameCommands(operations, guilty),
     interval: { from: short.state.time, to: short.state.time },
   };
 }
@@ -145,7 +142,7 @@ function leftIn(state: ServerState): Open | undefined {
     const much = formatMoney(account.reserved);
     return { id: account.owner, what: text(`${much} reserved`, `预留的 ${much}`) };
   }
-  const begun = rowOf<{ id: string; state: string }>(state, 'tcc_log');
+  const begun = rowOf<{ id: string; state: string }>('tcc_log', state);
   return begun && begun.state !== 'ended'
     ? { id: begun.id, what: text('an order that was never ended', '没有了结的订单') }
     : undefined;

@@ -1,12 +1,13 @@
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
-import type { Operation, Stage } from '../../engine/stage.ts';
+import type { Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
+import { order, recover, restartAndRecover } from '../../workloads/orders/coordinator-requests.ts';
 import { waits } from '../moments.ts';
 import { ordersIn } from '../orders-judge.ts';
 import { ordersSearch, preparedIn } from '../orders-search.ts';
-import { shop, shopDatabases, shopServices } from '../shop.ts';
-import { meanings } from './meanings.ts';
+import { shopDatabases, shopServices } from '../shop.ts';
 import { tables } from './tables.ts';
 
 const coordinates = { part: 'coordinator', operations: ['order', 'recover'], reaches: shopServices } as const;
@@ -27,22 +28,6 @@ const base = {
   watch: ['orders', 'decisions', 'stock', 'shipments', 'account', 'payments', 'prepared/', 'waiting/'],
   judge: judge.whole,
 } as const;
-
-/** Ann orders books. */
-function order(stage: Stage, id: string, quantity = 1): Operation {
-  const request = { id, customer: 'ann', item: 'book', quantity, amount: quantity * shop.price };
-  return stage.client('coordinator').ask('order', request);
-}
-
-async function recover(stage: Stage, process: string): Promise<void> {
-  await stage.client(process).ask('recover', {}).ok();
-}
-
-/** The coordinator, if it was killed, is started again, and begins with its recovery. */
-async function comeBack(stage: Stage): Promise<void> {
-  await stage.heal('kill', 'coordinator');
-  await recover(stage, 'coordinator');
-}
 
 /** Where all databases have promised, and the last promise has come: the code has two of the three replies. */
 const allPrepared = { side: 'after', words: 'prepare transaction', nth: shopServices.length } as const;
@@ -78,7 +63,7 @@ const halfPrepared: Scene = {
   expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
   async play(stage) {
     await killedHalfway(stage, 'prepare transaction', 'order-1');
-    await comeBack(stage);
+    await restartAndRecover(stage);
   },
 };
 
@@ -94,7 +79,7 @@ const inDoubt: Scene = {
     const waiting = waits(stage, 'stock-service');
     const sale = stage.client('stock-service').ask('sell', { item: 'book' });
     await Promise.race([waiting, sale.done]);
-    await comeBack(stage);
+    await restartAndRecover(stage);
     await stage.look();
     // Behind what is prepared still, nobody gets any further.
     if (left.size === 0) await sale.ok();
@@ -110,7 +95,7 @@ const halfTold: Scene = {
     const told = await killedHalfway(stage, 'commit prepared', 'order-1');
     // Who prepares nothing commits all the same: there it is killed with the next order.
     if (!told && !stage.faultless) await killedHalfway(stage, 'commit', 'order-2');
-    await comeBack(stage);
+    await restartAndRecover(stage);
   },
 };
 
@@ -129,24 +114,21 @@ const slowCoordinator: Scene = {
   },
 };
 
-export const twoPhaseCommit: Lab = {
+export const twoPhaseCommit: Lab = defineLab({
   id: 'two-phase-commit',
   track: 'transactions',
   position: 90,
   services: shopDatabases(shopServices, tables),
   clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'two-phase-commit/naive.ts' },
-    { id: 'logged', title: text('with a log', '加决定日志'), file: 'two-phase-commit/logged.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'two-phase-commit/reference.ts',
-      shown: '../patterns/two-phase-commit.ts',
-    },
+    naiveClient,
+    { id: 'logged', title: text('with a log', '加决定日志') },
+    { ...referenceClient, pattern: 'two-phase-commit.ts' },
   ],
-  exercise: { file: 'two-phase-commit/exercise.ts', solution: 'two-phase-commit/solution.ts' },
   scenes: [allOrNone, halfPrepared, inDoubt, halfTold, slowCoordinator],
-  meanings,
+  meanings: {
+    money: ['amount', 'balance'],
+    branches: ['orders', 'shipments', 'payments'].map((table) => ({ table, transaction: 'id', state: 'committed' })),
+  },
   search: ordersSearch({
     processes: [coordinator, standby],
     watch: base.watch,
@@ -154,4 +136,4 @@ export const twoPhaseCommit: Lab = {
     judge,
     order,
   }),
-};
+});

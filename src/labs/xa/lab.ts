@@ -1,7 +1,9 @@
+import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { part } from '../../engine/participants.ts';
 import type { Operation, Stage } from '../../engine/stage.ts';
 import { text } from '../../protocol/text.ts';
+import { recover, restartAndRecover } from '../../workloads/orders/coordinator-requests.ts';
 import { waits } from '../moments.ts';
 import { ordersIn } from '../orders-judge.ts';
 import { ordersSearch, preparedIn } from '../orders-search.ts';
@@ -27,10 +29,6 @@ const base = {
 /** Ann orders books. */
 function order(stage: Stage, id: string, quantity = 1): Operation {
   return stage.client('coordinator').ask('order', { id, customer: 'ann', amount: quantity * shop.price });
-}
-
-async function recover(stage: Stage, process: string): Promise<void> {
-  await stage.client(process).ask('recover', {}).ok();
 }
 
 /** Has the cashier charge Ann, and resolves when he has, or waits for her account. */
@@ -67,8 +65,7 @@ const coordinatorDies: Scene = {
     const point = await stage.crashPoint('coordinator', allPrepared);
     if (await point.reached(order(stage, 'order-1'))) await stage.fault('kill', 'coordinator');
     const charging = await charge(stage);
-    await stage.heal('kill', 'coordinator');
-    await recover(stage, 'coordinator');
+    await restartAndRecover(stage);
     await stage.look();
     if (left.size === 0) await charging.ok();
   },
@@ -117,23 +114,19 @@ const coordinatorHangs: Scene = {
   },
 };
 
-export const xa: Lab = {
+export const xa: Lab = defineLab({
   id: 'xa',
   track: 'transactions',
   position: 100,
   services: databases.map((id) => ({ id, kind: 'mariadb', content: tables[id] })),
   clients: [
-    { id: 'naive', title: text('as on Postgres', '照搬 Postgres'), file: 'xa/naive.ts' },
-    { id: 'reference', title: text('reference', '参考实现'), file: 'xa/solution.ts' },
+    { id: 'naive', title: text('as on Postgres', '照搬 Postgres') },
+    { ...referenceClient, file: 'solution.ts' },
   ],
-  exercise: { file: 'xa/exercise.ts', solution: 'xa/solution.ts' },
   scenes: [allOrNone, coordinatorDies, databaseRestarts, coordinatorHangs],
   meanings: {
     money: ['amount', 'balance'],
-    branches: [
-      { table: 'orders', transaction: 'id', state: 'committed' },
-      { table: 'payments', transaction: 'id', state: 'committed' },
-    ],
+    branches: ['orders', 'payments'].map((table) => ({ table, transaction: 'id', state: 'committed' })),
   },
   search: ordersSearch({ processes: [coordinator, standby], watch: base.watch, databases, judge, order }),
-};
+});

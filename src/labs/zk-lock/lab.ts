@@ -1,12 +1,12 @@
-import { inTurn } from '../../checkers/in-turn.ts';
+import { inTurn } from '../../checkers/all-of.ts';
 import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
 import { judgeHerd } from '../../checkers/judge-herd.ts';
 import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeSessionEnd } from '../../checkers/judge-session-end.ts';
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { clients } from '../../engine/participants.ts';
 import { isCompletion, type Operation, type Stage } from '../../engine/stage.ts';
-import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
 
 const key = '/order-42';
@@ -105,21 +105,12 @@ const crash: Scene = {
     ),
 };
 
-export const zkLock: Lab = {
+export const zkLock: Lab = defineLab({
   id: 'zk-lock',
   track: 'locks',
   position: 50,
   services: [{ id: 'zookeeper', kind: 'zookeeper', sessionTimeout }],
-  clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'zk-lock/naive.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'zk-lock/reference.ts',
-      shown: '../patterns/zookeeper-lock.ts',
-    },
-  ],
-  exercise: { file: 'zk-lock/exercise.ts', solution: 'zk-lock/solution.ts' },
+  clients: [naiveClient, { ...referenceClient, pattern: 'zookeeper-lock.ts' }],
   scenes: [herd, crash],
   search: lockSearch({ key, services: ['zookeeper'], survivesRestart: false, sessionTimeout }),
-};
+});

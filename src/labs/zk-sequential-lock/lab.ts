@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { inTurn } from '../../checkers/in-turn.ts';
+import { inTurn } from '../../checkers/all-of.ts';
 import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
 import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeOrder } from '../../checkers/judge-order.ts';
 import { judgeOrphan } from '../../checkers/judge-orphan.ts';
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { clients } from '../../engine/participants.ts';
 import type { Actor, Operation, Stage } from '../../engine/stage.ts';
-import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
 
 const key = '/order-42';
@@ -113,21 +113,12 @@ const lostReply: Scene = {
   judge: (events) => judgeLock(events, key, inTurn(judgeExclusion, judgeOrphan)),
 };
 
-export const zkSequentialLock: Lab = {
+export const zkSequentialLock: Lab = defineLab({
   id: 'zk-sequential-lock',
   track: 'locks',
   position: 60,
   services: [{ id: 'zookeeper', kind: 'zookeeper', sessionTimeout }],
-  clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'zk-sequential-lock/naive.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'zk-sequential-lock/reference.ts',
-      shown: '../patterns/zookeeper-lock.ts',
-    },
-  ],
-  exercise: { file: 'zk-sequential-lock/exercise.ts', solution: 'zk-sequential-lock/solution.ts' },
+  clients: [naiveClient, { ...referenceClient, pattern: 'zookeeper-lock.ts' }],
   scenes: [inLine, middleWaiter, lostReply],
   search: lockSearch({ key, services: ['zookeeper'], survivesRestart: false, sessionTimeout }),
-};
+});

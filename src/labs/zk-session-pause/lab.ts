@@ -1,18 +1,18 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { inTurn } from '../../checkers/in-turn.ts';
+import { inTurn } from '../../checkers/all-of.ts';
 import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
 import { judgeKept } from '../../checkers/judge-kept.ts';
 import { judgeLock } from '../../checkers/judge-lock.ts';
 import { judgeStopped } from '../../checkers/judge-stopped.ts';
 import { judgeWrites } from '../../checkers/judge-writes.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
-import { turnsAtOneServer } from '../../checkers/turns.ts';
+import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../engine/lab.ts';
 import { clients } from '../../engine/participants.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../lock-search.ts';
-import { order, orderContent, orderStore, orderTables } from '../order-store.ts';
+import { order, orderServer, orderTables, protectedOrder } from '../order-store.ts';
 import { frozenAtWork, frozenInWrite, pair } from '../paused-holder.ts';
 
 /** The znode whose queue is the lock of the order. */
@@ -33,7 +33,7 @@ const asked = { key, lease: noLease, task: taskLength };
 const sessionScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B') } as const;
 
 function judgeStore(events: readonly HistoryEvent[]): Judgement {
-  return judgeWrites(events, key, { store: orderStore, turnsOf: turnsAtOneServer });
+  return judgeWrites(events, key, protectedOrder);
 }
 
 const frozenHolder: Scene = {
@@ -89,10 +89,7 @@ const cutOff: Scene = {
     judgeLock(
       events,
       key,
-      inTurn(
-        (seen) => judgeStore(seen),
-        (seen) => judgeStopped(seen, key, 'A'),
-      ),
+      inTurn(judgeStore, (seen) => judgeStopped(seen, key, 'A')),
     ),
 };
 
@@ -123,39 +120,26 @@ const blink: Scene = {
     judgeLock(
       events,
       key,
-      inTurn(
-        judgeExclusion,
-        (seen) => judgeStore(seen),
-        (seen) => judgeKept(seen, key, 'A'),
-      ),
+      inTurn(judgeExclusion, judgeStore, (seen) => judgeKept(seen, key, 'A')),
     ),
 };
 
-export const zkSessionPause: Lab = {
+export const zkSessionPause: Lab = defineLab({
   id: 'zk-session-pause',
   track: 'locks',
   position: 70,
-  services: [
-    { id: 'zookeeper', kind: 'zookeeper', sessionTimeout },
-    { id: 'postgres', kind: 'postgres', content: orderContent },
-  ],
+  services: [{ id: 'zookeeper', kind: 'zookeeper', sessionTimeout }, orderServer],
   clients: [
-    { id: 'naive', title: text('naive', '朴素写法'), file: 'zk-session-pause/naive.ts' },
-    { id: 'watcher', title: text('looks at its session', '先看会话'), file: 'zk-session-pause/watcher.ts' },
-    {
-      id: 'reference',
-      title: text('reference', '参考实现'),
-      file: 'zk-session-pause/reference.ts',
-      shown: '../patterns/zookeeper-lock.ts',
-    },
+    naiveClient,
+    { id: 'watcher', title: text('looks at its session', '先看会话') },
+    { ...referenceClient, pattern: 'zookeeper-lock.ts' },
   ],
-  exercise: { file: 'zk-session-pause/exercise.ts', solution: 'zk-session-pause/solution.ts' },
   scenes: [frozenHolder, inFlight, cutOff, blink],
   search: lockSearch({
     key,
     services: ['zookeeper'],
     survivesRestart: false,
     sessionTimeout,
-    protects: { service: 'postgres', watch: orderTables, store: orderStore, turnsOf: turnsAtOneServer },
+    protects: protectedOrder,
   }),
-};
+});

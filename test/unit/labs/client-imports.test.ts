@@ -1,0 +1,47 @@
+/** Client processes load lab code unbundled, and the build copies only `labs/` and `patterns/` for them. */
+import assert from 'node:assert/strict';
+import { isBuiltin } from 'node:module';
+import { dirname, join } from 'node:path';
+import { build } from 'esbuild';
+import { labs } from '../../../src/labs/index.ts';
+import { labsFolder } from '../../../src/paths.ts';
+
+/** Every file that a lab starts in a client process, relative to the labs folder. */
+const clientFiles = labs.flatMap(({ clients, exercise, scenes, search }) => {
+  const participants = [...scenes, search, ...(search?.situations ?? [])].flatMap((run) => run?.processes ?? []);
+  return [exercise.solution, ...[exercise, ...clients, ...participants].flatMap(({ file }) => file ?? [])];
+});
+
+/** The files, relative to `src/`, and the packages that these lab files load at run time, directly or not. */
+async function loadedBy(files: readonly string[]): Promise<string[]> {
+  const { metafile } = await build({
+    absWorkingDir: dirname(labsFolder),
+    entryPoints: [...new Set(files)].map((file) => join(labsFolder, file)),
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    format: 'esm',
+    // Like Node's type stripping, this keeps `import { type T }` as a run-time import.
+    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+    metafile: true,
+    write: false,
+    outdir: 'unused',
+  });
+  return Object.entries(metafile.inputs).flatMap(([file, { imports }]) => [file, ...imports.map(({ path }) => path)]);
+}
+
+const isMissingFromBuild = (path: string): boolean => !isBuiltin(path) && !/^(labs\/[^/]+|patterns)\//.test(path);
+
+describe('run-time imports of client code', () => {
+  it('are limited to lab folders, patterns and Node modules', async () => {
+    const loaded = await loadedBy(clientFiles);
+    for (const file of ['labs/cap-consul/operator.ts', 'labs/split-system/tables.ts', 'patterns/redis-lock.ts'])
+      assert.ok(loaded.includes(file), `${file} was not examined`);
+    assert.deepEqual(loaded.filter(isMissingFromBuild), []);
+  });
+
+  it('are reported when they reach a workload', async () => {
+    const missing = (await loadedBy(['tcc/lab.ts'])).filter(isMissingFromBuild);
+    assert.ok(missing.some((path) => path.startsWith('workloads/')));
+  });
+});

@@ -5,8 +5,7 @@ import type { Settings } from '../protocol/settings.ts';
 import { bypassProxyForLoopback } from '../proxy.ts';
 import { registerPasswordsIn } from '../redaction/secrets.ts';
 import { chooseRuntime } from '../runtimes/choose.ts';
-import { cleanUpWhenKilled, forgetProcess, recordProcess, releaseAll, sweep } from '../runtimes/leftovers.ts';
-import { serviceOf } from '../servers/servers.ts';
+import { cleanUpWhenKilled, releaseAll, sweep } from '../runtimes/leftovers.ts';
 import { withResolvedPaths } from '../user-path.ts';
 import { interruptible } from './interruption.ts';
 import type { AllLabs } from './labs.ts';
@@ -49,10 +48,6 @@ async function inLaboratoryUntil<T>(
       return found;
     },
     withInterpreter: (file, ends) => withInterpreter(file, ends, { setting: settings.pythonPath }),
-    serviceOf,
-    processes: { begun: recordProcess, ended: forgetProcess },
-    onView: () => {},
-    log: () => {},
   });
   laboratory.configure(resolved);
   try {

@@ -1,16 +1,17 @@
 /** A client as a scene sees it: somebody who is asked for operations. */
 import type { Cast } from './cast.ts';
 import { isCompletion, Operation } from './operation.ts';
-import type { Recorder } from './recorder.ts';
-import type { Stage } from './stage.ts';
+import type { Recorder, WaitBounds } from './recorder.ts';
+
+type StageState = { readonly bounds: WaitBounds; readonly faultless: boolean };
 
 export class Actor {
   readonly name: string;
   readonly #cast: Cast;
-  readonly #stage: Stage;
+  readonly #stage: StageState;
   readonly #recorder: Recorder;
 
-  constructor(name: string, cast: Cast, stage: Stage, recorder: Recorder) {
+  constructor(name: string, cast: Cast, stage: StageState, recorder: Recorder) {
     this.name = name;
     this.#cast = cast;
     this.#stage = stage;
@@ -40,7 +41,7 @@ export class Actor {
 
   #begin(operation: string, key: string | undefined, value: unknown): Operation {
     const op = this.#cast.invoke(this.name, operation, key, value);
-    return new Operation({ op, operation, process: this.name }, this.#stage, this.#recorder);
+    return new Operation({ op, operation, process: this.name }, this.#stage.bounds, this.#recorder);
   }
 
   /**

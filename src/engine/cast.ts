@@ -1,8 +1,8 @@
-/** The clients of a run: forked together, begun together, ended together; what they say goes to the recorder. */
+/** The client processes of a run. Starts and stops them together, and passes their messages to the recorder. */
 
 import { randomBytes } from 'node:crypto';
 import { isModule } from '../languages.ts';
-import type { Address, Link } from '../network/link.ts';
+import type { Address } from '../network/link.ts';
 import type { FromClient } from '../protocol/client.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { SourceLine } from '../protocol/history.ts';
@@ -10,19 +10,15 @@ import { text } from '../protocol/text.ts';
 import type { ClientProcess, Excess } from './client-process.ts';
 import { whenHanging } from './hanging.ts';
 import { Ledger } from './ledger.ts';
-import { loadOf } from './loads.ts';
-import type { Logins } from './logins.ts';
+import { endless, type LoadOptions, loadOf, sourceRootOf } from './loads.ts';
 import { Owners } from './owners.ts';
-import { namesOf, type Participant } from './participants.ts';
+import { namesOf, type ProcessSpec } from './participants.ts';
 import { PlacedPoints } from './placed-points.ts';
 import type { Recorder } from './recorder.ts';
-import type { RunOptions } from './run-options.ts';
-import { RunProcesses } from './run-processes.ts';
+import { type ProcessOptions, RunProcesses } from './run-processes.ts';
 import { type Trouble, troubleError } from './trouble.ts';
 
-interface CastOptions extends RunOptions {
-  readonly links: ReadonlyMap<string, Link>;
-  readonly logins: Logins;
+interface CastOptions extends LoadOptions, ProcessOptions {
   /** A client's code has failed in a way that is no outcome of an operation. */
   onTrouble(error: HumanError): void;
   /** A client got a turn so much too late, ms, and not for what it was doing itself. */
@@ -35,8 +31,6 @@ type RestOf<T extends readonly unknown[]> = T extends [unknown, unknown, ...infe
 const loading = 15_000;
 /** The same of a program that its language may have to compile first, ms; the program's own limit is shorter, and says why. */
 const building = 100_000;
-/** Who steps through code has all the time that a timer can be set to, ms. */
-const endless = 2 ** 31 - 1;
 
 export class Cast {
   readonly clients = new Map<string, ClientProcess>();
@@ -62,7 +56,7 @@ export class Cast {
   constructor(options: CastOptions) {
     this.#options = options;
     this.#processes = new RunProcesses(options);
-    const names = namesOf(options.scene.processes);
+    const names = namesOf(options.plan.processes);
     this.owners = new Owners(names);
     this.#operations = new Ledger(names, this.owners, () => this.#recorder);
   }
@@ -72,7 +66,7 @@ export class Cast {
    * @throws HumanError 'does-not-compile', 'threw', 'does-not-fit', 'ended-early'… when the code of one cannot be run
    */
   async assemble(): Promise<void> {
-    const { sharing = [], processes } = this.#options.scene;
+    const { sharing = [], processes } = this.#options.plan;
     const groups = Map.groupBy(processes, ({ name }) => sharing.find((group) => group.includes(name)) ?? name);
     await this.#start([...groups.values()]);
   }
@@ -84,14 +78,14 @@ export class Cast {
   async restart(name: string): Promise<void> {
     const recorder = this.#recorder;
     if (!recorder) throw runOver();
-    await this.#start([this.#options.scene.processes.filter((participant) => participant.name === name)]);
+    await this.#start([this.#options.plan.processes.filter((participant) => participant.name === name)]);
     this.clients.get(name)?.send({ type: 'begin', epoch: recorder.epoch.toString() });
     this.#record((time) => ({ type: 'life', time, of: name, phase: 'ready' }));
   }
 
   /** @param groups each a process */
-  async #start(groups: readonly (readonly Participant[])[]): Promise<void> {
-    const { signal, debug, client } = this.#options;
+  async #start(groups: readonly (readonly ProcessSpec[])[]): Promise<void> {
+    const { signal, debug, plan } = this.#options;
     const names = namesOf(groups.flat());
     const loaded = names.map(
       (name) =>
@@ -103,7 +97,8 @@ export class Cast {
     for (const one of loaded) one.catch(() => {});
     for (const group of groups) this.#seat(group);
     signal.throwIfAborted();
-    const late = setTimeout(() => this.#late(), debug ? endless : isModule(client.file) ? loading : building);
+    const timeout = plan.processes.every(({ file }) => isModule(file)) ? loading : building;
+    const late = setTimeout(() => this.#late(), debug ? endless : timeout);
     await Promise.all(loaded).finally(() => clearTimeout(late));
     for (const name of names) this.#waiting.delete(name);
   }
@@ -157,7 +152,7 @@ export class Cast {
   }
 
   /** Seats these clients in one process; what it says without a name is the first one's. */
-  #seat(participants: readonly Participant[]): void {
+  #seat(participants: readonly ProcessSpec[]): void {
     const { log } = this.#options;
     const names = namesOf(participants);
     const [first = ''] = names;
@@ -258,12 +253,12 @@ export class Cast {
     this.#record((time) => ({ type: 'life', time, of: name, phase: paused ? 'paused' : 'resumed' }));
     this.#hanging.get(name)?.();
     const client = this.clients.get(name);
-    if (!paused || !client || this.#options.debug || this.#options.scene.standstill) return;
+    if (!paused || !client || this.#options.debug || this.#options.plan.standstill) return;
     const hung = (line: SourceLine | undefined): void => {
       if (!this.#recorder && !this.#waiting.has(name)) return;
       this.#trouble({ kind: 'hung', process: name, error: '', stack: '', line });
     };
-    this.#hanging.set(name, whenHanging(client, hung));
+    this.#hanging.set(name, whenHanging(client, sourceRootOf(this.#options.plan), hung));
   }
 
   #exit(name: string, reason: string, why: 'ours' | Excess | undefined): void {

@@ -5,11 +5,11 @@ import type { Duplex } from 'node:stream';
 import * as v from 'valibot';
 import { cacheFolder } from '../cache.ts';
 import { clientEntry } from '../paths.ts';
+import { forgetProcess, ownerEnvironment, recordProcess } from '../platform/processes/owned-resources.ts';
 import { type FromClient, fromClient, type ToClient } from '../protocol/client.ts';
 import { clientHeap, controlLine, descriptors, watched } from '../protocol/control.ts';
 import type { SourceLine } from '../protocol/history.ts';
 import { redactOutput } from '../redaction/secrets.ts';
-import { ownerEnvironment } from '../runtimes/leftovers.ts';
 import { canWatch, watchFrom, withParent } from './outside.ts';
 import { standsAt } from './standstill.ts';
 import { markVariable } from './strays.ts';
@@ -168,6 +168,11 @@ export class ClientProcess {
       this.#child.once('exit', (code, signal) => end(signal ?? `exit code ${code}`));
       this.#child.once('error', (error) => end(error.message));
     });
+    const { pid } = this.#child;
+    if (pid === undefined) return;
+    // Lets a later cleanup find the process if this one dies.
+    recordProcess(pid);
+    void this.exited.then(() => forgetProcess(pid));
   }
 
   get pid(): number | undefined {
@@ -220,10 +225,10 @@ export class ClientProcess {
   }
 
   /** The line of its code that its main thread is in, even in an endless loop; undefined where that cannot be told. */
-  async standsAt(): Promise<SourceLine | undefined> {
+  async standsAt(sourceRoot: string): Promise<SourceLine | undefined> {
     // Starts the inspector from outside. Source: https://nodejs.org/api/process.html#signal-events
     if (process.platform === 'win32' || !this.#child.kill('SIGUSR1')) return undefined;
-    return standsAt(await this.#inspector.promise);
+    return standsAt(await this.#inspector.promise, sourceRoot);
   }
 
   /** Lets it run again; resolves when it does. */

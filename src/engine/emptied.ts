@@ -1,8 +1,10 @@
 /** Emptying a server whatever the code that had it before has done to it. */
+
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 import { ExternalNode } from '../runtimes/external.ts';
-import type { RunningService } from './run-options.ts';
+import { within } from '../servers/limit.ts';
+import type { RunningService } from './servers/server-spec.ts';
 
 /** A server of ours that does not let itself be emptied for so long is started anew, ms. */
 const patience = 3000;
@@ -17,23 +19,15 @@ const afresh = 20_000;
 export async function emptied({ node, service }: RunningService, log: (line: string) => void): Promise<void> {
   if (node instanceof ExternalNode) return node.reset();
   try {
-    await within(patience, service.reset(node.endpoint));
+    await within(patience, service.reset(node.endpoint), silent);
   } catch (error) {
     log(`${node.id} could not be emptied, and is started anew: ${error}`);
     await node.kill();
     await node.restart({ empty: true });
-    await within(afresh, service.reset(node.endpoint));
+    await within(afresh, service.reset(node.endpoint), silent);
   }
 }
 
-async function within(ms: number, work: Promise<void>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => {
-      const cause = text('The server did not answer.', '服务器没有响应。');
-      reject(new HumanError('service-silent', cause));
-    }, ms);
-  });
-  work.catch(() => {});
-  await Promise.race([work, late]).finally(() => clearTimeout(timer));
+function silent(): HumanError {
+  return new HumanError('service-silent', text('The server did not answer.', '服务器没有响应。'));
 }

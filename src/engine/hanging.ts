@@ -13,12 +13,12 @@ const longest = 10_000;
  * @param hung told when that has lasted too long, with the line where it stands
  * @returns what ends the watch
  */
-export function whenHanging(client: ClientProcess, hung: (line: SourceLine | undefined) => void): () => void {
+export function whenHanging(client: ClientProcess, sourceRoot: string, hung: (line?: SourceLine) => void): () => void {
   const [began, kept] = [performance.now(), keptWaiting(client.pid)];
   let asked: Promise<SourceLine | undefined> | undefined;
   const look = (): void => {
     // At the first suspicion: on a busy machine the answer takes seconds, too. It may be ended while it is asked.
-    asked ??= Promise.race([client.standsAt(), client.exited.then(() => undefined)]);
+    asked ??= Promise.race([client.standsAt(sourceRoot), client.exited.then(() => undefined)]);
     const passed = performance.now() - began;
     const left = Math.min(hanging - passed + (keptWaiting(client.pid) - kept), longest - passed);
     if (left <= 0) void asked.then(hung);

@@ -1,21 +1,21 @@
-/** What a lab is made of. The engine runs labs; it knows none by name. */
+/** The definition of a lab and its scenes. `planOf` turns a scene into a test plan for the engine. */
+
 import type { Judgement } from '../checkers/judgement.ts';
 import type { Track } from '../protocol/catalogue.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../protocol/history.ts';
 import type { Meanings } from '../protocol/meanings.ts';
-import type { ServiceKind } from '../protocol/servers.ts';
 import type { Text } from '../protocol/text.ts';
 import type { Participant } from './participants.ts';
+import type { FaultInjector, TestPlan } from './plan.ts';
 import type { Workload } from './search/workload.ts';
+import type { LabService } from './servers/server-spec.ts';
 import type { Stage } from './stage.ts';
 
 /** One act of a lab. */
-export interface Scene {
+export interface Scene extends Pick<TestPlan, 'watch' | 'sharing' | 'standstill'> {
   readonly id: string;
-  /** Who takes part. */
+  /** Their files are relative to the folder of labs. */
   readonly processes: readonly Participant[];
-  /** Keys (prefixes) that the servers are asked about while the scene runs. */
-  readonly watch: readonly string[];
   /** What the lab says that each kind of client does here. */
   readonly expect: Readonly<Record<string, 'holds' | 'violated'>>;
   /** false: it places no fault, what comes of it is the code's own doing. */
@@ -24,39 +24,12 @@ export interface Scene {
   readonly beyond?: boolean;
   /** It places faults, but some of the clients that break here would break without them, too. */
   readonly brokenAnyway?: boolean;
-  /**
-   * Groups of clients that share a process, each with sessions and links of its own; what strikes the process strikes them all.
-   * Who is in none has a process to itself.
-   */
-  readonly sharing?: readonly (readonly string[])[];
-  /** Clients stand still on purpose here, in a loop without an end: they are not ended for it. */
-  readonly standstill?: boolean;
+  /** Faults that run beside {@link play}. */
+  readonly injectors?: readonly FaultInjector[];
   /** Plays the scene: asks the clients, places the faults, waits for events. */
   play(stage: Stage): Promise<void>;
   /** Judges what happened; events are sorted by time. */
   judge(events: readonly HistoryEvent[]): Judgement;
-}
-
-/** A server that a lab needs. */
-export interface LabService {
-  readonly id: string;
-  readonly kind: ServiceKind;
-  /** The oldest that will do, where the lab's code uses what came later than what every lab needs. */
-  readonly version?: string;
-  /**
-   * Servers with the same name here know of one another, and talk over a network of their own that can be cut: an ensemble
-   * of ZooKeeper, in the order in which they are listed. Absent: it stands alone.
-   */
-  readonly group?: string;
-  /** What is in it when a run begins, in the server's own language; absent: nothing. */
-  readonly content?: string;
-  /**
-   * Names that processes log in with. Each run makes them anew, with a password of its own and without any right but those
-   * that the content grants; absent: all reach it as the lab does.
-   */
-  readonly logins?: readonly string[];
-  /** After how much silence it ends a client's session, ms; absent: as clients ask for where nothing is said. */
-  readonly sessionTimeout?: number;
 }
 
 export interface Lab {

@@ -1,114 +1,72 @@
-/** The heart of the lab process, and of the command line: the current lab, its services, its run, and the view of them. */
+/** A lab session, as used by the editor and the CLI: the open lab, its runs and searches, and the view of them. */
 
+import { runRequestOf, scheduledScene } from '../course/lab-plan.ts';
+import { breakMyCode, type SearchLimits } from '../course/session/break-my-code.ts';
 import { extensionOf, languages } from '../languages.ts';
 import type { LabInfo, SceneInfo } from '../protocol/catalogue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
-import type { TrialName } from '../protocol/places.ts';
+import type { TrialName } from '../protocol/published-faults.ts';
 import type { SearchResult } from '../protocol/search.ts';
-import { brokenSceneInfo, trialSceneInfo } from '../protocol/search.ts';
-import type { ServiceKind } from '../protocol/servers.ts';
-import { parseSettings, type Settings } from '../protocol/settings.ts';
+import { trialSceneInfo } from '../protocol/search.ts';
+import { parseSettings } from '../protocol/settings.ts';
 import { type Text, text } from '../protocol/text.ts';
 import type { View, ViewMessage } from '../protocol/view.ts';
-import type { Progress, Runtime } from '../runtimes/runtime.ts';
-import type { Service } from '../servers/service.ts';
-import { connectionUrl } from '../servers/url.ts';
-import { Aside, type AsidePlay } from './aside.ts';
-import { emptied } from './emptied.ts';
-import { Found } from './found.ts';
+import type { Progress } from '../runtimes/runtime.ts';
 import type { Lab, Scene } from './lab.ts';
-import { type Code, codeOf, findScene, idOf, noLab, noSearch, notReady, unknown } from './lookup.ts';
-import { thisMachine } from './pace.ts';
+import { type Code, codeOf, findById, findScene, noLab, noSearch, unknown } from './lookup.ts';
 import { namesOf } from './participants.ts';
-import { type Judged, Player } from './player.ts';
+import { isOutput, type Judged, Player } from './player.ts';
 import { Publisher } from './publisher.ts';
-import type { ProcessNotes, RunOptions } from './run-options.ts';
-import type { BreakOptions } from './search/break-code.ts';
-import { PlaceMap } from './search/place-map.ts';
-import { scheduledScene } from './search/scheduled-scene.ts';
-import { trialsOf } from './search/trial.ts';
+import type { RunRequest } from './run.ts';
+import type { PlaceMap } from './search/place-map.ts';
 import { inWords } from './search/words.ts';
-import { sameServers, settingsChanged } from './server-settings.ts';
-import { Services } from './services.ts';
-import { SideBySide } from './side-by-side.ts';
+import { LabServers, type LabServersOptions, settingsChanged } from './server-settings.ts';
 import { refuseTooOld } from './too-old.ts';
 
-export interface LaboratoryOptions {
+export interface LaboratoryOptions extends Pick<LabServersOptions, 'chooseRuntime' | 'serviceOf'> {
   readonly labs: readonly Lab[];
   readonly catalogue: readonly LabInfo[];
-  chooseRuntime(settings: Settings): Promise<Runtime>;
   /** Returns what to run in place of a client's file. Without it, interpreters come from the PATH. */
   withInterpreter?(file: string, signal: AbortSignal): Promise<string>;
-  serviceOf(kind: ServiceKind): Service;
-  readonly processes: ProcessNotes;
-  onView(message: ViewMessage): void;
-  log(line: string): void;
+  onView?(message: ViewMessage): void;
+  log?(line: string): void;
 }
 
-/** Whose code the clients run. */
+/** Selects the code under test. */
 export interface Whose {
   readonly client: string;
-  /** The learner's own file, an absolute path: what the client 'mine' runs. */
+  /** The absolute path of the learner's file, which the client 'mine' runs. */
   readonly mine?: string | undefined;
-  /** What was built of it, or of the library that is the client: that is run. */
+  /** The program built from that file or from a library. It runs in place of the file. */
   readonly program?: string | undefined;
 }
 
-/** What is to be run. Nothing of it is kept for the next run. */
-export interface Choice extends Whose {
+export interface Choice extends Whose, Pick<RunRequest, 'faultless'> {
   readonly scene: string;
-  /** The scene is played without its faults. */
-  readonly faultless?: boolean | undefined;
 }
 
-export type SearchLimits = Pick<BreakOptions, 'seconds' | 'seed' | 'most' | 'extent' | 'onAborted'>;
+type Task<T> = (code: Code, signal: AbortSignal) => Promise<T>;
 
 export class Laboratory {
-  readonly #options: LaboratoryOptions;
+  #options: LaboratoryOptions;
   readonly #publisher: Publisher;
-  readonly #services: Services;
+  readonly #servers: LabServers;
   readonly #player: Player;
-  readonly #aside: Aside;
-  #labs: readonly Lab[];
-  #catalogue: readonly LabInfo[];
-  #settings: Settings = parseSettings({});
-  /** The settings at the last `open`, which the running servers follow. */
-  #applied: Settings = this.#settings;
-  #lab: Lab | undefined;
-  readonly #found = new Found();
-  /** What the last search in this lab has tried. */
-  #map: PlaceMap | undefined;
-  /** Ends what is under way. */
-  #ending = new AbortController();
-  readonly #underWay = new Set<Promise<unknown>>();
-  /** Of the runs that go side by side, the first that did not come to what it should is in sight. */
+  /** The open lab, with the fault cases of its last search and the scene that the search added. */
+  #open: { readonly lab: Lab; readonly info: LabInfo; map?: PlaceMap; found?: Scene } | undefined;
+  #cancellation = new AbortController();
+  readonly #pending = new Set<Promise<unknown>>();
+  /** Whether the panel already shows an unexpected result of the current batch of background runs. */
   #shown = false;
 
   constructor(options: LaboratoryOptions) {
+    const { onView = () => {}, log = () => {} } = options;
     this.#options = options;
-    this.#labs = options.labs;
-    this.#catalogue = options.catalogue;
-    this.#publisher = new Publisher(() => this.#player.now(), options.onView);
-    const { serviceOf, log } = options;
-    this.#services = new Services({
-      serviceOf,
-      changed: (services) => this.#publisher.standing({ services: [...services] }),
-      log,
-    });
-    const sideBySide = new SideBySide({
-      machine: thisMachine,
-      first: this.#services,
-      more: () => new Services({ serviceOf, changed: () => {}, log }),
-      another: () => options.chooseRuntime({ ...this.#applied, runtime: this.#services.runtime?.kind ?? 'auto' }),
-      log,
-    });
-    this.#player = new Player(this.#publisher, {
-      processes: options.processes,
-      log,
-      historyFolder: () => this.#settings.historyFolder,
-    });
-    this.#aside = new Aside(sideBySide, this.#player);
+    this.#publisher = new Publisher(() => this.#player.now(), onView);
+    this.#servers = new LabServers({ ...options, log, changed: (services) => this.#publisher.standing({ services }) });
+    const historyFolder = (): string => this.#servers.settings.historyFolder;
+    this.#player = new Player(this.#publisher, { services: this.#servers.runner.servers, log, historyFolder });
   }
 
   /**
@@ -116,212 +74,141 @@ export class Laboratory {
    * @throws HumanError 'bad-setting'
    */
   configure(raw: unknown): void {
-    this.#settings = parseSettings(raw);
-    if (this.#externalOutdated) this.#endRuns(settingsChanged());
+    this.#servers.settings = parseSettings(raw);
+    if (this.#servers.outdated) this.#cancel(settingsChanged());
   }
 
-  get #externalOutdated(): boolean {
-    return this.#services.runtime?.kind === 'external' && !sameServers(this.#applied, this.#settings);
-  }
-
-  /** Id of the lab that was opened last; undefined: none was. */
+  /** The ID of the open lab. */
   get current(): string | undefined {
-    return this.#lab?.id;
+    return this.#open?.lab.id;
   }
 
-  /** Replaces the labs that can be opened. The current one is replaced by the one of its name; a run under way keeps its own. */
+  /** The latest result of each scene with each client. */
+  get results(): View['results'] {
+    return this.#publisher.view.results;
+  }
+
+  /** @throws HumanError 'unknown-lab' */
+  findLab(id: string): Lab {
+    return findById('lab', this.#options.labs, id);
+  }
+
+  /** Replaces the available labs, including the open one. A run in progress keeps its definition. */
   offer(labs: readonly Lab[], catalogue: readonly LabInfo[]): void {
-    this.#labs = labs;
-    this.#catalogue = catalogue;
-    const lab = labs.find(({ id }) => id === this.#lab?.id);
-    const info = catalogue.find(({ id }) => id === this.#lab?.id);
-    if (!lab || !info || lab === this.#lab) return;
-    this.#lab = lab;
-    this.#forget();
+    this.#options = { ...this.#options, labs, catalogue };
+    const lab = labs.find(({ id }) => id === this.current);
+    const info = catalogue.find(({ id }) => id === this.current);
+    if (!lab || !info || lab === this.#open?.lab) return;
+    this.#open = { lab, info };
     this.#publisher.standing({ lab: info });
   }
 
   /**
-   * Makes a lab the current one and starts its services, those that do not run yet. A run under way is ended first.
-   * @param before what was run in the lab when it was the current one before
+   * Aborts all runs, opens a lab and starts its servers.
+   * @param results from the last time that the lab was open
    * @throws HumanError 'unknown-lab', 'server-too-old', or the runtime's; the signal's reason when aborted
    */
   async open(
     id: string,
     signal: AbortSignal,
     progress: (progress: Progress) => void,
-    before: View['results'] = [],
+    results: View['results'] = [],
   ): Promise<void> {
-    const lab = this.#labs.find((known) => known.id === id);
-    const info = this.#catalogue.find((known) => known.id === id);
-    if (!lab || !info) throw unknown('lab', id, this.#labs.map(idOf));
+    const lab = this.findLab(id);
+    const info = findById('lab', this.#options.catalogue, id);
     await this.abort();
-    const changes = this.#lab !== lab;
-    this.#lab = lab;
-    if (changes) this.#forget();
-    const { view } = this.#publisher;
-    this.#publisher.standing({
-      lab: this.#found.described(info),
-      phase: 'starting',
-      results: changes ? before : view.results,
-    });
+    const changes = this.#open?.lab !== lab;
+    if (changes) this.#open = { lab, info };
+    const shown = changes ? { lab: info, results } : this.#publisher.view;
+    this.#publisher.standing({ lab: shown.lab, phase: 'starting', results: shown.results });
     try {
-      if (!sameServers(this.#applied, this.#settings)) await this.#stopServers();
-      this.#applied = this.#settings;
-      await this.#services.prepareFor(lab.services);
-      if (!this.#services.has(lab.services)) {
-        const runtime = this.#services.runtime ?? (await this.#options.chooseRuntime(this.#applied));
-        signal.throwIfAborted();
-        await this.#services.start(runtime, lab.services, signal, progress);
-      }
-      refuseTooOld(info.services, this.#services);
+      await this.#servers.start(lab, signal, progress);
+      refuseTooOld(info.services, this.#servers.runner.servers);
       this.#publisher.standing({ phase: 'ready' });
     } catch (error) {
       this.#publisher.standing({ phase: 'closed' });
       throw error;
     } finally {
-      // Who has asked knows of the lab by the time of the answer.
+      // The caller must have the new view before it gets the response.
       this.#publisher.flush();
     }
   }
 
   /**
-   * Runs a scene to its verdict. A run under way is ended first.
-   * @param debug the client that waits for a debugger
-   * @throws HumanError 'no-lab', 'unknown-scene', 'unknown-client', 'not-ready' when the services do not run
+   * Aborts all runs, then runs a scene live.
+   * @throws HumanError 'no-lab', 'unknown-scene', 'unknown-client', 'not-ready' if the servers are not running
    */
-  async run(choice: Choice, signal: AbortSignal, debug?: RunOptions['debug']): Promise<Judged> {
+  async run(choice: Choice, signal: AbortSignal, debug?: RunRequest['debug']): Promise<Judged> {
     await this.abort();
-    const play = this.#playOf(choice);
-    const names = namesOf(play.scene.processes);
+    const { lab, scene, code } = this.#resolve(choice);
+    const names = namesOf(scene.processes);
     if (debug && !names.includes(debug.process)) throw unknown('client', debug.process, names);
-    const ends = AbortSignal.any([signal, this.#ending.signal]);
-    return this.#noted(
-      this.#withCode(play.client, ends, (client) =>
-        this.#player.play({ ...play, client, services: this.#services, signal: ends, debug }),
-      ),
+    return this.#start(code, signal, (runnable, ends) =>
+      this.#player.play({ ...runRequestOf(lab, scene, runnable, choice.faultless), signal: ends, debug }),
     );
   }
 
-  /** Starts `work` at once, unless the code needs an interpreter to be chosen first. */
-  async #withCode<T>(code: Code, signal: AbortSignal, work: (code: Code) => Promise<T>): Promise<T> {
-    if (!this.#options.withInterpreter || !languages.includes(extensionOf(code.file))) return work(code);
-    const file = await this.#options.withInterpreter(code.file, signal);
-    signal.throwIfAborted();
-    return work({ ...code, file });
-  }
-
-  #playOf({ scene, client, mine, program = mine, faultless }: Choice): AsidePlay {
-    const lab = this.#current();
-    const play = { lab, scene: findScene(lab, scene), client: codeOf(lab, client, program), faultless };
-    this.#requireServers();
-    return play;
-  }
-
   /**
-   * Runs a scene out of sight, beside others that are asked for at the same time: as many as the machine carries, the rest in
-   * their turn. It has a history, its result is taken note of, and the first that did
-   * not come to what it should is shown when it is over. A run in sight is ended first.
-   * @throws HumanError as {@link run}, and 'cancelled' when it is ended; the signal's reason
+   * Aborts a live run, then runs a scene in parallel with other background runs. The first unexpected result is shown.
+   * @throws HumanError as {@link run}, and 'cancelled' when aborted; the signal's reason
    */
   async runAside(choice: Choice, signal: AbortSignal): Promise<Judged> {
     if (this.#player.busy) await this.abort();
-    const play = this.#playOf(choice);
-    return this.#outOfSight(signal, (ends) =>
-      this.#withCode(play.client, ends, (client) =>
-        this.#aside.run({ ...play, client }, ends, (evidence) => {
-          if (this.#shown) return;
-          this.#shown = true;
-          this.#player.show(evidence);
-        }),
-      ),
-    );
+    const { lab, scene, code } = this.#resolve(choice);
+    return this.#startInBackground(code, signal, async (runnable, ends) => {
+      const request = runRequestOf(lab, scene, runnable, choice.faultless);
+      const run = await this.#servers.runner.run({ ...request, signal: ends });
+      ends.throwIfAborted();
+      if (!run.verdict.expected && !this.#shown) {
+        this.#shown = true;
+        this.#player.show(run);
+      }
+      return { ...(await this.#player.keep(run)), duration: run.duration, output: run.events.filter(isOutput) };
+    });
   }
 
   /**
-   * Searches for faults that break a client's code, and plays the fewest of them back as a run: that is in sight and has a
-   * history, what was tried before is not and has none. What was found stays as a scene of the lab. A run under way is ended first.
-   * @throws HumanError 'no-search' when this lab has none; what `run` throws; what is wrong with code that cannot be run; the
-   * signal's reason
+   * Aborts all runs, then searches for faults that break the code. A failure is replayed live and becomes a scene of the lab.
+   * @throws HumanError 'no-search' if the lab has none; as {@link run}; if the code cannot run at all
    */
   async search(
     { client, mine, program = mine }: Whose,
     limits: SearchLimits,
     signal: AbortSignal,
-    progress: (words: Text, fraction: number) => void,
+    progress: (message: Text, fraction: number) => void,
   ): Promise<SearchResult> {
     await this.abort();
-    const lab = this.#current();
-    const workload = lab.search;
-    if (!workload) throw noSearch(lab.id);
-    this.#requireServers();
-    const play = { lab, client: codeOf(lab, client, program) };
-    const map = new PlaceMap(workload.trials && trialsOf(workload.trials, play.client.file));
-    this.#map = map;
-    const found = (scene: Scene, faults: readonly Text[]): void =>
-      this.#keepScene(scene, brokenSceneInfo(namesOf(scene.processes), faults));
-    const options = { ...limits, workload, progress, found, map, services: this.#services };
-    return this.#outOfSight(signal, (ends) =>
-      this.#withCode(play.client, ends, (code) =>
-        this.#aside.search({ ...options, play: { lab, client: code } }, ends),
-      ),
+    const lab = this.#lab();
+    const { search } = lab;
+    if (!search) throw noSearch(lab.id);
+    this.#servers.requireReady(lab);
+    const onStart = (map: PlaceMap): void => {
+      if (this.#open) this.#open.map = map;
+    };
+    const options = { ...limits, lab, search, progress, onStart, onFound: this.#addScene.bind(this) };
+    return this.#startInBackground(codeOf(lab, client, program), signal, (code, ends) =>
+      breakMyCode(this.#servers.runner, this.#player, { ...options, code, signal: ends }),
     );
   }
 
   /**
-   * Makes what the last search has tried at a place the scene that it leaves.
-   * @param place its number in {@link SearchResult}, from 0
-   * @throws HumanError 'no-search' when that was not tried
+   * Turns a fault case of the last search into a scene.
+   * @param place the index of the injection point in {@link SearchResult}
+   * @throws HumanError 'no-search' if the search did not run that case
    */
   take(place: number, trial: TrialName): void {
-    const lab = this.#current();
-    const schedule = this.#map?.scheduleOf(place, trial);
+    const lab = this.#lab();
+    const schedule = this.#open?.map?.scheduleOf(place, trial);
     if (!lab.search || !schedule) throw noSearch(lab.id);
     const info = trialSceneInfo(namesOf(lab.search.processes), schedule.faults.map(inWords));
-    this.#keepScene(scheduledScene(lab.search, schedule), info);
+    this.#addScene(scheduledScene(lab.search, schedule), info);
   }
 
-  /** Ends the runs or the search under way, if there are any; resolves when all is over. */
+  /** Aborts all runs and searches, and waits until they have ended. */
   async abort(): Promise<void> {
-    const reason = new HumanError('cancelled', text('The run was stopped before its end.', '运行在结束前被停止。'));
-    this.#endRuns(reason);
-    await Promise.allSettled(this.#underWay);
-    await this.#aside.dismiss();
-  }
-
-  #endRuns(reason: HumanError): void {
-    this.#ending.abort(reason);
-    this.#ending = new AbortController();
-  }
-
-  #requireServers(): void {
-    if (this.#externalOutdated) throw settingsChanged();
-    if (!this.#isReady()) throw notReady();
-  }
-
-  #forget(): void {
-    this.#found.forget();
-    this.#map = undefined;
-  }
-
-  /** Has `abort` wait for it. */
-  #noted<T>(work: Promise<T>): Promise<T> {
-    this.#underWay.add(work);
-    const over = (): void => void this.#underWay.delete(work);
-    work.then(over, over);
-    return work;
-  }
-
-  /** Does what nobody watches, until it is done or ended. */
-  async #outOfSight<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    if (this.#underWay.size === 0) this.#shown = false;
-    this.#publisher.standing({ phase: 'running', aside: true });
-    try {
-      return await this.#noted(work(AbortSignal.any([signal, this.#ending.signal])));
-    } finally {
-      if (this.#underWay.size === 0)
-        this.#publisher.standing({ phase: this.#isReady() ? 'ready' : 'closed', aside: false });
-    }
+    this.#cancel(new HumanError('cancelled', text('The run was stopped before its end.', '运行在结束前被停止。')));
+    await Promise.allSettled(this.#pending);
+    await this.#servers.runner.stopIdleProcesses();
   }
 
   /** @throws HumanError 'no-such-fault' */
@@ -329,42 +216,29 @@ export class Laboratory {
     await this.#player.fault(fault, target, on);
   }
 
-  /** Ends the run, empties the services, forgets the results. */
+  /** Aborts all runs, empties the servers and clears the results. */
   async reset(): Promise<void> {
     await this.abort();
-    const lab = this.#current();
-    if (this.#externalOutdated) throw settingsChanged();
-    const services = this.#services.pick(lab.services.map((service) => service.id));
-    await Promise.all([...services.values()].map((service) => emptied(service, this.#options.log)));
+    await this.#servers.reset(this.#lab());
     this.#publisher.standing({ results: [], run: null });
   }
 
-  /** A digest of what the current lab's services hold: equal digests, equal state. @throws HumanError 'no-lab' */
+  /** A digest of the data in the open lab's servers. @throws HumanError 'no-lab' */
   async fingerprint(): Promise<string> {
-    const services = this.#services.pick(this.#current().services.map((service) => service.id));
-    const digests = [...services].map(
-      async ([id, { node, service }]) => `${id} ${await service.fingerprint(node.endpoint)}`,
-    );
-    return (await Promise.all(digests)).join('\n');
+    return this.#servers.fingerprint(this.#lab());
   }
 
-  /** The connection URL of a running service, including its password. @throws HumanError 'not-ready' */
-  url(service: string): string {
-    const node = this.#services.pick([service]).get(service)?.node;
-    if (!node || !this.#services.has([node])) throw notReady();
-    return connectionUrl(node.kind, node.endpoint);
+  /** The connection URL of a running server, including its password. @throws HumanError 'not-ready' */
+  url(server: string): string {
+    return this.#servers.url(server);
   }
 
-  /** Ends the run and stops all services. */
+  /** Aborts all runs and stops all servers. */
   async close(): Promise<void> {
     await this.abort();
     this.#publisher.standing({ phase: 'closed' });
-    await this.#stopServers();
+    await this.#servers.runner.close();
     this.#publisher.flush();
-  }
-
-  async #stopServers(): Promise<void> {
-    await Promise.all([this.#aside.close(), this.#services.close()]);
   }
 
   /** Sends the whole view. */
@@ -372,27 +246,60 @@ export class Laboratory {
     this.#publisher.snapshot();
   }
 
-  /** Whether all services of the current lab run. */
-  #isReady(): boolean {
-    return this.#services.has(this.#current().services);
+  #resolve({ scene, client, mine, program = mine }: Choice): { lab: Lab; scene: Scene; code: Code } {
+    const lab = this.#lab();
+    const resolved = { lab, scene: findScene(lab, scene), code: codeOf(lab, client, program) };
+    this.#servers.requireReady(lab);
+    return resolved;
   }
 
-  /** Adds a scene to the current lab, in the place of the one that a search had found before. */
-  #keepScene(scene: Scene, info: SceneInfo): void {
-    this.#found.take(scene, info);
-    const lab = this.#catalogue.find(({ id }) => id === this.#lab?.id);
-    if (lab) this.#publisher.standing({ lab: this.#found.described(lab) });
+  /** Starts a task that `abort` cancels and waits for. It starts at once, unless the code needs an interpreter first. */
+  async #start<T>(code: Code, signal: AbortSignal, task: Task<T>): Promise<T> {
+    const { withInterpreter } = this.#options;
+    const ends = AbortSignal.any([signal, this.#cancellation.signal]);
+    const run = async (): Promise<T> => {
+      if (!withInterpreter || !languages.includes(extensionOf(code.file))) return task(code, ends);
+      const file = await withInterpreter(code.file, ends);
+      ends.throwIfAborted();
+      return task({ ...code, file }, ends);
+    };
+    const running = run();
+    this.#pending.add(running);
+    try {
+      return await running;
+    } finally {
+      this.#pending.delete(running);
+    }
+  }
+
+  async #startInBackground<T>(code: Code, signal: AbortSignal, task: Task<T>): Promise<T> {
+    if (this.#pending.size === 0) this.#shown = false;
+    this.#publisher.standing({ phase: 'running', aside: true });
+    try {
+      return await this.#start(code, signal, task);
+    } finally {
+      const phase = this.#servers.runner.servers.has(this.#lab().services) ? 'ready' : 'closed';
+      if (this.#pending.size === 0) this.#publisher.standing({ phase, aside: false });
+    }
+  }
+
+  #cancel(reason: HumanError): void {
+    this.#cancellation.abort(reason);
+    this.#cancellation = new AbortController();
+  }
+
+  /** Replaces the scene that an earlier search added. */
+  #addScene(scene: Scene, info: SceneInfo): void {
+    if (!this.#open) return;
+    this.#open.found = scene;
+    this.#publisher.standing({ lab: { ...this.#open.info, scenes: [...this.#open.info.scenes, info] } });
     this.#publisher.flush();
   }
 
-  /** Latest result of each scene with each client. */
-  get results(): Publisher['view']['results'] {
-    return this.#publisher.view.results;
-  }
-
-  /** The current lab, with the scene that a search has found. */
-  #current(): Lab {
-    if (!this.#lab) throw noLab();
-    return this.#found.within(this.#lab);
+  /** The open lab, including the scene that a search added. */
+  #lab(): Lab {
+    if (!this.#open) throw noLab();
+    const { lab, found } = this.#open;
+    return found ? { ...lab, scenes: [...lab.scenes, found] } : lab;
   }
 }

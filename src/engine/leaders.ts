@@ -1,23 +1,24 @@
 /** Of each group in which servers follow one: who leads at present. Clients are led there, as by an address that moves. */
+
 import type { Link } from '../network/link.ts';
 import type { Endpoint } from '../servers/service.ts';
 import type { Effect, Targets } from './effects.ts';
-import type { LabService } from './lab.ts';
-import type { RunningService } from './run-options.ts';
+import type { RunServers } from './servers/server-spec.ts';
 
 export class Leaders {
-  readonly #services: ReadonlyMap<string, RunningService>;
+  readonly #services: RunServers;
   /** The first of its group, by the id of one that follows it. */
   readonly #firsts: ReadonlyMap<string, string>;
   /** Who leads in place of the first. */
   readonly #promoted = new Map<string, string>();
 
-  constructor(wanted: readonly LabService[], services: ReadonlyMap<string, RunningService>) {
+  constructor(services: RunServers) {
     this.#services = services;
+    const wanted = [...services.values()];
     this.#firsts = new Map(
-      wanted.flatMap(({ id, group }) => {
+      wanted.flatMap(({ id, group, service }) => {
         const first = group === undefined ? id : (wanted.find((other) => other.group === group)?.id ?? id);
-        return first !== id && services.get(id)?.service.promote ? [[id, first] as const] : [];
+        return first !== id && service.promote ? [[id, first] as const] : [];
       }),
     );
   }

@@ -1,71 +1,68 @@
-/** What a client is told when it is to load its code: what it runs, and how it reaches services and other processes. */
-import { resolve, sep } from 'node:path';
+/** The message that tells a process which code to load and how to reach servers and other processes. */
+
+import { dirname } from 'node:path';
 import type { Link } from '../network/link.ts';
-import { labsFolder } from '../paths.ts';
-import { mine } from '../protocol/catalogue.ts';
+import { clientEntry } from '../paths.ts';
 import type { ClientLink, ToClient } from '../protocol/client.ts';
 import type { Logins } from './logins.ts';
-import { namesOf, type Participant } from './participants.ts';
-import type { RunOptions } from './run-options.ts';
+import { namesOf, type ProcessLayout, type ProcessSpec } from './participants.ts';
+import type { RunServers } from './servers/server-spec.ts';
 
-export interface LoadOptions extends Pick<RunOptions, 'lab' | 'scene' | 'client' | 'services' | 'debug'> {
+export interface LoadOptions {
+  readonly plan: ProcessLayout;
+  readonly services: RunServers;
+  /** The process that waits for a debugger. It disables all timeouts of the run. */
+  readonly debug?: { readonly process: string; onReady(port: number): void } | undefined;
   readonly links: ReadonlyMap<string, Link>;
   readonly logins: Logins;
 }
 
-/** Who steps through code has all the time that a timer can be set to, ms. */
-const endless = 2 ** 31 - 1;
+/** The timeout while debugging: the longest that a timer supports, in milliseconds. */
+export const endless = 2 ** 31 - 1;
 
 /**
  * @param token known to the processes of the run alone
  * @param firstCommand number of the first command that it sends: one that was started again goes on counting
  */
 export function loadOf(
-  { name, runs, file, as, calls, callLimit }: Participant,
+  { name, runs, file, as, calls, callLimit }: ProcessSpec,
   options: LoadOptions,
   { token, firstCommand }: { readonly token: string; readonly firstCommand: number },
 ): Extract<ToClient, { type: 'load' }> {
-  const { scene, client, debug, links } = options;
+  const { plan, debug, links } = options;
   return {
     type: 'load',
     name,
-    ordinal: namesOf(scene.processes).indexOf(name),
+    ordinal: namesOf(plan.processes).indexOf(name),
     firstCommand,
     runs,
-    file: fileOf(file, client),
-    labs: labsFolder,
+    file,
+    labs: sourceRootOf(plan),
     debug: debug?.process === name,
     links: linksTo(name, as, options),
     calling: {
       ports: Object.fromEntries(calls.map((to) => [to, links.get(`${name}>${to}`)?.port ?? 0])),
-      serves: scene.processes.some((other) => other.calls.includes(name)),
+      serves: plan.processes.some((other) => other.calls.includes(name)),
       token,
       limit: debug ? endless : callLimit,
     },
   };
 }
 
-/** Whether code runs there that is not of our labs, which may do anything. */
-export function isStrange({ file }: Participant, client: RunOptions['client']): boolean {
-  const learners = file === undefined && client.id === mine;
-  return learners || !fileOf(file, client).startsWith(labsFolder + sep);
-}
-
-/** @param file a participant's own; without one it runs the code that is chosen */
-function fileOf(file: string | undefined, client: RunOptions['client']): string {
-  return file === undefined ? client.file : resolve(labsFolder, file);
+/** The default is inside the product, whose own stack frames are thereby never taken for the code under test. */
+export function sourceRootOf({ sourceRoot }: ProcessLayout): string {
+  return sourceRoot ?? dirname(clientEntry);
 }
 
 /** How a client reaches the services that it has a link to. */
 function linksTo(
   name: string,
   as: string | undefined,
-  { lab, services, links, logins }: LoadOptions,
+  { services, links, logins }: LoadOptions,
 ): Record<string, ClientLink> {
   const reached: Record<string, ClientLink> = {};
-  for (const [id, { node }] of services) {
+  for (const [id, { node, sessionTimeout }] of services) {
     const link = links.get(`${name}>${id}`);
-    const { sessionTimeout } = lab.services.find((service) => service.id === id) ?? {};
     const session = sessionTimeout === undefined ? {} : { sessionTimeout };
     if (!link) continue;
     const at = { kind: node.kind, host: '127.0.0.1', port: link.port };

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { processRedactor } from '../redaction/secrets.ts';
 import type { Login } from '../servers/service.ts';
-import type { LabService } from './lab.ts';
+import type { LabService } from './servers/server-spec.ts';
 
 export class Logins {
   readonly #services: readonly LabService[];

@@ -1,4 +1,4 @@
-/** Finding things by their ids, and what is said when there is none. */
+/** Finds labs, scenes and clients by ID, and defines the errors for those that are missing. */
 
 import { isAbsolute, resolve } from 'node:path';
 import { labsFolder } from '../paths.ts';
@@ -18,16 +18,14 @@ export interface Code {
 
 /** @throws HumanError 'unknown-scene' */
 export function findScene(lab: Lab, id: string): Scene {
-  const scene = lab.scenes.find((known) => known.id === id);
-  if (scene) return scene;
-  throw unknown('scene', id, lab.scenes.map(idOf));
+  return findById('scene', lab.scenes, id);
 }
 
-/** @throws HumanError 'unknown-client' */
-export function findClient(lab: Lab, id: string): Lab['clients'][number] {
-  const client = lab.clients.find((known) => known.id === id);
-  if (client) return client;
-  throw unknown('client', id, lab.clients.map(idOf));
+/** @throws HumanError 'unknown-lab', 'unknown-scene' or 'unknown-client' */
+export function findById<T extends { id: string }>(what: keyof typeof chinese, all: readonly T[], id: string): T {
+  const found = all.find((known) => known.id === id);
+  if (found) return found;
+  throw unknown(what, id, all.map(idOf));
 }
 
 /**
@@ -37,7 +35,7 @@ export function findClient(lab: Lab, id: string): Lab['clients'][number] {
  */
 export function codeOf(lab: Lab, client: string, own: string | undefined): Code {
   if (client !== mine && !libraryIn(lab.id, client))
-    return { id: client, file: resolve(labsFolder, findClient(lab, client).file) };
+    return { id: client, file: resolve(labsFolder, findById('client', lab.clients, client).file) };
   if (own && isAbsolute(own)) return { id: client, file: own };
   throw new HumanError(
     'no-file',

@@ -2,7 +2,7 @@
 import { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
-import type { LabService } from './lab.ts';
+import type { LabService } from './servers/server-spec.ts';
 
 /** A period in which changes to a server were not recorded. Times are nanoseconds on the run's clock. */
 export interface Gap {

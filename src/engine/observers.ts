@@ -1,4 +1,5 @@
 /** The observers of one run: one for each server. Tracks the periods in which an observer was disconnected. */
+
 import type { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { NoAnswer, within } from '../servers/limit.ts';
@@ -6,14 +7,18 @@ import type { ConnectionListener, Observation, Seen } from '../servers/service.t
 import { disconnectionError, type Gap, mayHaveMissedEvents } from './observer-gaps.ts';
 import type { Owners } from './owners.ts';
 import type { Recorder } from './recorder.ts';
-import type { RunOptions } from './run-options.ts';
+import type { RunServers } from './servers/server-spec.ts';
 import { stateOf } from './state.ts';
 
 /** A change made shortly before a disconnection may still have been in transit, or waiting for the next poll. */
 const deliveryNs = 250e6;
 const catchUpTimeoutMs = 5000;
 
-type ObserverOptions = Pick<RunOptions, 'lab' | 'scene' | 'services' | 'log'>;
+interface ObserverOptions {
+  readonly services: RunServers;
+  readonly watch: readonly string[];
+  log(line: string): void;
+}
 
 export class Observers {
   readonly #options: ObserverOptions;
@@ -27,7 +32,7 @@ export class Observers {
   /** Servers that a fault has stopped and that have no new observer yet, each with its latest stop. */
   readonly #stopped = new Map<string, symbol>();
   readonly #gaps: Gap[] = [];
-  #sceneEnded = false;
+  #workloadEnded = false;
 
   constructor(options: ObserverOptions, recorder: Recorder, owners: Owners) {
     this.#options = options;
@@ -54,7 +59,7 @@ export class Observers {
     const onConnection: ConnectionListener = (state) => (state === 'lost' ? this.#lost(id) : this.#endGap(id));
     const { service, node } = running;
     const observation = await service
-      .observe(node.endpoint, this.#options.scene.watch, saw, onConnection)
+      .observe(node.endpoint, this.#options.watch, saw, onConnection)
       .catch((error: unknown) => {
         if (stoppedAgain()) return undefined;
         // A restart that the user requested does not end the run when it fails.
@@ -66,7 +71,7 @@ export class Observers {
     this.#observations.set(id, observation);
     this.#stopped.delete(id);
     // The user may heal a fault just as the run ends.
-    if (this.#sceneEnded) await this.#close(id);
+    if (this.#workloadEnded) await this.#close(id);
   }
 
   /** Runs an action that kills a server. Losing the connection to it does not count as a gap. */
@@ -85,7 +90,7 @@ export class Observers {
    * A server with client sessions is exempt: the delay could expire them, and the lock checker allows for unseen nodes.
    */
   admitsClients(id: string): boolean {
-    const hasSessions = this.#options.lab.services.some((each) => each.id === id && each.sessionTimeout !== undefined);
+    const hasSessions = this.#options.services.get(id)?.sessionTimeout !== undefined;
     return !this.#stopped.has(id) || hasSessions || this.#isEnsembleMember(id);
   }
 
@@ -103,13 +108,13 @@ export class Observers {
 
   /** Waits until a server's observer is connected and up to date. Never rejects: a lasting disconnection is recorded as a gap. */
   async catchUp(id: string): Promise<void> {
-    if (this.#sceneEnded || this.#stopped.has(id) || this.#isEnsembleMember(id)) return;
+    if (this.#workloadEnded || this.#stopped.has(id) || this.#isEnsembleMember(id)) return;
     await within(catchUpTimeoutMs, this.#look(id), () => new NoAnswer()).catch(() => {});
   }
 
   /** Later disconnections no longer affect the verdict. */
-  endScene(): void {
-    this.#sceneEnded = true;
+  endWorkload(): void {
+    this.#workloadEnded = true;
   }
 
   async close(): Promise<void> {
@@ -118,7 +123,7 @@ export class Observers {
 
   /** Explains why the history cannot be checked, if an observer may have missed events. */
   missedEvents(events: readonly HistoryEvent[]): HumanError | undefined {
-    const gap = this.#gaps.find((each) => mayHaveMissedEvents(each, this.#options.lab.services, events));
+    const gap = this.#gaps.find((each) => mayHaveMissedEvents(each, [...this.#options.services.values()], events));
     return gap && disconnectionError(gap);
   }
 
@@ -143,7 +148,7 @@ export class Observers {
   }
 
   #lost(service: string): void {
-    if (this.#sceneEnded || this.#isEnsembleMember(service)) return;
+    if (this.#workloadEnded || this.#isEnsembleMember(service)) return;
     if (this.#stopped.has(service)) {
       void this.#close(service);
       return;
@@ -154,7 +159,7 @@ export class Observers {
   }
 
   #endGap(id: string): void {
-    if (this.#sceneEnded) return;
+    if (this.#workloadEnded) return;
     for (const gap of this.#gaps) if (gap.service === id) gap.to ??= this.#recorder.now();
   }
 

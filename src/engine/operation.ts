@@ -3,8 +3,7 @@ import { isPreparation } from '../protocol/commands.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { Completion, Invoke, Unrecorded } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
-import type { Recorder } from './recorder.ts';
-import type { Stage } from './stage.ts';
+import type { Recorder, WaitBounds } from './recorder.ts';
 import { isStuck } from './stuck.ts';
 import { troubleError } from './trouble.ts';
 
@@ -14,23 +13,23 @@ export class Operation {
   /** Rejects with HumanError 'hung' when it does not come to its end. */
   readonly done: Promise<Completion>;
   readonly #who: { readonly operation: string; readonly process: string };
-  readonly #stage: Stage;
+  readonly #bounds: WaitBounds;
   readonly #recorder: Recorder;
   /** The arrival number of its first event. */
   readonly #began: number;
 
   constructor(
     { op, ...who }: { readonly op: number; readonly operation: string; readonly process: string },
-    stage: Stage,
+    bounds: WaitBounds,
     recorder: Recorder,
   ) {
     this.op = op;
     this.process = who.process;
     this.#who = who;
-    this.#stage = stage;
+    this.#bounds = bounds;
     this.#recorder = recorder;
     this.#began = recorder.mark();
-    const ended = recorder.until((event) => isCompletion(event) && event.op === op, { what: '', ...stage.bounds });
+    const ended = recorder.until((event) => isCompletion(event) && event.op === op, { what: '', ...bounds });
     this.done = ended.catch((error) => {
       throw isStuck(error) ? troubleError({ kind: 'hung', ...who, error: '', stack: '' }) : error;
     }) as Promise<Completion>;
@@ -61,7 +60,7 @@ export class Operation {
     const { process, operation } = this.#who;
     const sending = this.#recorder.until(
       (event) => event.type === 'invoke' && event.parent === this.op && event.service === service,
-      { what: `${process} ${operation}: a command to ${service}`, ...this.#stage.bounds, after: this.#began },
+      { what: `${process} ${operation}: a command to ${service}`, ...this.#bounds, after: this.#began },
     );
     sending.catch(() => {});
     await Promise.race([sending, this.done]);
@@ -76,12 +75,12 @@ export class Operation {
     const ask = (async () => {
       const sent = (await this.#recorder.until(asks, {
         what: `${this.#who.process} ${this.#who.operation}: a command`,
-        ...this.#stage.bounds,
+        ...this.#bounds,
         after,
       })) as Unrecorded<Invoke>;
       await this.#recorder.until((event) => isCompletion(event) && event.op === sent.op, {
         what: `${this.#who.process} ${this.#who.operation}: ${sent.operation}`,
-        ...this.#stage.bounds,
+        ...this.#bounds,
         after,
       });
     })();

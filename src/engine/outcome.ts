@@ -1,9 +1,8 @@
-/** What is said of a run: its scene's judgement, or why there is none. */
+/** The outcome of a run: the checkers' result, or the reason why there is none. */
 import type { Judgement } from '../checkers/judgement.ts';
 import { type HumanError, reportOf } from '../protocol/errors.ts';
-import type { HistoryEvent, Verdict } from '../protocol/history.ts';
+import type { Verdict } from '../protocol/history.ts';
 import { type Text, text } from '../protocol/text.ts';
-import type { Scene } from './lab.ts';
 import { tolerable } from './pace.ts';
 import { TroubleError } from './trouble.ts';
 
@@ -23,28 +22,22 @@ const afterMissedEvents = [...consequences, 'timeout'];
  * @param late the latest turn in it came so much too late, ms
  * @param missedEvents why the history is incomplete; no checker reads such a history
  */
-export function outcomeOf(
-  scene: Scene,
-  events: readonly HistoryEvent[],
-  failure: unknown,
-  late: number,
-  missedEvents?: HumanError,
-): Outcome {
+export function outcomeOf(check: () => Judgement, failure: unknown, late: number, missedEvents?: HumanError): Outcome {
   const timedOut = failure instanceof Error && failure.name === 'TimeoutError';
   if (missedEvents && (failure === undefined || timedOut || afterMissedEvents.includes(reportOf(failure).code))) {
-    return unjudged(missedEvents, scene, events);
+    return unjudged(missedEvents, check);
   }
   if (timedOut) return starved(slowServer);
   const isDisturbed = failure === undefined || disturbances.includes(reportOf(failure).code);
   if (isDisturbed && late > tolerable) return starved(waited(late));
-  return failure === undefined ? scene.judge(events) : unjudged(failure, scene, events);
+  return failure === undefined ? check() : unjudged(failure, check);
 }
 
 /** The verdict of a run that did not come to its end. */
-function unjudged(failure: unknown, scene: Scene, events: readonly HistoryEvent[]): Outcome {
+function unjudged(failure: unknown, check: () => Judgement): Outcome {
   const { code: reason, text: sentence, next: cause } = reportOf(failure);
   if (consequences.includes(reason)) {
-    const judgement = scene.judge(events);
+    const judgement = check();
     if (judgement.outcome === 'violated') return judgement;
   }
   const line = failure instanceof TroubleError ? failure.line : undefined;

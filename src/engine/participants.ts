@@ -1,21 +1,40 @@
-/** Who takes part in a scene: what each process runs, and whom it can reach. */
+/** The processes of a test plan: what each one runs and what it can connect to. */
 import type { Runs } from '../protocol/client.ts';
 
-/** A process of a scene. */
+/** A process as declared before the code under test is chosen. */
 export interface Participant {
-  /** No service has the same: a fault's target, and each end of a link, is one or the other by its name. */
+  /** Unique among processes and servers, because faults and links refer to both by name. */
   readonly name: string;
   readonly runs: Runs;
-  /** A file of the lab that it runs, relative to the folder of labs. Absent: the code that was chosen, as the learner's. */
+  /** Its own code. Without a file it runs the code under test. */
   readonly file?: string;
-  /** Ids of the services that it has a link to. Absent: all of the lab's. */
+  /** IDs of the servers that it has links to. Defaults to all. */
   readonly reaches?: readonly string[];
-  /** The login that it reaches services by, where they have such; absent: the lab's own, which may do everything. */
+  /** Its login on those servers. Defaults to the administrator. */
   readonly as?: string;
-  /** Names of the processes that it may call, each over a link of its own ('orders>accounts'). */
+  /** Names of the processes that it may call, each over a separate link ('orders>accounts'). */
   readonly calls: readonly string[];
-  /** So long a call waits for its reply, ms. */
+  /** The timeout of such a call, in milliseconds. */
   readonly callLimit: number;
+}
+
+export interface ProcessSpec extends Participant {
+  /** An absolute path. */
+  readonly file: string;
+  /** It supports the test and is not itself under test. */
+  readonly fixture?: boolean;
+  /** Its code ships with the product, so it needs no watchdog and its process can be reused. */
+  readonly trusted?: boolean;
+}
+
+export interface ProcessLayout {
+  readonly processes: readonly ProcessSpec[];
+  /** Groups that share one operating system process, and thus its faults. Each member has its own sessions and links. */
+  readonly sharing?: readonly (readonly string[])[] | undefined;
+  /** Processes block their main thread on purpose, so that is not reported as a hang. */
+  readonly standstill?: boolean | undefined;
+  /** The folder of the trusted code. Histories name its source files relative to this folder. */
+  readonly sourceRoot?: string;
 }
 
 /** So long a call waits for its reply where nothing else is said, ms: far above what a busy machine adds. */

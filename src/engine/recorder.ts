@@ -15,6 +15,8 @@ export interface Wait {
   readonly after?: number;
 }
 
+export type WaitBounds = Pick<Wait, 'limit' | 'signal'>;
+
 export class Recorder {
   readonly #epoch = process.hrtime.bigint();
   readonly #arrived: Unrecorded[] = [];

@@ -1,17 +1,23 @@
 /** The client processes of one run: where each comes from, and what becomes of it afterwards. */
+
 import { randomBytes } from 'node:crypto';
 import { isModule } from '../languages.ts';
 import { ClientProcess } from './client-process.ts';
 import type { KeptClients } from './kept-clients.ts';
-import { isStrange } from './loads.ts';
-import type { Participant } from './participants.ts';
-import type { RunOptions } from './run-options.ts';
+import type { LoadOptions } from './loads.ts';
+import type { ProcessSpec } from './participants.ts';
 import { endStrays } from './strays.ts';
 
-type Options = Pick<RunOptions, 'client' | 'debug' | 'kept' | 'processes' | 'signal' | 'log'>;
+export interface ProcessOptions extends Pick<LoadOptions, 'plan' | 'debug'> {
+  /** Pools of reusable processes, for trusted code and for the code being searched. Other processes are forked for this run. */
+  readonly kept?: { readonly ours: KeptClients; readonly searched?: KeptClients | undefined } | undefined;
+  /** Ends the run at once. Its reason becomes the verdict. */
+  readonly signal: AbortSignal;
+  log(line: string): void;
+}
 
 export class RunProcesses {
-  readonly #options: Options;
+  readonly #options: ProcessOptions;
   readonly #mark = randomBytes(12).toString('hex');
   /** Each with where it is kept afterwards, if it is. */
   readonly #all = new Map<ClientProcess, KeptClients | undefined>();
@@ -19,20 +25,19 @@ export class RunProcesses {
   #mayHaveStrays = false;
   #isOver = false;
 
-  constructor(options: Options) {
+  constructor(options: ProcessOptions) {
     this.#options = options;
   }
 
   /** A process for these clients: one that was kept, or a new one. */
-  take(participants: readonly Participant[]): ClientProcess {
-    const { client, debug, kept } = this.#options;
-    const strange = participants.filter((participant) => isStrange(participant, client));
-    const watchdog = debug !== undefined || strange.length > 0;
-    const isProgram = !isModule(client.file);
-    const isChosen = participants.every(({ file }) => file === undefined);
-    const keeper = watchdog ? (isChosen ? kept?.searched : undefined) : isProgram ? undefined : kept?.ours;
+  take(participants: readonly ProcessSpec[]): ClientProcess {
+    const { plan, debug, kept } = this.#options;
+    const watchdog = debug !== undefined || participants.some(({ trusted }) => !trusted);
+    const isProgram = plan.processes.some(({ file }) => !isModule(file));
+    const isUnderTest = participants.every(({ fixture }) => !fixture);
+    const keeper = watchdog ? (isUnderTest ? kept?.searched : undefined) : isProgram ? undefined : kept?.ours;
     const mark = keeper?.mark ?? this.#mark + randomBytes(4).toString('hex');
-    const taken = keeper?.take() ?? this.#fork(mark, watchdog);
+    const taken = keeper?.take() ?? new ClientProcess(mark, watchdog);
     this.#all.set(taken, keeper);
     this.#mayHaveStrays ||= !keeper && (watchdog || isProgram);
     // A program dies with its client; what is left after that goes with the run.
@@ -49,15 +54,5 @@ export class RunProcesses {
     );
     if (!this.#mayHaveStrays) return;
     await endStrays(this.#mark).catch((error) => log(`what clients started could not be ended: ${error}`));
-  }
-
-  #fork(mark: string, watchdog: boolean): ClientProcess {
-    const { processes } = this.#options;
-    const forked = new ClientProcess(mark, watchdog);
-    const { pid } = forked;
-    if (pid === undefined) return forked;
-    processes.begun(pid);
-    void forked.exited.then(() => processes.ended(pid));
-    return forked;
   }
 }

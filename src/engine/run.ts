@@ -1,34 +1,60 @@
-/** One execution of a scene: clients are forked, the scene is played, the history is judged, everything is ended. */
+/** One execution of a test plan: starts the processes, runs the workload with its faults, cleans up and checks the history. */
+import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { placesOf } from '../checkers/places.ts';
+import { placesOf } from '../checkers/explanation.ts';
 import { Link } from '../network/link.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { FaultKind } from '../protocol/faults.ts';
-import type { Verdict } from '../protocol/history.ts';
+import type { HistoryEvent, RunHeader, Verdict } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { ExternalNode } from '../runtimes/external.ts';
+import { unlessAborted } from '../servers/limit.ts';
 import type { ClaimedRun, Endpoint } from '../servers/service.ts';
 import { Turns } from '../turns.ts';
 import { Cast } from './cast.ts';
 import { emptied } from './emptied.ts';
 import { Faults } from './faults.ts';
-import { isExpected } from './lab.ts';
 import { Leaders } from './leaders.ts';
 import { Logins } from './logins.ts';
 import { Observers } from './observers.ts';
 import { outcomeOf } from './outcome.ts';
 import { connectionsOf, namesOf, partsOf } from './participants.ts';
+import { runCheckers, type TestPlan } from './plan.ts';
 import { Recorder } from './recorder.ts';
-import type { RunningService, RunOptions } from './run-options.ts';
+import type { ProcessOptions } from './run-processes.ts';
+import type { LabService, RunningService, RunServers } from './servers/server-spec.ts';
+import type { Services } from './services.ts';
 import type { Ended } from './side-by-side.ts';
 import { Stage } from './stage.ts';
 
-/** Longest that a scene may take, ms; no scene of ours takes 10 s. */
+/** The time limit of a run, in milliseconds. */
 const limit = 60_000;
 
+export interface RunRequest extends Pick<ProcessOptions, 'signal' | 'debug'> {
+  readonly plan: TestPlan;
+  /** Names the run in its history. The engine does not interpret these values. */
+  readonly label: Pick<RunHeader, 'lab' | 'scene' | 'client'>;
+  /** Decides the verdict's `expected` field. By default only 'holds' is expected. */
+  isExpected?(outcome: Verdict['outcome']): boolean;
+  /** Skips all faults of the plan, to show whether they cause the outcome. */
+  readonly faultless?: boolean | undefined;
+}
+
+export interface RunOptions extends RunRequest, Pick<ProcessOptions, 'kept' | 'log'> {
+  /** The plan's servers must be running in this set. */
+  readonly services: Services;
+  /** No other run is in progress, so a late process is not excused by load. */
+  readonly alone?: boolean | undefined;
+  /** The run's clock starts when this resolves. */
+  onHeader(header: RunHeader): Promise<void> | void;
+  onEvents(events: readonly HistoryEvent[]): void;
+}
+
 export class Run {
+  readonly id: string;
   readonly #options: RunOptions;
+  readonly #servers: RunServers;
   readonly #stopped = new AbortController();
   #recorder: Recorder | undefined;
   #faults: Faults | undefined;
@@ -48,8 +74,11 @@ export class Run {
 
   constructor(options: RunOptions) {
     this.#options = options;
-    this.#logins = new Logins(options.lab.services);
-    this.#leaders = new Leaders(options.lab.services, options.services);
+    const { plan, label, services } = options;
+    this.id = `${label.lab}-${label.scene}-${label.client}-${randomBytes(3).toString('hex')}`;
+    this.#servers = services.pick(plan.servers);
+    this.#logins = new Logins(plan.servers);
+    this.#leaders = new Leaders(this.#servers);
   }
 
   /** Time of the run's clock, ns; -1 before it begins. */
@@ -62,7 +91,7 @@ export class Run {
     return { late: this.#late, starved: this.#verdict?.reason === 'starved' };
   }
 
-  /** Places or undoes a fault in the learner's name. Nothing happens before the run begins. */
+  /** Injects or heals a fault at the user's request. Nothing happens before the run begins. */
   async fault(kind: FaultKind, target: string, on: boolean): Promise<void> {
     await (on ? this.#faults?.begin(kind, target, 'learner') : this.#faults?.end(kind, target));
   }
@@ -72,9 +101,10 @@ export class Run {
     this.#stopped.abort(reason);
   }
 
-  /** Plays the scene to its verdict. Never rejects for what servers, clients or the scene do: that is in the verdict. */
+  /** Executes the plan. Failures of servers, processes or the workload are reported in the verdict, not thrown. */
   async play(): Promise<Verdict> {
-    const { scene, services, log, alone = false } = this.#options;
+    const { plan, log, alone = false } = this.#options;
+    const services = this.#servers;
     const patient = this.#options.debug !== undefined;
     const late = (ms: number): void => {
       this.#late = Math.max(this.#late, ms);
@@ -83,6 +113,7 @@ export class Run {
     const links = this.#links;
     const cast = new Cast({
       ...this.#options,
+      services,
       links,
       logins: this.#logins,
       signal,
@@ -97,7 +128,7 @@ export class Run {
       const recorder = await this.#begin(cast);
       cast.begin(recorder);
       if (!patient) this.#turns = new Turns(late);
-      const observers = new Observers(this.#options, recorder, cast.owners);
+      const observers = new Observers({ services, watch: plan.watch, log }, recorder, cast.owners);
       this.#observers = observers;
       for (const [id, { node }] of services) {
         node.onDown((reason) => this.#down(id, reason));
@@ -110,19 +141,19 @@ export class Run {
           nodes,
           links,
           promotions: this.#leaders.promotions(links, observers),
-          revivals: new Map(Object.keys(partsOf(scene.processes)).map((name) => [name, () => cast.restart(name)])),
+          revivals: new Map(Object.keys(partsOf(plan.processes)).map((name) => [name, () => cast.restart(name)])),
           observers,
           catchUp: async (id) => (this.#faults?.isActive('freeze', id) ? undefined : observers.catchUp(id)),
         },
         recorder,
       );
-      await untilAborted(signal, scene.play(this.#stage(cast, recorder, signal)));
-      await untilAborted(signal, this.#look());
+      await unlessAborted(signal, this.#runWorkload(cast, recorder, signal));
+      await unlessAborted(signal, this.#look());
     } catch (error) {
       failure = (await this.#serviceGone()) ?? error;
     } finally {
       this.#over = true;
-      this.#observers?.endScene();
+      this.#observers?.endWorkload();
       this.#turns?.end();
       clearTimeout(overdue);
       await this.#faults?.endAll().catch((error) => log(`a fault could not be undone: ${error}`));
@@ -131,7 +162,7 @@ export class Run {
       await this.#observers?.close();
       failure = (await this.#endClaimedRuns()) ?? failure;
     }
-    return this.#judge(failure);
+    return this.#check(failure);
   }
 
   /** @returns the reason, if foreign data makes the run's result meaningless */
@@ -146,9 +177,9 @@ export class Run {
     return reason;
   }
 
-  #stage(cast: Cast, recorder: Recorder, signal: AbortSignal): Stage {
-    const { debug, faultless } = this.#options;
-    return new Stage({
+  async #runWorkload(cast: Cast, recorder: Recorder, signal: AbortSignal): Promise<void> {
+    const { plan, debug, faultless } = this.#options;
+    const stage = new Stage({
       cast,
       faults: faultless ? undefined : this.#faults,
       recorder,
@@ -157,6 +188,13 @@ export class Run {
       patient: debug !== undefined,
       debugged: debug?.process,
     });
+    const injectors: { stop(): Promise<void> }[] = [];
+    try {
+      for (const start of plan.faults) injectors.push(await start(stage));
+      await unlessAborted(signal, plan.workload(stage));
+    } finally {
+      await Promise.all(injectors.map((injector) => injector.stop()));
+    }
   }
 
   /** Has every service say what it holds, but those that a fault keeps from speaking. */
@@ -166,22 +204,22 @@ export class Run {
 
   async #open(cast: Cast): Promise<void> {
     const leaders = this.#leaders;
-    const served = [...this.#options.services.keys()].filter((id) => !leaders.isFollower(id));
-    for (const { name, to, kind } of connectionsOf(this.#options.scene.processes, served)) {
+    const served = [...this.#servers.keys()].filter((id) => !leaders.isFollower(id));
+    for (const { name, to, kind } of connectionsOf(this.#options.plan.processes, served)) {
       const target =
         kind === 'process' ? () => cast.addressOf(to) : () => this.#claimed.get(to)?.address ?? leaders.endpoint(to);
       const admits = (): boolean =>
         kind === 'process' || (this.#observers?.admitsClients(leaders.leaderOf(to)) ?? true);
       this.#links.set(name, await Link.open(name, target, admits));
     }
-    const prepared = [...this.#options.services].map(([id, running]) => this.#prepare(id, running));
+    const prepared = [...this.#servers.values()].map((server) => this.#prepare(server));
     // If one server refuses, the others must finish before the run is cleaned up.
     await Promise.all(prepared).finally(() => Promise.allSettled(prepared));
   }
 
-  /** Has a service hold what the lab begins with, and nothing else. */
-  async #prepare(id: string, running: RunningService): Promise<void> {
-    const { content } = this.#options.lab.services.find((service) => service.id === id) ?? {};
+  /** Resets a server to its initial data. */
+  async #prepare(running: LabService & RunningService): Promise<void> {
+    const { id, content } = running;
     if (running.node instanceof ExternalNode) {
       this.#claimed.set(id, await running.node.beginRun(content));
       return;
@@ -192,35 +230,25 @@ export class Run {
   }
 
   async #begin(cast: Cast | undefined): Promise<Recorder> {
-    const { id, lab, scene, client, faultless, debug, runtime, services, onHeader, onEvents } = this.#options;
-    const parts = partsOf(scene.processes);
+    const { plan, label, faultless, debug, services, onHeader, onEvents } = this.#options;
+    const parts = partsOf(plan.processes);
     await onHeader({
       type: 'run',
       format: 1,
-      run: id,
-      lab: lab.id,
-      scene: scene.id,
-      client: client.id,
+      run: this.id,
+      ...label,
       ...(faultless ? { faultless } : {}),
       ...(debug ? { debugged: debug.process } : {}),
-      runtime,
+      runtime: services.runtime?.kind ?? '',
       startedAt: new Date().toISOString(),
-      processes: namesOf(scene.processes),
+      processes: namesOf(plan.processes),
       links: [...this.#links.keys()],
       ...(Object.keys(parts).length > 0 ? { parts } : {}),
-      services: [...services].map(([service, { node }]) => {
-        const { sessionTimeout, group } = lab.services.find((one) => one.id === service) ?? {};
+      services: [...this.#servers].map(([id, { node, sessionTimeout, group }]) => {
         const session = sessionTimeout === undefined ? {} : { sessionTimeout: sessionTimeout * 1e6 };
         const grouped = group === undefined ? {} : { group };
-        const library = cast?.libraries.get(service);
-        return {
-          id: service,
-          kind: node.kind,
-          version: node.version,
-          ...grouped,
-          ...session,
-          ...(library ? { library } : {}),
-        };
+        const library = cast?.libraries.get(id);
+        return { id, kind: node.kind, version: node.version, ...grouped, ...session, ...(library ? { library } : {}) };
       }),
     });
     this.#recorder = new Recorder(onEvents);
@@ -248,22 +276,23 @@ export class Run {
    * refuses by then, and its end is told in a moment. undefined: all are there, or a fault has ended them.
    */
   async #serviceGone(): Promise<HumanError | undefined> {
-    for (const [id, { node }] of this.#options.services) {
+    for (const [id, { node }] of this.#servers) {
       if (this.#faults?.isActive('kill', id) || (await isListening(node.endpoint))) continue;
       return Promise.race([this.#gone.promise, delay(1000, undefined)]);
     }
     return undefined;
   }
 
-  async #judge(failure: unknown): Promise<Verdict> {
-    const { scene, client, faultless } = this.#options;
+  async #check(failure: unknown): Promise<Verdict> {
+    const { plan, isExpected } = this.#options;
     // A run that failed before it began has a history too: one that says why.
     const recorder = this.#recorder ?? (await this.#begin(undefined));
     const events = recorder.sorted();
-    const judgement = outcomeOf(scene, events, failure, this.#late, this.#observers?.missedEvents(events));
-    const expected = isExpected(scene, { client: client.id, faultless }, judgement.outcome);
-    const places = placesOf(events, judgement.operations);
-    recorder.record({ type: 'verdict', time: recorder.now(), expected, ...judgement, places });
+    const missed = this.#observers?.missedEvents(events);
+    const result = outcomeOf(() => runCheckers(plan.checkers, events), failure, this.#late, missed);
+    const expected = isExpected?.(result.outcome) ?? result.outcome === 'holds';
+    const places = placesOf(events, result.operations);
+    recorder.record({ type: 'verdict', time: recorder.now(), expected, ...result, places });
     this.#verdict = recorder.sorted().findLast((event) => event.type === 'verdict');
     return this.#verdict as Verdict;
   }
@@ -274,16 +303,6 @@ function timeout(): HumanError {
     'timeout',
     text(`The scene was not over after ${limit / 1000} s.`, `场景在 ${limit / 1000} 秒内没有结束。`),
   );
-}
-
-async function untilAborted(signal: AbortSignal, work: Promise<void>): Promise<void> {
-  const aborted = new Promise<never>((_, reject) => {
-    if (signal.aborted) reject(signal.reason);
-    signal.addEventListener('abort', () => reject(signal.reason), { once: true });
-  });
-  aborted.catch(() => {});
-  work.catch(() => {});
-  await Promise.race([work, aborted]);
 }
 
 /** Whether anybody listens there; a server that is frozen or busy still does. */

@@ -1,7 +1,8 @@
 /** The servers of runs that go side by side: a set for each, and more sets when all are in use. */
+
 import type { Runtime } from '../runtimes/runtime.ts';
 import { unlessAborted } from '../servers/limit.ts';
-import type { Lab } from './lab.ts';
+import type { LabService } from './servers/server-spec.ts';
 import type { Services } from './services.ts';
 
 export interface ServicePoolOptions {
@@ -43,21 +44,21 @@ export class ServicePool {
   }
 
   /**
-   * Servers that the lab can be played on. Where all are in use more are started, and the run takes whichever are free sooner:
+   * Takes a set with these servers. Where all are in use more are started, and the run takes whichever are free sooner:
    * some take longer to start than a run takes.
    * @throws what a runtime throws that cannot start the first servers; the signal's reason
    */
-  async take(lab: Lab, signal: AbortSignal): Promise<Services> {
+  async take(specs: readonly LabService[], signal: AbortSignal): Promise<Services> {
     for (;;) {
-      const ready = this.#free.filter((services) => services.has(lab.services));
+      const ready = this.#free.filter((services) => services.has(specs));
       // The first ones where they are free: they are those that can be looked at afterwards.
       const found = ready.find((services) => services === this.#options.first) ?? ready[0] ?? this.#free.at(-1);
       if (!found) {
-        await this.#untilFreed(lab, signal);
+        await this.#untilFreed(specs, signal);
         continue;
       }
       this.#free.splice(this.#free.indexOf(found), 1);
-      if (ready.includes(found) || (await this.#start(found, lab, signal))) return found;
+      if (ready.includes(found) || (await this.#start(found, specs, signal))) return found;
     }
   }
 
@@ -82,20 +83,20 @@ export class ServicePool {
     await Promise.all([cancelled, ...idle.map((services) => this.#drop(services))]);
   }
 
-  async #untilFreed(lab: Lab, signal: AbortSignal): Promise<void> {
+  async #untilFreed(specs: readonly LabService[], signal: AbortSignal): Promise<void> {
     this.#takers += 1;
     if (this.#starts.size < this.#takers && this.size < this.most) {
-      const start = this.#add(lab, this.#starting.signal).finally(() => this.#starts.delete(start));
+      const start = this.#add(specs, this.#starting.signal).finally(() => this.#starts.delete(start));
       this.#starts.add(start);
     }
     await unlessAborted(signal, this.#freed.promise).finally(() => this.#takers--);
   }
 
-  async #add(lab: Lab, signal: AbortSignal): Promise<void> {
+  async #add(specs: readonly LabService[], signal: AbortSignal): Promise<void> {
     const services = this.#options.more();
     this.#made.add(services);
     try {
-      if (!(await this.#start(services, lab, signal))) return;
+      if (!(await this.#start(services, specs, signal))) return;
       await (signal.aborted ? this.#drop(services) : this.giveBack(services));
     } catch (error) {
       if (!signal.aborted) this.#options.log(String(error));
@@ -103,10 +104,10 @@ export class ServicePool {
   }
 
   /** Resolves with whether they run; if not, there are no more sets from now on than are left. */
-  async #start(services: Services, lab: Lab, signal: AbortSignal): Promise<boolean> {
+  async #start(services: Services, specs: readonly LabService[], signal: AbortSignal): Promise<boolean> {
     const { first, another, log } = this.#options;
     try {
-      await services.start(services.runtime ?? (await another()), lab.services, signal, () => {});
+      await services.start(services.runtime ?? (await another()), specs, signal, () => {});
       return true;
     } catch (error) {
       if (services === first) this.giveBack(first);

@@ -1,16 +1,17 @@
-/** The services of the current labs: started together, kept for the next lab, stopped together. */
+/** A set of servers on one runtime. They start in parallel and keep running until the set is closed. */
 
 import type { ServiceKind } from '../protocol/servers.ts';
 import type { ServiceStatus } from '../protocol/view.ts';
 import type { Progress, Runtime, ServerNode } from '../runtimes/runtime.ts';
+import { serviceOf } from '../servers/servers.ts';
 import type { Service } from '../servers/service.ts';
-import type { LabService } from './lab.ts';
-import type { RunningService } from './run-options.ts';
+import type { LabService, RunningService } from './servers/server-spec.ts';
 
 export interface ServicesOptions {
-  serviceOf(kind: ServiceKind): Service;
+  /** Replaces the built-in server definitions. */
+  serviceOf?(kind: ServiceKind): Service;
   /** Called at each change with the state of all. */
-  changed(status: readonly ServiceStatus[]): void;
+  changed?(status: ServiceStatus[]): void;
   log(line: string): void;
 }
 
@@ -30,7 +31,7 @@ export class Services {
     return this.#runtime;
   }
 
-  /** Whether all of these run and answer: two labs may call servers of different kinds alike. */
+  /** Whether all of these are ready. Two plans may use one ID for servers of different kinds. */
   has(wanted: readonly Wanted[]): boolean {
     return wanted.every((service) => this.#isReady(service));
   }
@@ -40,10 +41,14 @@ export class Services {
     return status?.state === 'ready' && status.kind === kind;
   }
 
-  /** Those that run, in the order of the ids. */
-  pick(ids: readonly string[]): ReadonlyMap<string, RunningService> {
-    const running = ids.map((id) => [id, this.#running.get(id)] as const);
-    return new Map(running.filter((entry): entry is [string, RunningService] => entry[1] !== undefined));
+  /** Joins each of `wanted` with its running server, by ID and in the same order. Omits those that are not running. */
+  pick<Spec extends { readonly id: string }>(wanted: readonly Spec[]): Map<string, Spec & RunningService> {
+    return new Map(
+      wanted.flatMap((spec) => {
+        const running = this.#running.get(spec.id);
+        return running ? [[spec.id, { ...spec, ...running }]] : [];
+      }),
+    );
   }
 
   /**
@@ -52,7 +57,7 @@ export class Services {
    */
   async start(
     runtime: Runtime,
-    wanted: readonly Pick<LabService, 'id' | 'kind' | 'group' | 'logins'>[],
+    wanted: readonly LabService[],
     signal: AbortSignal,
     progress: (progress: Progress) => void,
   ): Promise<void> {
@@ -60,7 +65,7 @@ export class Services {
     const missing = wanted.filter((service) => !this.#isReady(service));
     const failed = new AbortController();
     const either = AbortSignal.any([signal, failed.signal]);
-    const starts = missing.map(async ({ id, kind, group: name, logins = [] }) => {
+    const starts = missing.map(async ({ id, kind, group: name, logins = [], purpose = 'lab', password }) => {
       await this.#running.get(id)?.node.stop();
       this.#set({ id, kind, state: 'starting', version: '', runtime: runtime.kind, address: '' });
       try {
@@ -73,6 +78,8 @@ export class Services {
           log: (line) => log(`${id}: ${line}`),
           group,
           logins: logins.length > 0,
+          purpose,
+          password,
         });
         this.#started(id, node);
       } catch (error) {
@@ -88,7 +95,7 @@ export class Services {
     throw failed.signal.reason;
   }
 
-  /** Clears earlier failures, and releases the external servers that the next lab does not use, since it may need their addresses. */
+  /** Clears earlier failures, and releases the external servers that the next plan does not use, since it may need their addresses. */
   async prepareFor(wanted: readonly Wanted[]): Promise<void> {
     for (const status of [...this.#status.values()]) {
       const isWanted = wanted.some(({ id, kind }) => id === status.id && kind === status.kind);
@@ -109,7 +116,7 @@ export class Services {
   }
 
   #started(id: string, node: ServerNode): void {
-    this.#running.set(id, { node, service: this.#options.serviceOf(node.kind) });
+    this.#running.set(id, { node, service: (this.#options.serviceOf ?? serviceOf)(node.kind) });
     this.#set(describe(id, node, this.#runtime));
     node.onDown((reason) => {
       if (this.#running.get(id)?.node !== node) return;
@@ -128,7 +135,7 @@ export class Services {
 
   #set(status: ServiceStatus): void {
     this.#status.set(status.id, status);
-    this.#options.changed([...this.#status.values()]);
+    this.#options.changed?.([...this.#status.values()]);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Runs that nobody watches go side by side, each on servers of its own; as many as the machine carries. */
-import type { Lab } from './lab.ts';
+
 import { lookEvery, type Machine, Pace } from './pace.ts';
+import type { LabService } from './servers/server-spec.ts';
 import { ServicePool, type ServicePoolOptions } from './service-pool.ts';
 import type { Services } from './services.ts';
 
@@ -61,10 +62,10 @@ export class SideBySide {
    * Has a run played when its turn comes, on servers that nobody else uses meanwhile. One that was starved is played again, by
    * itself if need be.
    * @param play is told whether the run has the machine to itself
-   * @throws what `play` throws; what a runtime throws that cannot start the lab's servers even once; the signal's reason
+   * @throws what `play` throws; what a runtime throws that cannot start the servers even once; the signal's reason
    */
   async play<T extends Ended>(
-    lab: Lab,
+    specs: readonly LabService[],
     signal: AbortSignal,
     play: (services: Services, alone: boolean) => Promise<T>,
     company: Company = 'beside-others',
@@ -72,7 +73,7 @@ export class SideBySide {
     for (let times = 1; ; times++) {
       const alone = company === 'alone' || times > together;
       const ended = await this.#inTurn(alone, alone || times > 1, signal, async () => {
-        const services = await this.#pool.take(lab, signal);
+        const services = await this.#pool.take(specs, signal);
         try {
           return await play(services, alone);
         } finally {

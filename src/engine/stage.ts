@@ -1,12 +1,14 @@
-/** What a scene is played on: the clients it asks, the faults it places, the events it waits for. */
+/** The interface of a run for workloads and fault injectors: invoke operations, inject faults and wait for events. */
+
 import type { FaultKind } from '../protocol/faults.ts';
 import type { Invoke, ServerState, Unrecorded } from '../protocol/history.ts';
 import { Actor } from './actor.ts';
 import type { Cast } from './cast.ts';
 import { CrashPoint, type Where } from './crash-point.ts';
 import type { Faults } from './faults.ts';
+import { endless } from './loads.ts';
 import { isCompletion, type Operation } from './operation.ts';
-import type { Recorder } from './recorder.ts';
+import type { Recorder, WaitBounds } from './recorder.ts';
 import { stateOf } from './state.ts';
 
 // Whoever writes a scene needs this file alone.
@@ -14,8 +16,6 @@ export { type Actor, isCompletion, type Operation };
 
 /** No event of a scene takes longer, ms: a lease is 1.5 s. The time that a server takes to come back does not count. */
 const patience = 15_000;
-/** Who steps through code has all the time that a timer can be set to, ms. */
-const endless = 2 ** 31 - 1;
 
 export interface StageOptions {
   readonly cast: Cast;
@@ -214,7 +214,7 @@ export class Stage {
   }
 
   /** Limit and signal for a wait. */
-  get bounds(): { readonly limit: number; readonly signal: AbortSignal } {
+  get bounds(): WaitBounds {
     return { limit: this.#limit, signal: this.signal };
   }
 }

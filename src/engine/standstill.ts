@@ -1,7 +1,6 @@
 /** Where a main thread stands that answers nobody: Node's inspector runs on a thread of its own and can interrupt it. */
 import { SourceMap } from 'node:module';
 import * as v from 'valibot';
-import { labsFolder } from '../paths.ts';
 import type { SourceLine } from '../protocol/history.ts';
 import { ownFile } from '../source-line.ts';
 
@@ -30,7 +29,7 @@ const told = v.variant('method', [
  * The line of the client's own code that a process is in, from the address of its inspector ('ws://127.0.0.1:…'); it is
  * stopped for an instant. undefined when it is in none, or does not say in time.
  */
-export async function standsAt(inspector: string): Promise<SourceLine | undefined> {
+export async function standsAt(inspector: string, sourceRoot: string): Promise<SourceLine | undefined> {
   const { promise, resolve } = Promise.withResolvers<SourceLine | undefined>();
   // Node 20 has no WebSocket of its own.
   const { default: WebSocket } = await import('ws');
@@ -54,7 +53,7 @@ export async function standsAt(inspector: string): Promise<SourceLine | undefine
     ask(3, 'Debugger.resume');
     const lines = params.callFrames.map(({ location: { scriptId, lineNumber, columnNumber } }) => {
       const script = scripts.get(scriptId);
-      const file = script && ownFile(script.url, labsFolder);
+      const file = script && ownFile(script.url, sourceRoot);
       return file ? { file, line: originalLine(script.sourceMapURL, lineNumber, columnNumber) + 1 } : undefined;
     });
     resolve(lines.find((line) => line !== undefined));

@@ -1,5 +1,6 @@
 /** Runs a lab's checker on a stored history. */
 import { isDeepStrictEqual } from 'node:util';
+import { scheduledScene } from '../course/lab-plan.ts';
 import { readHistory } from '../history/read.ts';
 import type { History } from '../protocol/history.ts';
 import { brokenScene } from '../protocol/search.ts';
@@ -7,14 +8,13 @@ import { mapStrings } from '../redaction/redactor.ts';
 import { mapData, wordMasker } from '../redaction/words.ts';
 import type { Lab, Scene } from './lab.ts';
 import { findScene } from './lookup.ts';
-import { scheduledScene } from './search/scheduled-scene.ts';
 
 /** Each attempt checks the whole history. */
 const maxAttempts = 10;
 
 /** The scene whose checker applies to a stored run. A run of a search can be checked without its fault schedule. */
 export function storedScene(lab: Lab, id: string): Scene {
-  return id === brokenScene && lab.search ? scheduledScene(lab.search, { seed: 0, faults: [] }) : findScene(lab, id);
+  return id === brokenScene && lab.search ? scheduledScene(lab.search) : findScene(lab, id);
 }
 
 /** Undefined if the checker cannot interpret the events. */

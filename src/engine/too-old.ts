@@ -28,9 +28,8 @@ const newer: Record<RuntimeKind, (kind: ServiceKind) => Text> = {
 
 /** @throws HumanError 'server-too-old', when one of a lab's servers lacks what the lab uses */
 export function refuseTooOld(wanted: LabInfo['services'], services: Services): void {
-  for (const { id, version: needed = '' } of wanted) {
-    const node = services.pick([id]).get(id)?.node;
-    if (!node || !services.runtime || !isOlder(node.version, needed)) continue;
+  for (const { id, node, version: needed = '' } of services.pick(wanted).values()) {
+    if (!services.runtime || !isOlder(node.version, needed)) continue;
     throw new HumanError(
       'server-too-old',
       text(

@@ -1,28 +1,28 @@
 /** Serves a laboratory over Node's IPC channel until the channel closes, then ends everything that was started. */
 
 import { homedir } from 'node:os';
+import { findLabs, infosOf } from '../authoring/find.ts';
 import type { Lab } from '../engine/lab.ts';
 import { Laboratory } from '../engine/laboratory.ts';
-import { idOf, unknown } from '../engine/lookup.ts';
+import { findById, idOf } from '../engine/lookup.ts';
 import { newSeed } from '../engine/search/random.ts';
 import { maskableWords } from '../engine/stored-run.ts';
 import { builtLibrary } from '../libraries/build.ts';
 import { programOf, withInterpreter } from '../libraries/own-program.ts';
 import type { PythonChoice } from '../libraries/python.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
-import { type Answer, type Request, request } from '../protocol/host.ts';
+import { errorOf } from '../protocol/errors.ts';
+import { type Answer, type Request, request, type WorkspaceLabs } from '../protocol/host.ts';
 import { libraries } from '../protocol/libraries.ts';
 import { parseSettings, type Settings } from '../protocol/settings.ts';
 import { bypassProxyForLoopback, setEditorProxy } from '../proxy.ts';
 import { registerPasswordsIn } from '../redaction/secrets.ts';
 import { chooseRuntime } from '../runtimes/choose.ts';
 import { diagnose } from '../runtimes/doctor.ts';
-import { forgetProcess, recordProcess, releaseAll, sweep } from '../runtimes/leftovers.ts';
+import { releaseAll, sweep } from '../runtimes/leftovers.ts';
 import type { Progress } from '../runtimes/runtime.ts';
 import { type Handlers, sendToHost, serveRequests } from '../serve-requests.ts';
-import { serviceOf } from '../servers/servers.ts';
 import { withResolvedPaths } from '../user-path.ts';
-import { Workspace } from './workspace.ts';
 
 const send = sendToHost<Answer>;
 
@@ -43,12 +43,22 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       return chooseRuntime(chosen, { window });
     },
     withInterpreter: (file, signal) => withInterpreter(file, signal, withSetting({ workspace: trustedFolder })),
-    serviceOf,
-    processes: { begun: recordProcess, ended: forgetProcess },
     onView: (message) => send({ type: 'view', message }),
     log,
   });
-  const workspace = new Workspace(laboratory, labs, catalogue);
+  let folders: readonly string[] = [];
+  const readWorkspaceLabs = async (): Promise<WorkspaceLabs> => {
+    const found = await findLabs(folders, labs.map(idOf));
+    const infos = infosOf(found);
+    laboratory.offer([...labs, ...found.labs.map(({ lab }) => lab)], [...catalogue, ...infos]);
+    return { labs: infos, broken: [...found.broken] };
+  };
+  /** A workspace lab is read again before each use. @throws HumanError 'broken-lab', 'bad-guide' */
+  const refresh = async (lab: string | undefined): Promise<void> => {
+    if (folders.length === 0 || labs.some(({ id }) => id === lab)) return;
+    const unreadable = (await readWorkspaceLabs()).broken.find(({ id }) => id === lab);
+    if (unreadable) throw errorOf(unreadable.error);
+  };
   const withSetting = (python?: PythonChoice): PythonChoice => ({ ...python, setting: settings.pythonPath });
 
   const methods: Handlers<Request> = {
@@ -60,21 +70,23 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       laboratory.configure(settings);
     },
     open: async ({ id, lab, results }, signal) => {
-      await workspace.refresh(lab);
+      await refresh(lab);
       const tell = ({ text: words, fraction }: Progress): void =>
         send({ type: 'progress', id, text: words, ...(fraction === undefined ? {} : { fraction }) });
       await laboratory.open(lab, signal, tell, results);
     },
-    workspace: ({ folders }) => workspace.look(folders),
+    workspace: (workspace) => {
+      folders = workspace.folders;
+      return readWorkspaceLabs();
+    },
     compile: ({ id, mine, python }, signal) =>
       programOf(mine, (words) => send({ type: 'progress', id, text: words }), signal, withSetting(python)),
     build: ({ id, library: wanted, python }, signal) => {
-      const library = libraries.find((known) => known.id === wanted);
-      if (!library) throw unknown('client', wanted, libraries.map(idOf));
+      const library = findById('client', libraries, wanted);
       return builtLibrary(library, (words) => send({ type: 'progress', id, text: words }), signal, withSetting(python));
     },
     run: async ({ id, debug, aside, ...choice }, signal) => {
-      await workspace.refresh(laboratory.current);
+      await refresh(laboratory.current);
       if (aside) return laboratory.runAside(choice, signal);
       return laboratory.run(
         choice,
@@ -85,7 +97,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       );
     },
     search: async ({ id, client, mine, program, seconds, extent, seed = newSeed() }, signal) => {
-      await workspace.refresh(laboratory.current);
+      await refresh(laboratory.current);
       return laboratory.search({ client, mine, program }, { seconds, extent, seed }, signal, (words, fraction) =>
         send({ type: 'progress', id, text: words, fraction }),
       );
@@ -98,7 +110,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     doctor: () => diagnose(settings, catalogue),
     snapshot: () => laboratory.snapshot(),
     url: ({ service }) => laboratory.url(service),
-    maskable: ({ lab, file, words }) => maskableWords(workspace.lab(lab), file, words),
+    maskable: ({ lab, file, words }) => maskableWords(laboratory.findLab(lab), file, words),
   };
 
   await serveRequests(request, methods, async () => {

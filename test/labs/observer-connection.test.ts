@@ -10,7 +10,6 @@ import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
 import { Link } from '../../src/network/link.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import type { ServiceKind } from '../../src/protocol/servers.ts';
-import { forgetProcess, recordProcess } from '../../src/runtimes/leftovers.ts';
 import { ProcessRuntime } from '../../src/runtimes/processes.ts';
 import type { Runtime, ServerNode } from '../../src/runtimes/runtime.ts';
 import { serviceOf } from '../../src/servers/servers.ts';
@@ -149,7 +148,6 @@ describe('a run whose observer loses its connection', function () {
       catalogue: await catalogueOf([redisFailover]),
       chooseRuntime: async () => disconnectingRuntime(),
       serviceOf: observedThroughLink,
-      processes: { begun: recordProcess, ended: forgetProcess },
       onView: () => {},
       log: () => {},
     });

@@ -4,7 +4,6 @@ import type { Lab } from '../../src/engine/lab.ts';
 import { Laboratory, type LaboratoryOptions } from '../../src/engine/laboratory.ts';
 import type { ViewMessage } from '../../src/protocol/view.ts';
 import { chooseRuntime } from '../../src/runtimes/choose.ts';
-import { forgetProcess, recordProcess } from '../../src/runtimes/leftovers.ts';
 import { serviceOf as ours } from '../../src/servers/servers.ts';
 import { standInImages } from './images.ts';
 
@@ -12,7 +11,7 @@ export async function testLaboratory(
   labs: readonly Lab[],
   settings: object,
   onView: (message: ViewMessage) => void = () => {},
-  serviceOf: LaboratoryOptions['serviceOf'] = ours,
+  serviceOf: typeof ours = ours,
   catalogue?: LaboratoryOptions['catalogue'],
 ): Promise<Laboratory> {
   const laboratory = new Laboratory({
@@ -20,9 +19,7 @@ export async function testLaboratory(
     catalogue: catalogue ?? (await catalogueOf(labs)),
     chooseRuntime: (chosen) => chooseRuntime(chosen, { window: `test-${process.pid}` }),
     serviceOf,
-    processes: { begun: recordProcess, ended: forgetProcess },
     onView,
-    log: () => {},
   });
   laboratory.configure({ images: standInImages, ...settings });
   return laboratory;

@@ -1,77 +1,83 @@
-/** Searches for what breaks a client's code, and plays it back. */
+/** Searches a plan for a schedule that breaks the code under test, and reports what was covered. */
 
-import { HumanError } from '../../protocol/errors.ts';
-import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts';
+import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
+import { toPublishedFault } from '../../protocol/published-faults.ts';
 import type { SearchExtent, SearchResult } from '../../protocol/search.ts';
-import { type Text, text } from '../../protocol/text.ts';
-import type { Scene } from '../lab.ts';
-import type { Company } from '../side-by-side.ts';
+import type { Text } from '../../protocol/text.ts';
+import { KeptClients } from '../kept-clients.ts';
+import type { Evidence, PlanRunner } from '../run/plan-runner.ts';
+import type { RunRequest } from '../run.ts';
+import { isSelfContainedFile } from '../self-contained.ts';
+import { endStrays } from '../strays.ts';
 import { OrderMap } from './order-map.ts';
 import { stepsOf } from './ordering.ts';
 import { isCall } from './place.ts';
-import type { PlaceMap } from './place-map.ts';
+import { PlaceMap } from './place-map.ts';
 import type { Schedule } from './schedule.ts';
-import { frugalScene, scheduledScene } from './scheduled-scene.ts';
 import { type Found, type SearchOptions, type SearchOutcome, search } from './search.ts';
+import { type SearchPlan, type SearchSpace, scheduledPlan } from './search-plan.ts';
+import { trialsOf } from './trial.ts';
 import { isBroken, type Room } from './tries.ts';
 import { inWords, orderInWords } from './words.ts';
-import type { Workload } from './workload.ts';
 
-/** A run that nobody has watched. */
-export interface Evidence {
-  readonly verdict: Verdict;
-  readonly header: RunHeader;
-  readonly events: readonly HistoryEvent[];
-}
-
-export interface BreakOptions {
-  readonly workload: Workload;
-  /** The same seed: the same schedules in the same order. */
+export interface BreakOptions extends Pick<RunRequest, 'label' | 'signal'> {
+  readonly plan: SearchPlan;
+  /** The same seed yields the same schedules in the same order. */
   readonly seed: number;
-  /** How long to search, s. */
   readonly seconds: number;
-  /** So many schedules are enough. */
+  /** The maximum number of schedules. */
   readonly most?: number | undefined;
   readonly extent?: SearchExtent | undefined;
-  readonly signal: AbortSignal;
-  /** Filled with what was tried at each place. */
-  readonly map: PlaceMap;
-  progress(words: Text, fraction: number): void;
+  /** Collects the fault cases that ran at each injection point. */
+  readonly map?: PlaceMap;
+  progress?(message: Text, fraction: number): void;
+  onRun?(run: Evidence): void;
   /** Receives the results so far, before an aborted search rejects. A failure in them may not be minimized. */
-  onAborted?(partial: SearchResult): void;
-  readonly room: Room;
-  /** Runs a scene for its verdict, beside others or alone: no history is kept, and nothing is shown. The signal ends the run. */
-  tryOut(scene: Scene, signal: AbortSignal, company: Company): Promise<Evidence>;
-  /** The scene is what the search has found; `faults` in words. */
-  found(scene: Scene, faults: readonly Text[]): void;
-  /** Runs the scene in sight and with a history, which is kept only if `keeps` says so. Resolves with the history's path. */
-  play(
-    scene: Scene,
-    keeps: (verdict: Verdict) => boolean,
-  ): Promise<{ readonly verdict: Verdict; readonly file: string }>;
-  /** Shows and keeps a run that nobody has watched. Resolves with the history's path. */
-  keep(evidence: Evidence): Promise<string>;
+  onAborted?(partial: SearchReport): Promise<void> | void;
 }
 
-/** Real runs have their own timing: what was found is played back so often, until it is seen to break the code. */
-const playbacks = 8;
+export interface SearchFailure extends Omit<Extract<SearchResult, { found: true }>, 'playbacks' | 'verdict' | 'file'> {
+  /** The minimized schedule, and a run in which it broke the code. */
+  readonly minimized: Schedule;
+  readonly run: Evidence;
+}
 
-/**
- * Searches, shrinks what was found, and plays it back.
- * @throws HumanError when the code cannot be run at all, or the service is down; the signal's reason when aborted
- */
-export async function breakCode(options: BreakOptions): Promise<SearchResult> {
-  const { workload, seed, seconds, most, extent, signal, progress, map } = options;
+export type SearchReport = SearchFailure | Extract<SearchResult, { found: false }>;
+
+type Runner = Pick<PlanRunner, 'run'> & { readonly scheduler: Room };
+
+/** An empty map of the fault cases that apply to the plan's code. */
+export function faultMapFor({ space: { trials }, processes }: SearchPlan): PlaceMap {
+  return new PlaceMap(trials && processes.reduce((cases, { file }) => trialsOf(cases, file), trials));
+}
+
+/** @throws HumanError if the code cannot run at all or a server is down; the signal's reason when aborted */
+export async function breakCode(runner: Runner, options: BreakOptions): Promise<SearchReport> {
+  const underTest = options.plan.processes.filter(({ fixture }) => !fixture);
+  const reloadable = await Promise.all(underTest.map(({ file }) => isSelfContainedFile(file)));
+  if (reloadable.includes(false)) return explore(runner, options);
+  const pool = new KeptClients();
+  try {
+    return await explore(runner, options, pool);
+  } finally {
+    await pool.close();
+    await endStrays(pool.mark).catch(() => {});
+  }
+}
+
+async function explore(runner: Runner, options: BreakOptions, pool?: KeptClients): Promise<SearchReport> {
+  const { plan, label, seed, seconds, most, extent, signal, progress = () => {}, map = faultMapFor(plan) } = options;
+  const { space } = plan;
   /** The runs that broke the code, by their verdicts. */
   const broke = new Map<Verdict, Evidence>();
-  const orders = workload.race && new OrderMap(workload.race);
-  const situations = (workload.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
-  const untried = new Set(workload.situations);
+  const orders = space.race && new OrderMap(space.race);
+  const situations = (space.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
+  const untried = new Set(space.situations);
   const began = performance.now();
   let runs = 0;
   let firstFailure: Found | undefined;
-  const plan: SearchOptions = {
-    faults: workload.faults,
+  const strategy: SearchOptions = {
+    faults: space.faults,
     rounds: [() => [...situations, ...map.schedules(seed)], ...map.followUps(seed)],
     orders: () => orders?.schedules(seed) ?? [],
     pairs: () => map.pairs(seed),
@@ -81,12 +87,17 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
     extent,
     signal,
     progress,
-    room: options.room,
+    room: runner.scheduler,
     async tryOut(schedule, ends) {
-      const tried = await triedOut(options, schedule, ends);
+      const request = { plan: scheduledPlan(plan, schedule), label, signal: ends };
+      let tried = await runner.run(request, 'beside-others', pool);
+      for (let again = 0; !ends.aborted && !isBroken(tried.verdict) && again < replaysFor(schedule, tried); again++) {
+        tried = await runner.run(request, 'alone', pool);
+      }
       // A run that was ended has tried nothing.
       ends.throwIfAborted();
       runs++;
+      options.onRun?.(tried);
       if (isBroken(tried.verdict)) {
         broke.set(tried.verdict, tried);
         const ms = performance.now() - began;
@@ -99,7 +110,7 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
       return tried.verdict;
     },
   };
-  const resultOf = async (outcome: SearchOutcome, maxPlaybacks: number): Promise<SearchResult> => {
+  const reportOf = (outcome: SearchOutcome): SearchReport => {
     const ms = Math.round(outcome.ms);
     const evidence = outcome.found ? broke.get(outcome.verdict) : undefined;
     const common = { seed, ms, ...map.told, ...orders?.told };
@@ -110,32 +121,20 @@ export async function breakCode(options: BreakOptions): Promise<SearchResult> {
     const { tries, schedule, shrunk } = outcome;
     return {
       ...{ found: true, tries, ...common },
-      schedule: wordsOf(schedule, workload, evidence),
-      shrunk: wordsOf(shrunk, workload, evidence),
-      faults: shrunk.faults.map((fault) => ({ ...fault })),
-      ...(await playBack(options, shrunk, evidence, maxPlaybacks)),
+      schedule: wordsOf(schedule, space, evidence),
+      shrunk: wordsOf(shrunk, space, evidence),
+      faults: shrunk.faults.map(toPublishedFault),
+      minimized: shrunk,
+      run: evidence,
     };
   };
-  let outcome: SearchOutcome | undefined;
   try {
-    outcome = await search(plan);
-    return await resultOf(outcome, extent === 'brief' ? 0 : playbacks);
+    return reportOf(await search(strategy));
   } catch (error) {
-    if (signal.aborted && options.onAborted) {
-      outcome ??= firstFailure ?? { found: false, tries: runs, ms: performance.now() - began };
-      options.onAborted(await resultOf(outcome, 0));
-    }
+    const partial: SearchOutcome = firstFailure ?? { found: false, tries: runs, ms: performance.now() - began };
+    if (signal.aborted) await options.onAborted?.(reportOf(partial));
     throw error;
   }
-}
-
-async function triedOut({ workload, tryOut }: BreakOptions, schedule: Schedule, ends: AbortSignal): Promise<Evidence> {
-  const scene = frugalScene(workload, schedule);
-  let tried = await tryOut(scene, ends, 'beside-others');
-  for (let again = 0; !ends.aborted && !isBroken(tried.verdict) && again < replaysFor(schedule, tried); again++) {
-    tried = await tryOut(scene, ends, 'alone');
-  }
-  return tried;
 }
 
 /** So often a situation is played again, alone, whose run was like this one; 0: it came to its moment. */
@@ -152,31 +151,10 @@ function wasHindered(events: readonly HistoryEvent[]): boolean {
   return first?.type === 'info';
 }
 
-function wordsOf({ faults, order, situation }: Schedule, { race }: Workload, { events }: Evidence): Text[] {
+function wordsOf({ faults, order, situation }: Schedule, { race }: SearchSpace, { events }: Evidence): Text[] {
   if (situation) return [situation.words];
   if (!race || !order) return faults.map(inWords);
   const steps = stepsOf(events, race);
   // Code that sends no command breaks in any order.
   return steps.length > 0 ? [orderInWords(race, steps)] : [];
-}
-
-async function playBack(
-  options: BreakOptions,
-  shrunk: Schedule,
-  evidence: Evidence,
-  most: number,
-): Promise<Pick<Extract<SearchResult, { found: true }>, 'playbacks' | 'verdict' | 'file'>> {
-  const { workload, signal, progress } = options;
-  const scene = scheduledScene(workload, shrunk);
-  options.found(scene, wordsOf(shrunk, workload, evidence));
-  for (let of = 1; of <= most; of++) {
-    progress(text(`Playback ${of}.`, `第 ${of} 次重放。`), 1);
-    const { verdict, file } = await options.play(scene, isBroken);
-    signal.throwIfAborted();
-    if (verdict.reason === 'cancelled') throw new HumanError('cancelled', verdict.sentence);
-    if (isBroken(verdict)) return { playbacks: { of, failed: 1 }, verdict, file };
-  }
-  // Nobody saw it, but it happened: its own history is the proof.
-  const file = await options.keep(evidence);
-  return { playbacks: { of: most, failed: 0 }, verdict: evidence.verdict, file };
 }

@@ -2,7 +2,6 @@
 import { Services } from '../../engine/services.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { serviceOf } from '../../servers/servers.ts';
 import type { Endpoint } from '../../servers/service.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/url.ts';
 import { Inspector } from '../inspector.ts';
@@ -72,7 +71,7 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
   const wanted = await Promise.all(
     [...new Set(kinds)].map(async (kind) => ({ kind, ...(await accessFor(workspace, kind, notify)) })),
   );
-  const services = own(new Services({ serviceOf, changed: () => {}, log }));
+  const services = own(new Services({ log }));
   const servers = await startServers(services, wanted, options);
 
   progress({ text: text('Connecting the Inspector', '正在连接检查器') });

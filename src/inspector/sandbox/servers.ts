@@ -1,4 +1,5 @@
 /** Starts the sandbox's servers on a runtime that no lab shares. */
+import type { LabService } from '../../engine/servers/server-spec.ts';
 import type { Services } from '../../engine/services.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import type { Settings } from '../../protocol/settings.ts';
@@ -6,7 +7,7 @@ import { text } from '../../protocol/text.ts';
 import { chooseRuntime } from '../../runtimes/choose.ts';
 import { sweep } from '../../runtimes/leftovers.ts';
 import type { Owner } from '../../runtimes/owner.ts';
-import type { Progress, Runtime, ServerNode } from '../../runtimes/runtime.ts';
+import type { Progress, ServerNode } from '../../runtimes/runtime.ts';
 import { unlessAborted } from '../../servers/limit.ts';
 import type { Access } from './saved-access.ts';
 
@@ -41,23 +42,7 @@ export async function startServers(
   // It stores no histories either, so their folder need not be writable.
   const applied: Settings = { ...settings, runtime: choice, historyFolder: '' };
   const runtime = await unlessAborted(signal, chooseRuntime(applied, owner, kinds));
-  const configured: Runtime = {
-    kind: runtime.kind,
-    start(id, kind, options) {
-      const password = wanted.find((server) => server.kind === kind)?.password;
-      return runtime.start(id, kind, { ...options, purpose: 'sandbox', password });
-    },
-    close: () => runtime.close(),
-  };
-  await services.start(
-    configured,
-    kinds.map((kind) => ({ id: kind, kind })),
-    signal,
-    progress,
-  );
-  const running = services.pick(kinds);
-  return wanted.flatMap((server) => {
-    const node = running.get(server.kind)?.node;
-    return node ? { ...server, node } : [];
-  });
+  const specs = wanted.map((server) => ({ ...server, id: server.kind, purpose: 'sandbox' }) satisfies LabService);
+  await services.start(runtime, specs, signal, progress);
+  return [...services.pick(specs).values()];
 }

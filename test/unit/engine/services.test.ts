@@ -48,7 +48,7 @@ describe('the services of a lab', () => {
     const mariadb = { id: 'orders', kind: 'mariadb' } as const;
     for (const wanted of [postgres, postgres, mariadb]) {
       if (!services.has([wanted])) await services.start(runtime, [wanted], never, () => {});
-      assert.equal(services.pick(['orders']).get('orders')?.node.kind, wanted.kind);
+      assert.equal(services.pick([wanted]).get('orders')?.node.kind, wanted.kind);
     }
     assert.deepEqual(
       started.map(({ server }) => server),

@@ -56,7 +56,7 @@ async function together(sideBySide: SideBySide, runs: number): Promise<{ most: n
     underWay.delete(services);
     return good;
   };
-  await Promise.all(Array.from({ length: runs }, () => sideBySide.play(redisLock, never, play)));
+  await Promise.all(Array.from({ length: runs }, () => sideBySide.play(redisLock.services, never, play)));
   return { most, servers: used.size };
 }
 
@@ -70,7 +70,7 @@ describe('runs side by side', () => {
       if (used.add(services).size === 5) resolve(good);
       return allBegun;
     };
-    await Promise.all(Array.from({ length: 5 }, () => sideBySide.play(redisLock, never, play)));
+    await Promise.all(Array.from({ length: 5 }, () => sideBySide.play(redisLock.services, never, play)));
     assert.equal(used.size, 5);
     await sideBySide.close();
   });
@@ -108,7 +108,7 @@ describe('runs side by side', () => {
     await open();
     const told: boolean[] = [];
     const others = together(sideBySide, 10);
-    const ended = await sideBySide.play(redisLock, never, async (_, alone) => {
+    const ended = await sideBySide.play(redisLock.services, never, async (_, alone) => {
       told.push(alone);
       return alone ? good : starved;
     });
@@ -126,7 +126,7 @@ describe('runs side by side', () => {
       told.push(alone);
       return good;
     };
-    await Promise.all([together(sideBySide, 10), sideBySide.play(redisLock, never, play, 'alone')]);
+    await Promise.all([together(sideBySide, 10), sideBySide.play(redisLock.services, never, play, 'alone')]);
     assert.deepEqual(told, [true]);
     await sideBySide.close();
   });
@@ -134,7 +134,7 @@ describe('runs side by side', () => {
   it('are given up when the machine stays busy with something else', async () => {
     const { sideBySide, open } = world();
     await open();
-    assert.deepEqual(await sideBySide.play(redisLock, never, async () => starved), starved);
+    assert.deepEqual(await sideBySide.play(redisLock.services, never, async () => starved), starved);
     await sideBySide.close();
   });
 
@@ -145,7 +145,7 @@ describe('runs side by side', () => {
     const reason = new Error('enough');
     const play = (): Promise<Ended> =>
       new Promise((_, reject) => abort.signal.addEventListener('abort', () => reject(reason)));
-    const runs = Array.from({ length: 50 }, () => sideBySide.play(redisLock, abort.signal, play));
+    const runs = Array.from({ length: 50 }, () => sideBySide.play(redisLock.services, abort.signal, play));
     setImmediate(() => abort.abort(reason));
     for (const { status } of await Promise.allSettled(runs)) assert.equal(status, 'rejected');
     assert.ok((await together(sideBySide, 1)).most === 1, 'others can be played after that');

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { newHistoryFile } from '../../../src/engine/history-folder.ts';
 import { Player } from '../../../src/engine/player.ts';
 import { Publisher } from '../../../src/engine/publisher.ts';
+import { Services } from '../../../src/engine/services.ts';
 import { maxRunBytes } from '../../../src/history/budget.ts';
 import { readHistory } from '../../../src/history/read.ts';
 import { HistoryWriter } from '../../../src/history/write.ts';
@@ -40,7 +41,7 @@ describe('stored histories', function () {
 
   it('report the cap in the result of the run, with the outcome unchanged', async () => {
     const ignore = (): void => {};
-    const options = { historyFolder: () => path(''), log: ignore, processes: { begun: ignore, ended: ignore } };
+    const options = { historyFolder: () => path(''), log: ignore, services: new Services({ log: ignore }) };
     const verdict = run.events.find((event) => event.type === 'verdict') ?? assert.fail('no verdict');
     const log = { type: 'log', index: 0, time: 0, of: 'A', text: 'x'.repeat(maxRunBytes) } as const;
     const kept = await new Player(new Publisher(() => 0, ignore), options).keep({

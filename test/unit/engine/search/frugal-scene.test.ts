@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
+import { searchPlanOf } from '../../../../src/course/lab-plan.ts';
 import type { Schedule } from '../../../../src/engine/search/schedule.ts';
-import { frugalScene } from '../../../../src/engine/search/scheduled-scene.ts';
+import { scheduledPlan } from '../../../../src/engine/search/search-plan.ts';
 import { labs } from '../../../../src/labs/index.ts';
 
 function sharingOf(id: string, schedule: Partial<Schedule> = {}): readonly string[] {
-  const workload = labs.find((lab) => lab.id === id)?.search;
-  assert.ok(workload);
-  return frugalScene(workload, { seed: 1, faults: [], ...schedule }).sharing?.flat() ?? [];
+  const lab = labs.find((known) => known.id === id);
+  assert.ok(lab?.search);
+  const plan = searchPlanOf(lab, lab.search, { id: 'mine', file: '/mine.ts' });
+  return scheduledPlan(plan, { seed: 1, faults: [], ...schedule }).sharing?.flat() ?? [];
 }
 
 describe('a process in a search', () => {

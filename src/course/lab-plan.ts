@@ -1,0 +1,62 @@
+/** Turns a built-in or workspace lab into test plans for the engine. */
+import { resolve, sep } from 'node:path';
+import { isExpected, type Lab, type Scene } from '../engine/lab.ts';
+import type { Code } from '../engine/lookup.ts';
+import { runCheckers, type TestPlan } from '../engine/plan.ts';
+import type { RunRequest } from '../engine/run.ts';
+import type { Schedule } from '../engine/search/schedule.ts';
+import { applySchedule, type SearchPlan } from '../engine/search/search-plan.ts';
+import type { Workload } from '../engine/search/workload.ts';
+import { labsFolder } from '../paths.ts';
+import { mine } from '../protocol/catalogue.ts';
+import { brokenScene } from '../protocol/search.ts';
+
+/** @param code runs in every process that has no file of its own */
+function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
+  const { watch, sharing, standstill, injectors = [] } = scene;
+  return {
+    servers: lab.services,
+    watch,
+    processes: scene.processes.map((process) => {
+      const fixture = process.file !== undefined;
+      const file = fixture ? resolve(labsFolder, process.file) : code.file;
+      return { ...process, file, fixture, trusted: (fixture || code.id !== mine) && file.startsWith(labsFolder + sep) };
+    }),
+    sharing,
+    standstill,
+    sourceRoot: labsFolder,
+    workload: (stage) => scene.play(stage),
+    faults: injectors,
+    checkers: [(events) => scene.judge(events)],
+  };
+}
+
+/** A scene's plan, with the names for its history and the outcome that the lab expects of the code. */
+export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boolean): Omit<RunRequest, 'signal'> {
+  return {
+    plan: planOf(lab, scene, code),
+    label: { lab: lab.id, scene: scene.id, client: code.id },
+    isExpected: (outcome) => isExpected(scene, { client: code.id, faultless }, outcome),
+    faultless,
+  };
+}
+
+export function searchPlanOf(lab: Lab, search: Workload, code: Code): SearchPlan {
+  return { ...planOf(lab, scheduledScene(search), code), workload: search.play, space: search };
+}
+
+/** One schedule of a lab's search as a scene, so that it can be replayed. Every client is expected to hold in it. */
+export function scheduledScene(search: Workload, schedule: Schedule = { seed: 0, faults: [] }): Scene {
+  const { processes, sharing, watch, play, judge } = search;
+  const parts = applySchedule({ workload: play, faults: [], checkers: [judge], space: search }, schedule);
+  return {
+    id: brokenScene,
+    processes,
+    sharing,
+    watch,
+    expect: {},
+    play: parts.workload,
+    injectors: parts.faults,
+    judge: (events) => runCheckers(parts.checkers, events),
+  };
+}

@@ -1,0 +1,70 @@
+/** A test plan with a space of fault schedules to explore. Each schedule yields an ordinary test plan. */
+
+import type { Judgement } from '../../checkers/judgement.ts';
+import { namesOf } from '../participants.ts';
+import type { Checker, TestPlan } from '../plan.ts';
+import type { Stage } from '../stage.ts';
+import { failIfAlwaysThrows } from './always-throws.ts';
+import { playInOrder } from './ordering.ts';
+import type { Race } from './race.ts';
+import { type Random, randomFrom } from './random.ts';
+import type { FaultRange, PlannedFault, Schedule } from './schedule.ts';
+import { injectorOf } from './scheduled-scene.ts';
+import type { Situation } from './situation.ts';
+import type { Trials } from './trial.ts';
+
+export interface SearchSpace {
+  /** Scripted scenarios. They run first, once each. */
+  readonly situations?: readonly Situation[];
+  /** The fault cases to run at each injection point. */
+  readonly trials?: Trials;
+  /** Two concurrent clients whose commands run in every interleaving. */
+  readonly race?: Race;
+  /** The faults of random schedules. List only those that the code must tolerate. */
+  readonly faults: readonly FaultRange[];
+  /** Fixtures into which the plan or the race injects faults, whatever the schedule. */
+  readonly struck?: readonly string[];
+  /** Processes that may crash after losing a connection, and are then restarted. */
+  readonly supervised?: readonly string[];
+}
+
+export interface SearchPlan extends Omit<TestPlan, 'workload'> {
+  /**
+   * Must finish even if operations fail or processes die.
+   * @param random yields the same values in every run of a schedule
+   * @param faults the scheduled faults, so that slow cases can be left to the run without any
+   */
+  workload(stage: Stage, random: Random, faults: readonly PlannedFault[]): Promise<void>;
+  readonly space: SearchSpace;
+}
+
+/** The schedule's faults become one more injector. A scenario or an interleaving replaces the workload instead. */
+export function applySchedule(
+  {
+    workload,
+    faults,
+    checkers,
+    space: { race, supervised },
+  }: Pick<SearchPlan, 'workload' | 'faults' | 'checkers' | 'space'>,
+  { seed, faults: scheduled, situation, order }: Schedule,
+): Pick<TestPlan, 'workload' | 'faults' | 'checkers'> {
+  if (situation) {
+    const check: Checker<Judgement | undefined> = (events) => {
+      const result = situation.judge?.(events);
+      return result?.outcome === 'violated' ? result : undefined;
+    };
+    return { workload: (stage) => situation.play(stage), faults, checkers: [...checkers, check] };
+  }
+  if (race && order) return { workload: (stage) => playInOrder(stage, race, order), faults, checkers };
+  const seeded = (stage: Stage): Promise<void> => workload(stage, randomFrom(seed), scheduled);
+  if (scheduled.length > 0)
+    return { workload: seeded, faults: [...faults, injectorOf(scheduled, supervised)], checkers };
+  return { workload: (stage) => failIfAlwaysThrows(stage, () => seeded(stage)), faults, checkers };
+}
+
+/** The plan of one search run. Fixtures that no fault targets share a process, except in a scenario, which may target any. */
+export function scheduledPlan(plan: SearchPlan, schedule: Schedule): TestPlan {
+  const targets = [...(plan.space.struck ?? []), ...schedule.faults.map(({ target }) => target)];
+  const spared = plan.processes.filter(({ name, fixture }) => fixture && !targets.includes(name));
+  return { ...plan, ...applySchedule(plan, schedule), sharing: schedule.situation ? plan.sharing : [namesOf(spared)] };
+}

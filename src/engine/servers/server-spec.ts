@@ -1,0 +1,27 @@
+/** How test plans and the Inspector's sandbox declare their servers. */
+import type { ServiceKind } from '../../protocol/servers.ts';
+import type { ServerNode, StartOptions } from '../../runtimes/runtime.ts';
+import type { Service } from '../../servers/service.ts';
+
+export interface LabService extends Pick<StartOptions, 'purpose' | 'password'> {
+  readonly id: string;
+  readonly kind: ServiceKind;
+  /** The minimum version, if it is higher than the oldest supported one. */
+  readonly version?: string;
+  /** Servers with the same group form a cluster, in the listed order, on a network that can be partitioned. */
+  readonly group?: string;
+  /** Statements that create the initial data of each run. */
+  readonly content?: string;
+  /** Accounts that each run creates, with new passwords and only the privileges that `content` grants. */
+  readonly logins?: readonly string[];
+  /** The timeout of client sessions, in milliseconds. */
+  readonly sessionTimeout?: number;
+}
+
+export interface RunningService {
+  readonly node: ServerNode;
+  readonly service: Service;
+}
+
+/** The servers of a run by ID, in the plan's order. */
+export type RunServers = ReadonlyMap<string, LabService & RunningService>;

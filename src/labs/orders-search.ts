@@ -187,9 +187,14 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
       });
       for (const id of ['order-1', 'order-2']) {
         await attendance.back();
-        // At random a recovery runs in the midst of it.
+        // For half of the orders, a recovery starts when the order reaches a random database.
         const amidst = databases[Math.floor(random() * 2 * databases.length)];
-        await ordered(order(stage, id), standby, amidst);
+        const ordering = order(stage, id);
+        if (amidst !== undefined) {
+          await ordering.sent(amidst).catch(() => {});
+          await standby.recover();
+        }
+        await over(ordering);
         await attendance.quiet('standby');
         if (!(await standby.settle())) break;
       }
@@ -197,18 +202,6 @@ export function ordersSearch({ databases, judge, order, ...base }: Ordering): Wo
     },
     judge: (events) => judge.whole(withoutLatePromises(events)),
   };
-}
-
-/**
- * Comes to the order's end, however that is.
- * @param amidst a recovery runs when this database has been asked for something
- */
-async function ordered(ordering: Operation, standby: Standby, amidst: string | undefined): Promise<void> {
-  if (amidst !== undefined) {
-    await ordering.sent(amidst).catch(() => {});
-    await standby.recover();
-  }
-  await ordering.done.catch(() => {});
 }
 
 /** Transactions that are prepared in any database, as far as the servers have told from now on. */

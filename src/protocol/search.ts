@@ -78,13 +78,13 @@ export function searchSummary(result: SearchResult): Text {
     const left = result.untriedSituations;
     if (!left) return held;
     return text(
-      `${held.en} Not tried, since no run came to it: ${join(left, 'en')}`,
-      `${held['zh-cn']}下面的情形没能跑出来，不算试过：${join(left, 'zh-cn')}`,
+      `${held.en} Not tried, since no run came to it: ${joinSentences(left, 'en')}`,
+      `${held['zh-cn']}下面的情形没能跑出来，不算试过：${joinSentences(left, 'zh-cn')}`,
     );
   }
   const { verdict, shrunk, playbacks } = result;
-  const en = shrunk.length === 0 ? 'It breaks without any fault.' : `This is enough: ${join(shrunk, 'en')}`;
-  const zh = shrunk.length === 0 ? '不加任何故障就会出错。' : `只需：${join(shrunk, 'zh-cn')}`;
+  const en = shrunk.length === 0 ? 'It breaks without any fault.' : `This is enough: ${joinSentences(shrunk, 'en')}`;
+  const zh = shrunk.length === 0 ? '不加任何故障就会出错。' : `只需：${joinSentences(shrunk, 'zh-cn')}`;
   const seen = seenAgain(playbacks);
   return text(
     [terminated(verdict.sentence.en, '.'), `Found after ${schedulesOf(tries)}.`, en, seen.en].filter(Boolean).join(' '),
@@ -173,8 +173,8 @@ function seenAgain({ of, failed }: { readonly of: number; readonly failed: numbe
   );
 }
 
-function join(faults: readonly Text[], language: keyof Text): string {
-  return faults.map((fault) => fault[language]).join(language === 'en' ? ' ' : '');
+export function joinSentences(sentences: readonly Text[], language: keyof Text): string {
+  return sentences.map((sentence) => sentence[language]).join(language === 'en' ? ' ' : '');
 }
 
 /**
@@ -195,13 +195,13 @@ export function trialSceneInfo(processes: readonly string[], faults: readonly Te
   return {
     ...brokenSceneInfo(processes),
     title: text('What was tried', '试过的故障'),
-    text: text(join(faults, 'en'), join(faults, 'zh-cn')),
+    text: text(joinSentences(faults, 'en'), joinSentences(faults, 'zh-cn')),
   };
 }
 
 function sceneText(faults: readonly Text[] | undefined): Text {
   if (!faults) return text('Found by a search. Its faults are on the timeline.', '由搜索找到，故障见时间线。');
   if (faults.length > 0)
-    return text(`Found by a search. ${join(faults, 'en')}`, `由搜索找到。${join(faults, 'zh-cn')}`);
+    return text(`Found by a search. ${joinSentences(faults, 'en')}`, `由搜索找到。${joinSentences(faults, 'zh-cn')}`);
   return text('All do their work, and nothing disturbs them.', '所有客户端各做各的事，没有任何干扰。');
 }

@@ -72,22 +72,18 @@ export async function search(options: SearchOptions): Promise<SearchOutcome> {
   const own = { ...options, signal: AbortSignal.any([options.signal, over.signal]) };
   const tries = new Tries(own);
   try {
-    return await searchBy(tries, own);
+    let rare: Found | undefined;
+    for await (const broke of breaking(tries, own)) {
+      if (own.extent === 'brief') return { ...broke, found: true, shrunk: broke.schedule };
+      const found: Found = { ...broke, found: true, ...(await shrunkOf(own, broke.schedule, broke.verdict)) };
+      if (await isConfirmed(own, found)) return found;
+      rare ??= found;
+    }
+    return rare ?? { found: false, tries: tries.count, ms: tries.ms };
   } finally {
     over.abort();
     await tries.over();
   }
-}
-
-async function searchBy(tries: Tries, options: SearchOptions): Promise<SearchOutcome> {
-  let rare: Found | undefined;
-  for await (const broke of breaking(tries, options)) {
-    if (options.extent === 'brief') return { ...broke, found: true, shrunk: broke.schedule };
-    const found: Found = { ...broke, found: true, ...(await shrunkOf(options, broke.schedule, broke.verdict)) };
-    if (await isConfirmed(options, found)) return found;
-    rare ??= found;
-  }
-  return rare ?? { found: false, tries: tries.count, ms: tries.ms };
 }
 
 async function* breaking(tries: Tries, options: SearchOptions): AsyncGenerator<Broke, void> {

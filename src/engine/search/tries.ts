@@ -1,6 +1,7 @@
 /** The runs of a search, and what their verdicts say of the code. */
 import { HumanError } from '../../protocol/errors.ts';
 import type { Verdict } from '../../protocol/history.ts';
+import { joinSentences } from '../../protocol/search.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { TroubleKind } from '../trouble.ts';
 import type { Schedule } from './schedule.ts';
@@ -136,12 +137,9 @@ export function isBroken({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 're
 function trying(tries: number, { faults, order, situation }: Schedule): Text {
   const instead = order ? text('The commands of two, in another order.', '把两边的命令换一种顺序。') : situation?.words;
   const words = instead ? [instead] : faults.map(inWords);
-  const now = {
-    en: words.length > 0 ? words.map(({ en }) => en).join(' ') : 'No fault at all.',
-    zh: words.length > 0 ? words.map((word) => word['zh-cn']).join('') : '不加任何故障。',
-  };
+  if (words.length === 0) words.push(text('No fault at all.', '不加任何故障。'));
   return text(
-    `${tries} ${tries === 1 ? 'schedule' : 'schedules'} tried, none broke it. Now: ${now.en}`,
-    `已试 ${tries} 种故障组合，都没有攻破。正在试：${now.zh}`,
+    `${tries} ${tries === 1 ? 'schedule' : 'schedules'} tried, none broke it. Now: ${joinSentences(words, 'en')}`,
+    `已试 ${tries} 种故障组合，都没有攻破。正在试：${joinSentences(words, 'zh-cn')}`,
   );
 }

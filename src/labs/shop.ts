@@ -1,5 +1,5 @@
 /** What the labs of transactions are about: an order of a book, which three services with a database each have a part in. */
-import type { LabService } from '../engine/lab.ts';
+import type { LabService } from '../engine/servers/server-spec.ts';
 import { journal } from './journal.ts';
 
 export const shopServices = ['orders', 'inventory', 'accounts'] as const;

@@ -1,8 +1,8 @@
 /** What it costs to keep the order of changes: commands, and the time until a change is in the database. */
 import { allOf } from '../../checkers/all-of.ts';
 import { changesOf } from '../../checkers/changes.ts';
+import { quantile } from '../../checkers/judge-cost.ts';
 import type { Judgement } from '../../checkers/judgement.ts';
-import { quantile } from '../../checkers/lock-cost.ts';
 import { operationsOf } from '../../checkers/operations.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';

@@ -1,5 +1,5 @@
 /** What the lab's Postgres begins with: one schema for all, and the logins of those who will own its tables. */
-import type { LabService } from '../../engine/lab.ts';
+import type { LabService } from '../../engine/servers/server-spec.ts';
 
 /** Owners of the first round, and what each of them will own. */
 const firstOwners = {

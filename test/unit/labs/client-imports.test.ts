@@ -8,7 +8,7 @@ import { labsFolder } from '../../../src/paths.ts';
 
 /** Every file that a lab starts in a client process, relative to the labs folder. */
 const clientFiles = labs.flatMap(({ clients, exercise, scenes, search }) => {
-  const participants = [...scenes, search, ...(search?.situations ?? [])].flatMap((run) => run?.processes ?? []);
+  const participants = [...scenes, search].flatMap((run) => run?.processes ?? []);
   return [exercise.solution, ...[exercise, ...clients, ...participants].flatMap(({ file }) => file ?? [])];
 });
 

@@ -1,4 +1,4 @@
-/** Each way in which a search makes a moment, by itself, on real servers. */
+/** Runs individual scripted scenarios, fault cases and interleavings of the search on real servers. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,419 +8,487 @@ import type { Lab } from '../../src/engine/lab.ts';
 import type { Place } from '../../src/engine/search/place.ts';
 import { labs } from '../../src/labs/index.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
-import type { TrialName } from '../../src/protocol/places.ts';
+import type { TrialName } from '../../src/protocol/published-faults.ts';
 import type { SearchResult } from '../../src/protocol/search.ts';
 import { testLaboratory } from '../support/laboratory.ts';
-import { narrowed, onlyAt } from '../support/narrowed.ts';
+import { narrowed, onlyAt, scenarioOf } from '../support/narrowed.ts';
 import { itInProof, proving } from '../support/proving.ts';
+import { staleHolderSearch } from '../support/stale-holder-search.ts';
 
 const never = new AbortController().signal;
 
-interface Case {
+/** The part of a lab's search to run, and what the result must report as the cause. */
+type Selection =
+  | { readonly scenarios: readonly string[] }
+  | { readonly trials: readonly TrialName[]; readonly faults: readonly object[] }
+  /** Matches the process and command names of the failing interleaving. */
+  | { readonly interleaving: RegExp };
+
+type Case = Selection & {
   readonly id: string;
   readonly answer: string;
-  /** What is tried at each place; without any, only situations and orders are played. */
-  readonly trials?: readonly TrialName[];
-  /** Of the verdict; several where that depends on which place is struck first. */
+  /** The accepted verdict names. There are several if the verdict depends on which injection point fails first. */
   readonly names: readonly string[];
-  readonly found: RegExp;
-}
+};
 
-/** Situations and trials. Places behind a fault have the test of a forgotten script below; orders are in `orders.test.ts`. */
+/** The expected fields of a fault at an injection point, as a search result reports them. */
+const at = (kind: string, point: Partial<Place> = {}): object => ({ kind, from: { at: point } });
+
 const cases: readonly Case[] = [
   {
     id: 'saga',
     answer: 'searched/recovers-only-one',
     names: ['left-open'],
-    found: /^coordinator dies in the midst of two orders/,
+    scenarios: ['crash-during-two-orders'],
   },
   {
     id: 'redis-lock',
     answer: 'searched/counts-from-the-last-try',
     names: ['lease-overstated'],
-    found: /hears of that late/,
+    scenarios: ['grant-reply-lost'],
   },
   {
     id: 'redis-lock',
     answer: 'searched/goes-on-after-many-errors',
     trials: ['answers-lost'],
     names: ['held-by-two', 'never-granted'],
-    found: /9 replies/,
+    faults: [{ kind: 'lose', until: { replies: 9 } }],
   },
   {
     id: 'request-order',
     answer: 'searched/answers-after-three-tries',
     trials: ['outage'],
     names: ['last-change-lost'],
-    found: /cannot reach carts/,
+    faults: [at('drop', { service: 'carts' })],
   },
 ];
 
-/** The same means in other labs, for the long proof. */
+/** Further cases for the full test suite. */
 const further: readonly Case[] = [
   {
     id: 'redis-lock',
     answer: 'searched/watchdog-outlives-a-failed-release',
     names: ['waited-in-vain'],
-    found: /release never arrives/,
+    scenarios: ['release-lost'],
   },
   {
     id: 'best-effort-notification',
     answer: 'searched/ships-afterwards-and-logs',
     trials: ['outage'],
     names: ['missing-effect'],
-    found: /cannot reach orders with its INSERT/,
+    faults: [at('drop', { service: 'orders', command: 'INSERT' })],
   },
   {
     id: 'saga',
     answer: 'searched/marks-what-it-recovers',
     trials: ['dies'],
     names: ['left-open', 'half-done'],
-    found: /dies .* in order.*dies .* in recover/,
+    faults: [at('kill', { during: 'order' }), at('kill', { during: 'recover' })],
   },
   {
     id: 'saga',
     answer: 'wrong/compensates-what-it-knows',
     trials: ['answers-lost'],
     names: ['left-open', 'half-done'],
-    found: /9 replies to coordinator are lost/,
+    faults: [{ ...at('lose', { process: 'coordinator' }), until: { replies: 9 } }],
   },
   {
     id: 'two-phase-commit',
     answer: 'searched/last-decision-wins',
     names: ['half-done'],
-    found: /in this order: .*standby INSERT/,
+    interleaving: /standby INSERT/,
   },
-  { id: 'two-phase-commit', answer: 'wrong/never-orders', names: ['needless-refusal'], found: /nothing fails/ },
+  { id: 'two-phase-commit', answer: 'wrong/never-orders', names: ['needless-refusal'], scenarios: ['no-faults'] },
   {
     id: 'zk-sequential-lock',
     answer: 'searched/one-name-for-all-sessions',
     names: ['held-by-two'],
-    found: /begins another while the server still keeps/,
+    scenarios: ['session-in-doubt'],
   },
   {
     id: 'lease-pause',
     answer: 'searched/watchdog-ends-quietly',
     names: ['lost-while-working'],
-    found: /one renewal is lost/,
+    scenarios: ['renewal-reply-lost'],
   },
   {
     id: 'local-message-table',
     answer: 'searched/handles-a-batch-at-once',
     names: ['message-overtaken'],
-    found: /pile up/,
+    scenarios: ['backlog-with-slow-message', 'consumer-crash-in-batch'],
   },
-  { id: 'cap', answer: 'searched/answers-before-the-majority', names: ['stale-read'], found: /nothing under way/ },
+  {
+    id: 'cap',
+    answer: 'searched/answers-before-the-majority',
+    names: ['stale-read'],
+    scenarios: ['idle-follower-partitioned'],
+  },
   {
     id: 'cap-consul',
     answer: 'searched/reads-by-default',
     names: ['stale-read', 'read-without-majority'],
-    found: /follower restarts/,
+    scenarios: ['two-leaders'],
   },
   {
     id: 'local-message-table',
     answer: 'searched/group-begins-at-the-end',
     names: ['missing-effect'],
-    found: /dies in the midst/,
+    scenarios: ['consumer-crash-in-batch'],
   },
-  { id: 'redis-lock', answer: 'searched/counts-from-the-reply', names: ['lease-overstated'], found: /comes late/ },
+  {
+    id: 'redis-lock',
+    answer: 'searched/counts-from-the-reply',
+    names: ['lease-overstated'],
+    scenarios: ['grant-reply-delayed'],
+  },
   {
     id: 'local-message-table',
     answer: 'searched/reads-on-after-an-error',
     names: ['missing-effect'],
-    found: /brings stock-service a message is lost/,
+    scenarios: ['delivery-lost'],
   },
   {
     id: 'local-message-table',
     answer: 'searched/drops-on-a-broken-connection',
     trials: ['answer-lost'],
     names: ['missing-effect'],
-    found: /reply to stock-service.* is lost/,
+    faults: [at('lose', { process: 'stock-service' })],
   },
   {
     id: 'two-phase-commit',
     answer: 'searched/unheard-decision-is-an-abort',
     names: ['half-done'],
-    found: /one command later/,
+    scenarios: ['decision-reply-lost'],
   },
   {
     id: 'best-effort-notification',
     answer: 'wrong/an-error-is-an-answer',
     names: ['services-disagree'],
-    found: /loses its database/,
+    scenarios: ['receiver-disconnect'],
   },
   {
     id: 'redis-or-zookeeper',
     answer: 'wrong/no-timed-retry',
     trials: ['dies'],
     names: ['waited-in-vain'],
-    found: /^. dies/,
+    faults: [at('kill')],
   },
   {
     id: 'redis-or-zookeeper',
     answer: 'searched/subscribes-after-asking',
     names: ['waited-in-vain'],
-    found: /in this order/,
+    interleaving: /\b[AB] [A-Z]+/,
   },
   {
     id: 'lease-pause',
     answer: 'searched/no-watchdog-after-a-loss',
     names: ['lost-while-working'],
-    found: /takes the lock again/,
+    scenarios: ['reacquire-after-expiry'],
   },
   {
     id: 'zk-sequential-lock',
     answer: 'searched/leaves-only-when-connected',
     names: ['waited-in-vain'],
-    found: /no connection for a while/,
+    scenarios: ['disconnect-during-release'],
   },
-  { id: 'request-order', answer: 'searched/removal-always-wins', names: ['last-change-lost'], found: /put in again/ },
+  {
+    id: 'request-order',
+    answer: 'searched/removal-always-wins',
+    names: ['last-change-lost'],
+    scenarios: ['duplicate-removal'],
+  },
   {
     id: 'tcc',
     answer: 'searched/refused-counts-as-tried',
     names: ['reservation-overdrawn'],
-    found: /is refused while/,
+    scenarios: ['refused-while-reserved'],
   },
   {
     id: 'idempotency',
     answer: 'searched/keeps-the-error',
     trials: ['answer-lost'],
     names: ['never-succeeded'],
-    found: /is lost/,
+    faults: [at('lose')],
   },
-  { id: 'saga', answer: 'searched/logs-only-the-id', trials: ['dies'], names: ['stock-miscounted'], found: /dies/ },
+  {
+    id: 'saga',
+    answer: 'searched/logs-only-the-id',
+    trials: ['dies'],
+    names: ['stock-miscounted'],
+    faults: [at('kill')],
+  },
   {
     id: 'redis-lock',
     answer: 'searched/deletes-when-the-script-fails',
     trials: ['answer-lost'],
     names: ['held-by-two'],
-    found: /EVAL in release is lost/,
+    faults: [at('lose', { command: 'EVAL', during: 'release' })],
   },
   {
     id: 'two-phase-commit',
     answer: 'searched/forgets-the-decision',
     trials: ['outage'],
     names: ['half-done'],
-    found: /with its COMMIT PREPARED in order/,
+    faults: [at('drop', { command: 'COMMIT PREPARED', during: 'order' })],
   },
   {
     id: 'request-order',
     answer: 'searched/one-version-for-all-lines',
     names: ['last-change-lost'],
-    found: /A new line/,
+    scenarios: ['new-line-after-changes'],
   },
   {
     id: 'tcc',
     answer: 'searched/gives-back-all-that-is-reserved',
     names: ['reservation-overdrawn'],
-    found: /One is cancelled/,
+    scenarios: ['two-reservations-cancel-first'],
   },
   {
     id: 'tcc',
     answer: 'searched/pays-all-that-is-reserved',
     names: ['reservation-overdrawn'],
-    found: /One is confirmed/,
+    scenarios: ['two-reservations-confirm-first'],
   },
   {
     id: 'best-effort-notification',
     answer: 'searched/stops-at-an-unpaid-order',
     names: ['services-disagree'],
-    found: /is not paid/,
+    scenarios: ['reconcile-past-unpaid'],
   },
   {
     id: 'local-message-table',
     answer: 'searched/inbox-by-the-number',
     names: ['missing-effect'],
-    found: /two customers/,
+    scenarios: ['consumer-crash-in-batch'],
   },
   {
     id: 'local-message-table',
     answer: 'searched/one-batch-of-what-is-pending',
     names: ['missing-effect'],
-    found: /dies in the midst/,
+    scenarios: ['consumer-crash-in-batch'],
   },
-  { id: 'saga', answer: 'searched/compensates-ten-times', names: ['left-open'], found: /down for long while/ },
-  { id: 'reliable-message', answer: 'searched/tidies-up-its-row', names: ['missing-effect'], found: /does not hear/ },
-  { id: 'rocketmq', answer: 'searched/tidies-up-its-row', names: ['missing-effect'], found: /does not hear/ },
+  {
+    id: 'saga',
+    answer: 'searched/compensates-ten-times',
+    names: ['left-open'],
+    scenarios: ['outage-during-compensation'],
+  },
+  {
+    id: 'reliable-message',
+    answer: 'searched/tidies-up-its-row',
+    names: ['missing-effect'],
+    scenarios: ['commit-lost'],
+  },
+  { id: 'rocketmq', answer: 'searched/tidies-up-its-row', names: ['missing-effect'], scenarios: ['commit-lost'] },
   {
     id: 'idempotency',
     answer: 'searched/a-mismatch-overwrites-the-key',
     names: ['answer-not-repeated'],
-    found: /another amount/,
+    scenarios: ['key-reuse', 'concurrent-key-reuse'],
   },
   {
     id: 'cap',
     answer: 'searched/keeps-a-failure',
     trials: ['cut-off'],
     names: ['never-succeeded'],
-    found: /is cut off/,
+    faults: [at('cut')],
   },
   {
     id: 'eureka',
     answer: 'searched/a-new-id-for-each-try',
     trials: ['answer-lost'],
     names: ['duplicate-effect'],
-    found: /charge in pay is lost/,
+    faults: [at('lose', { command: 'charge', during: 'pay' })],
   },
   {
     id: 'lease-pause',
     answer: 'searched/counter-runs-out',
     names: ['held-and-wrote-nothing'],
-    found: /Nobody wants the lock/,
+    scenarios: ['idle-lock'],
   },
-  { id: 'tcc', answer: 'searched/locks-outside-the-transaction', names: ['duplicate-effect'], found: /same confirm/ },
-  { id: 'two-phase-commit', answer: 'searched/decisions-run-out', names: ['half-done'], found: /only seconds later/ },
+  {
+    id: 'tcc',
+    answer: 'searched/locks-outside-the-transaction',
+    names: ['duplicate-effect'],
+    scenarios: ['concurrent-duplicate-confirm'],
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/decisions-run-out',
+    names: ['half-done'],
+    scenarios: ['commit-lost-late-recovery'],
+  },
   {
     id: 'zk-sequential-lock',
     answer: 'searched/queue-is-tidied-away',
     names: ['waited-in-vain'],
-    found: /after command 1/,
+    scenarios: ['pause-in-acquire-1'],
   },
   {
     id: 'zk-session-pause',
     answer: 'searched/writes-under-the-queues-token',
     names: ['stale-write'],
-    found: /still has the lock/,
+    scenarios: ['stale-write-during-next-hold'],
   },
   {
     id: 'idempotency',
     answer: 'searched/compares-only-the-amount',
     names: ['reused-key-accepted'],
-    found: /for another order/,
+    scenarios: ['key-reuse'],
   },
   {
     id: 'idempotency',
     answer: 'searched/joins-whatever-is-under-way',
     names: ['reused-key-accepted', 'never-succeeded'],
-    found: /While an instance/,
+    scenarios: ['concurrent-key-reuse'],
   },
   {
     id: 'idempotency',
     answer: 'searched/refusal-keeps-no-answer',
     names: ['answer-not-repeated'],
-    found: /not enough money/,
+    scenarios: ['retry-after-decline'],
   },
   {
     id: 'idempotency',
     answer: 'searched/reads-the-balance-first',
     names: ['money-from-nowhere'],
-    found: /two orders at once/,
+    scenarios: ['concurrent-payments'],
   },
   {
     id: 'saga',
     answer: 'searched/one-flag-for-all-orders',
     names: ['false-success'],
-    found: /while another turns back/,
+    scenarios: ['order-during-compensation'],
   },
   {
     id: 'local-message-table',
     answer: 'searched/sweeps-its-inbox',
     names: ['duplicate-effect'],
-    found: /back only seconds later/,
+    scenarios: ['late-redelivery'],
   },
   {
     id: 'rocketmq',
     answer: 'searched/sweeps-its-inbox',
     names: ['duplicate-effect'],
-    found: /go on only seconds later/,
+    scenarios: ['late-resume-after-check'],
   },
   {
     id: 'reliable-message',
     answer: 'searched/sweeps-its-denials',
     names: ['missing-effect'],
-    found: /begins only seconds later/,
+    scenarios: ['check-before-transaction'],
   },
   {
     id: 'two-phase-commit',
     answer: 'searched/remembers-what-it-has-recovered',
     names: ['half-done'],
-    found: /loses its connection, each a command later/,
+    scenarios: ['recovery-disconnects'],
   },
   {
     id: 'two-phase-commit',
     answer: 'searched/claims-what-it-recovers',
     names: ['half-done'],
-    found: /dies in one recovery after the other/,
+    scenarios: ['recovery-crashes'],
   },
   {
     id: 'idempotency',
     answer: 'searched/remembers-as-it-commits',
     trials: ['outage'],
     names: ['answer-not-repeated', 'false-success'],
-    found: /with its COMMIT/,
+    faults: [at('drop', { command: 'COMMIT' })],
   },
   {
     id: 'local-message-table',
     answer: 'searched/acknowledges-what-it-could-not-park',
     trials: ['outage'],
     names: ['missing-effect'],
-    found: /cannot reach inventory/,
+    faults: [at('drop', { service: 'inventory' })],
   },
   {
     id: 'local-message-table',
     answer: 'searched/keeps-only-the-last',
     names: ['duplicate-effect'],
-    found: /back only seconds later/,
+    scenarios: ['late-redelivery'],
   },
   {
     id: 'best-effort-notification',
     answer: 'searched/remembers-as-it-commits',
     names: ['services-disagree'],
-    found: /COMMIT of the last notice/,
+    scenarios: ['receiver-commit-lost'],
   },
   {
     id: 'lease-pause',
     answer: 'searched/renews-ten-times',
     names: ['lost-while-working'],
-    found: /many times as long/,
+    scenarios: ['work-outlasts-lease'],
   },
   {
     id: 'redis-lock',
     answer: 'searched/breaks-the-lock-after-five-seconds',
     names: ['held-by-two'],
-    found: /works for seconds/,
+    scenarios: ['long-wait'],
   },
   {
     id: 'redis-lock',
     answer: 'searched/lease-ends-by-its-own-clock',
     names: ['waited-in-vain'],
-    found: /dies with the lock/,
+    scenarios: ['crash-with-clock-ahead'],
   },
-  { id: 'redlock', answer: 'searched/an-error-is-a-vote', names: ['without-majority'], found: /3 masters are down/ },
-  { id: 'saga', answer: 'searched/approves-twenty-times', names: ['half-done'], found: /before the last step/ },
+  { id: 'redlock', answer: 'searched/an-error-is-a-vote', names: ['without-majority'], scenarios: ['majority-down'] },
+  {
+    id: 'saga',
+    answer: 'searched/approves-twenty-times',
+    names: ['half-done'],
+    scenarios: ['outage-before-last-step'],
+  },
   {
     id: 'saga',
     answer: 'searched/rejects-what-it-could-not-log',
     trials: ['answer-lost'],
     names: ['false-refusal'],
-    found: /INSERT in order is lost/,
+    faults: [at('lose', { command: 'INSERT', during: 'order' })],
   },
-  { id: 'tcc', answer: 'searched/reserves-at-each-try', names: ['left-open'], found: /A try comes again/ },
+  { id: 'tcc', answer: 'searched/reserves-at-each-try', names: ['left-open'], scenarios: ['duplicate-requests'] },
   {
     id: 'two-phase-commit',
     answer: 'searched/commits-when-it-cannot-write',
     names: ['half-done'],
-    found: /cannot write its decision/,
+    scenarios: ['decision-write-fails'],
   },
   {
     id: 'zk-sequential-lock',
     answer: 'searched/sorts-numbers-as-text',
     names: ['held-by-two', 'never-granted'],
-    found: /more than ten times/,
+    scenarios: ['many-handovers'],
   },
 ];
 
-/** The lab with no more of its search than a case is about. */
-function cutDown(lab: Lab, { trials, found }: Pick<Case, 'trials' | 'found'>): Lab {
-  assert.ok(lab.search);
-  if (trials) return narrowed(lab, ...trials);
-  const { race, situations = [] } = lab.search;
-  const search = narrowed(lab).search ?? lab.search;
-  const fitting = situations.filter(({ words }) => found.test(words.en));
-  return {
-    ...lab,
-    search: { ...search, play: async () => {}, situations: fitting, ...(race && fitting.length === 0 ? { race } : {}) },
-  };
+function restrict(lab: Lab, selection: Selection): Lab {
+  if ('trials' in selection) return narrowed(lab, ...selection.trials);
+  const { search } = narrowed(lab);
+  assert.ok(search);
+  const idle = { ...search, play: async () => {} };
+  if ('scenarios' in selection) {
+    return { ...lab, search: { ...idle, situations: selection.scenarios.map((id) => scenarioOf(lab, id)) } };
+  }
+  assert.ok(lab.search?.race);
+  return { ...lab, search: { ...idle, race: lab.search.race } };
+}
+
+function assertCause(lab: Lab, selection: Selection, { faults, shrunk }: SearchResult & { found: true }): void {
+  if ('trials' in selection) {
+    assert.partialDeepStrictEqual(faults, selection.faults);
+    assert.equal(shrunk.length, faults.length);
+    return;
+  }
+  assert.deepEqual(faults, []);
+  const cause = shrunk.map(({ en }) => en).join(' ');
+  if ('interleaving' in selection) assert.match(cause, selection.interleaving);
+  else
+    assert.ok(
+      selection.scenarios.some((id) => scenarioOf(lab, id).words.en === cause),
+      cause,
+    );
 }
 
 function labOf(id: string): Lab {
@@ -446,51 +514,66 @@ async function searched(lab: Lab, answer: string): Promise<SearchResult> {
   }
 }
 
-describe('a moment that no scene makes', function () {
+describe('a targeted search', function () {
   this.timeout(400_000);
 
+  it('selects only scenarios that exist, including those of the full test suite', () => {
+    for (const one of [...cases, ...further]) restrict(labOf(one.id), one);
+    assert.throws(() => restrict(labOf('saga'), { scenarios: ['no-such-id'] }), /no scenario 'no-such-id'/);
+  });
+
   for (const one of proving ? [...cases, ...further] : cases) {
-    const { id, answer, names, found } = one;
-    it(`breaks ${answer} of ${id}, and is told`, async () => {
-      const result = await searched(cutDown(labOf(id), one), answer);
+    const { id, answer, names } = one;
+    it(`detects ${answer} of ${id} and reports the cause`, async () => {
+      const result = await searched(restrict(labOf(id), one), answer);
       assert.ok(result.found);
       assert.ok(names.includes(result.verdict.name ?? ''), result.verdict.name);
-      assert.match(result.shrunk.map(({ en }) => en).join(' '), found);
+      assertCause(labOf(id), one, result);
     });
   }
 
-  it('blames a query that throws though nothing has failed', async () => {
+  it('best-effort-notification: reports a query that throws without a fault', async () => {
     const result = await searched(narrowed(labOf('best-effort-notification')), 'searched/a-duplicate-is-an-error');
     assert.equal(result.found && result.verdict.name, 'never-succeeded');
   });
 
-  itInProof('comes about for a consumer that deletes each message that it has handled', async () => {
-    const lab = cutDown(labOf('local-message-table'), { found: /one of them is slow/ });
+  itInProof('local-message-table: runs the backlog scenario when handled messages are deleted', async () => {
+    const lab = restrict(labOf('local-message-table'), { scenarios: ['backlog-with-slow-message'] });
     const result = await searched(lab, 'right/deletes-what-it-has-handled');
     assert.ok(!result.found);
     assert.equal(result.untriedSituations, undefined);
   });
 
-  itInProof('strikes a watchdog between two commands of a renewal, though work is short in other trials', async () => {
+  itInProof('redis-lock: reaches the injection point inside a lease renewal', async () => {
     const lab = narrowed(labOf('redis-lock'), 'stands-still');
     assert.ok(lab.search?.trials);
     const each = lab.search.trials.each.map((trial) => ({ ...trial, tells: ({ line }: Place) => line?.line === 12 }));
     const search = { ...lab.search, trials: { visited: [{ process: 'A' }], each } };
     const { places = [] } = await searched({ ...lab, search }, 'searched/renews-in-two-steps');
-    // Whether that breaks it takes a third who comes in time, which a busy machine may prevent.
+    // With the lab's own workload, detection depends on machine load. The next test requires it.
     const afterGet = places.find(({ command }) => command === 'GET')?.trials[0]?.outcome;
     assert.ok(afterGet === 'broke' || afterGet === 'holds', afterGet);
   });
 
-  it('strikes between the commands that are sent only when Redis does not know a script', async () => {
-    const lab = onlyAt(narrowed(labOf('redis-lock'), 'dies'), { process: 'A', during: ['release'] });
-    const { places = [] } = await searched(lab, 'searched/does-without-its-script');
-    const afterGet = places.find(({ command }) => command === 'GET');
-    assert.equal(afterGet?.behind?.en, 'redis has just restarted, and knows no script.');
-    assert.deepEqual(afterGet.trials, [{ name: 'dies', outcome: 'holds' }]);
+  itInProof('redis-lock: detects a non-atomic lease renewal', async () => {
+    const result = await searched(staleHolderSearch({ renews: true }), 'searched/renews-in-two-steps');
+    assert.ok(result.found);
+    assert.equal(result.verdict.name, 'held-by-two');
+    assert.partialDeepStrictEqual(result.faults, [at('freeze', { command: 'GET', background: true })]);
   });
 
-  itInProof('strikes a check on the way that it takes when its transaction is still open', async () => {
+  it('redis-lock: detects a non-atomic release when the script cache is empty', async () => {
+    const result = await searched(staleHolderSearch({ renews: false }), 'searched/does-without-its-script');
+    assert.ok(result.found);
+    assert.equal(result.verdict.name, 'held-by-two');
+    assert.partialDeepStrictEqual(result.faults, [
+      { kind: 'restart', target: 'redis' },
+      at('freeze', { command: 'GET' }),
+    ]);
+    assert.deepEqual(result.places?.find(({ command }) => command === 'GET')?.behind, result.shrunk[0]);
+  });
+
+  itInProof('reliable-message: injects a fault into the check of an open transaction', async () => {
     const lab = narrowed(labOf('reliable-message'), 'dies');
     assert.ok(lab.search?.trials);
     const isBack = ({ command }: Pick<Place, 'command'>): boolean => command === 'ROLLBACK';
@@ -500,21 +583,21 @@ describe('a moment that no scene makes', function () {
     assert.deepEqual(places.find(isBack)?.trials, [{ name: 'dies', outcome: 'holds' }]);
   });
 
-  itInProof('strikes a sender where it gives a notice up', async () => {
+  itInProof('best-effort-notification: injects a fault where the sender gives up', async () => {
     const lab = narrowed(labOf('best-effort-notification'), 'requests-lost', 'dies');
     const sending = onlyAt(lab, { process: 'account-service', during: ['run'] });
     const { places = [] } = await searched(sending, 'right/by-the-states-alone');
     assert.deepEqual(places.find(({ line }) => line?.line === 33)?.trials, [{ name: 'dies', outcome: 'holds' }]);
   });
 
-  itInProof('has customers pay after an outage that the sender sits out', async () => {
+  itInProof('best-effort-notification: accepts a sender that waits for an outage to end', async () => {
     const lab = narrowed(labOf('best-effort-notification'), 'outage');
     const sending = onlyAt(lab, { process: 'account-service', during: ['run'] });
     const { places = [] } = await searched(sending, 'right/sits-an-outage-out');
     assert.deepEqual(new Set(places.flatMap(({ trials }) => trials.map(({ outcome }) => outcome))), new Set(['holds']));
   });
 
-  itInProof('is no blame for a query that leaves to the next one what a fault has kept it from', async () => {
+  itInProof('best-effort-notification: accepts a query that leaves failed work to the next query', async () => {
     const lab = onlyAt(
       narrowed(labOf('best-effort-notification'), 'requests-lost', 'answer-lost'),
       { process: 'account-service', services: ['order-service'] },
@@ -525,7 +608,7 @@ describe('a moment that no scene makes', function () {
     assert.ok(places.some(({ behind }) => behind));
   });
 
-  itInProof('is no blame for a receiver that crashes of a broken connection: it is started again', async () => {
+  itInProof('local-message-table: restarts a consumer that crashes on a broken connection', async () => {
     const lab = narrowed(labOf('local-message-table'), 'answer-lost');
     const atBroker = onlyAt(lab, { process: 'stock-service', services: ['broker'] });
     const { found, places = [] } = await searched(atBroker, 'right/keys-side-by-side');

@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import type { Lab } from '../../src/engine/lab.ts';
+import type { Situation } from '../../src/engine/search/situation.ts';
 import type { Trials } from '../../src/engine/search/trial.ts';
-import type { TrialName } from '../../src/protocol/places.ts';
+import type { TrialName } from '../../src/protocol/published-faults.ts';
+import { publishedNames } from '../../src/protocol/published-faults.ts';
 
 /** The lab with a search that tries only this at each place, and no situation or order: for tests whose subject is not the whole map. */
 export function narrowed(lab: Lab, ...names: readonly TrialName[]): Lab {
   assert.ok(lab.search?.trials);
   const { trials, race: _, situations: __, ...search } = lab.search;
-  const each = trials.each.filter(({ name }) => names.includes(name));
+  const each = trials.each.filter(({ id }) => names.includes(publishedNames[id]));
+  const unknown = names.filter((name) => !each.some(({ id }) => publishedNames[id] === name));
+  assert.deepEqual(unknown, [], `Lab ${lab.id} has no fault case '${unknown[0]}'.`);
   return { ...lab, search: { ...search, trials: { ...trials, each } } };
 }
 
@@ -15,4 +19,12 @@ export function narrowed(lab: Lab, ...names: readonly TrialName[]): Lab {
 export function onlyAt(lab: Lab, ...visited: Trials['visited']): Lab {
   assert.ok(lab.search?.trials);
   return { ...lab, search: { ...lab.search, trials: { ...lab.search.trials, visited } } };
+}
+
+/** Looks up a scripted scenario by ID. Fails if the lab has no such scenario. */
+export function scenarioOf(lab: Lab, id: string): Situation {
+  return (
+    lab.search?.situations?.find((scenario) => scenario.id === id) ??
+    assert.fail(`Lab ${lab.id} has no scenario '${id}'.`)
+  );
 }

@@ -8,6 +8,7 @@ import { reliableMessageSearch } from '../../src/labs/reliable-message/search.ts
 import { sagaSearch } from '../../src/labs/saga/search.ts';
 import { tccSearch } from '../../src/labs/tcc/search.ts';
 import { twoPhaseCommit } from '../../src/labs/two-phase-commit/lab.ts';
+import { scenarioOf } from '../support/narrowed.ts';
 import { ServicesScript } from './checkers/services-script.ts';
 
 const base = { processes: [], watch: [] };
@@ -200,7 +201,7 @@ describe('a search of payments', () => {
 });
 
 describe('a search of Consul', () => {
-  const twoLeaders = capConsul.search?.situations?.[0] ?? assert.fail();
+  const twoLeaders = scenarioOf(capConsul, 'two-leaders');
 
   /** consul-1 is cut off from 20 to 50 ms, and its client is asked. */
   function asked(span: [number, number], reply: object): string | undefined {

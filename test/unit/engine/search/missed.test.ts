@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { breakCode, type Evidence } from '../../../../src/engine/search/break-code.ts';
+import { searchPlanOf } from '../../../../src/course/lab-plan.ts';
+import type { Evidence } from '../../../../src/engine/run/plan-runner.ts';
+import { breakCode } from '../../../../src/engine/search/break-code.ts';
 import { PlaceMap } from '../../../../src/engine/search/place-map.ts';
 import type { Company } from '../../../../src/engine/side-by-side.ts';
 import { labs } from '../../../../src/labs/index.ts';
@@ -8,9 +10,11 @@ import { moved } from '../../../../src/labs/registry-scenes.ts';
 import type { HistoryEvent } from '../../../../src/protocol/history.ts';
 import { searchSummary } from '../../../../src/protocol/search.ts';
 import type { Text } from '../../../../src/protocol/text.ts';
+import { scenarioOf } from '../../../support/narrowed.ts';
 
-const consul = labs.find(({ id }) => id === 'cap-consul')?.search ?? assert.fail();
-const twoLeaders = consul.situations?.[0] ?? assert.fail();
+const lab = labs.find(({ id }) => id === 'cap-consul') ?? assert.fail();
+const consul = lab.search ?? assert.fail();
+const twoLeaders = scenarioOf(lab, 'two-leaders');
 
 /** The service has moved at 20 ms, and the client of the old leader is asked at 30 ms. */
 function steppingDownAt(ms: number): HistoryEvent[] {
@@ -35,20 +39,20 @@ async function searchedWith(
   first: (nth: number) => readonly object[] = () => [],
 ): Promise<{ companies: Company[]; said: Text }> {
   const companies: Company[] = [];
-  const result = await breakCode({
-    workload: { ...consul, situations: [twoLeaders] },
-    ...{ seed: 1, seconds: 60, extent: 'brief', signal: new AbortController().signal, map: new PlaceMap() },
-    room: { width: 1, widened: () => new Promise(() => {}) },
-    progress() {},
-    found: () => assert.fail(),
-    play: () => assert.fail(),
-    keep: () => assert.fail(),
-    async tryOut(_scene, _signal, company) {
-      companies.push(company);
+  const runner = {
+    scheduler: { width: 1, widened: () => new Promise<void>(() => {}) },
+    async run(_request: unknown, company?: Company) {
+      companies.push(company ?? assert.fail());
       const events = [...first(companies.length), ...steppingDownAt(ms)];
-      return { verdict: { outcome, reason: 'scene-stuck' }, events } as unknown as Evidence;
+      return { verdict: { outcome, reason: 'scene-stuck' }, events } as unknown as Evidence & { duration: number };
     },
+  };
+  const result = await breakCode(runner, {
+    plan: searchPlanOf(lab, { ...consul, situations: [twoLeaders] }, { id: 'mine', file: '/mine.ts' }),
+    label: { lab: lab.id, scene: 'search', client: 'mine' },
+    ...{ seed: 1, seconds: 60, extent: 'brief', signal: new AbortController().signal, map: new PlaceMap() },
   });
+  assert.ok(!result.found);
   return { companies, said: searchSummary(result) };
 }
 

@@ -1,0 +1,47 @@
+/**
+ * A search of the `redis-lock` lab that freezes the lock holder after a GET. The lab's own workload needs a third client to
+ * arrive while the second works for a few hundred milliseconds. This one waits for events, so it also works on a loaded machine.
+ */
+import assert from 'node:assert/strict';
+import type { Lab } from '../../src/engine/lab.ts';
+import type { Place } from '../../src/engine/search/place.ts';
+import type { Stage } from '../../src/engine/stage.ts';
+import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { narrowed } from './narrowed.ts';
+
+const shortLease = 4000;
+const longLease = 60_000;
+
+/** The reply to the next SET that a process sends. */
+function nextSet(stage: Stage, process: string): Promise<unknown> {
+  return new Promise((resolve) => {
+    stage.signal.addEventListener('abort', resolve, { once: true });
+    stage.listen((event) => {
+      if (event.type === 'ok' && event.process === process && event.operation === 'redis.set') resolve(event.value);
+    });
+  });
+}
+
+/** A holds the lock, B takes it over, and C tries to acquire it after A's release while B still holds it. */
+export function staleHolderSearch({ renews }: { readonly renews: boolean }): Lab {
+  const { search } = narrowed(redisLock, 'stands-still');
+  assert.ok(search?.trials);
+  const [key = ''] = search.watch;
+  const each = search.trials.each.map((trial) => ({
+    ...trial,
+    until: { ...trial.until, most: longLease },
+    tells: ({ command }: Place) => command === 'GET',
+  }));
+  const play = async (stage: Stage): Promise<void> => {
+    const acquire = (name: string, lease: number) => stage.client(name).invoke('acquire', key, lease).done;
+    const release = (name: string) => stage.client(name).invoke('release', key).done;
+    await acquire('A', shortLease);
+    const renewal = renews ? nextSet(stage, 'A') : Promise.resolve();
+    await Promise.all([acquire('B', longLease), renewal.then(() => release('A'))]);
+    const [firstAttempt, acquired] = [nextSet(stage, 'C'), acquire('C', longLease)];
+    if ((await firstAttempt) === 'OK') await acquired;
+    await Promise.all([release('B'), acquired]);
+    await release('C');
+  };
+  return { ...redisLock, search: { ...search, play, trials: { visited: [{ process: 'A' }], each } } };
+}

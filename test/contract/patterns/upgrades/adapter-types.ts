@@ -1,4 +1,4 @@
-/** Adapters that compiled against earlier releases. `npm run types` fails if one of them no longer does. */
+/** Adapters that compiled against earlier releases. `adapter-types.test.ts` fails if one of them no longer does. */
 import type { Redis } from 'ioredis';
 import type { RedisCommands as LockCommands } from '../../../../src/patterns/redis-lock.ts';
 import type { RedisCommands as FenceCommands } from '../../../../src/patterns/store-issued-fence.ts';

@@ -37,21 +37,15 @@ export function factsOf(model: RunModel, t: Strings, ref: string): Facts | undef
       return holdFacts(model, t, first, Number(second));
     case 'span':
       return spanFacts(model, t, first, Number(second), Number(third));
-    case 'frozen':
-      return frozenFacts(model, t, first, model.client(first)?.frozen[Number(second)]);
-    case 'link': {
-      const stretch = model.client(first)?.links[Number(second)];
-      return stretchFacts(stretch, t, first, stretch && stretch.kind !== 'pause' ? t.linkFaults[stretch.kind] : '');
+    case 'frozen': {
+      const stretch = model.client(first)?.frozen[Number(second)];
+      const frozen = stretch?.at ? stopWord(t, stretch.at) : t.frozen;
+      return stretchFacts(stretch, t, first, () => frozen, pauseWord(t, first, model.header.debugged));
     }
-    case 'down': {
-      const stretch = model.service(first)?.down[Number(second)];
-      return stretchFacts(
-        stretch,
-        t,
-        undefined,
-        stretch && stretch.kind !== 'pause' ? t.serverFaults[stretch.kind] : '',
-      );
-    }
+    case 'link':
+      return stretchFacts(model.client(first)?.links[Number(second)], t, first, (fault) => t.linkFaults[fault]);
+    case 'down':
+      return stretchFacts(model.service(first)?.down[Number(second)], t, undefined, (fault) => t.serverFaults[fault]);
     case 'violation': {
       const interval = model.verdict?.interval;
       if (!interval) return undefined;
@@ -137,24 +131,19 @@ function ownerRow(t: Strings, owner: string | null, isRow: boolean): [string, st
   return owner === null ? [] : [[t.facts.by, owner]];
 }
 
-function frozenFacts(model: RunModel, t: Strings, process: string, stretch: Stretch | undefined): Facts | undefined {
-  const words = stretch?.at ? stopWord(t, stretch.at) : t.frozen;
-  return stretchFacts(stretch, t, process, words, pauseWord(t, process, model.header.debugged));
-}
-
 function stretchFacts(
   stretch: Stretch | undefined,
   t: Strings,
   process: string | undefined,
-  what: string,
+  describe: (fault: Exclude<Stretch['kind'], 'pause'>) => string,
   pause = t.paused,
 ): Facts | undefined {
   if (!stretch) return undefined;
-  const { from, to, by, target } = stretch;
+  const { from, to, by, target, kind } = stretch;
   const rows: [string, string][] = [[t.facts.from, formatTime(from)]];
   rows.push([t.facts.heldFor, to === undefined ? t.stillOpen : formatDuration(to - from)]);
   if (by) rows.push([t.facts.by, by === 'scene' ? t.byScene : t.byLearner]);
-  return { title: t.speaksOf(target, stretch.kind === 'pause' ? pause : what), process, rows, line: undefined };
+  return { title: t.speaksOf(target, kind === 'pause' ? pause : describe(kind)), process, rows, line: undefined };
 }
 
 /** Where in the code a lock was won: the line of the command that won it. */

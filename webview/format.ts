@@ -65,7 +65,11 @@ export function fieldText(field: unknown): string {
   const text = String(field);
   const time = timestamp.exec(text)?.[1];
   if (time !== undefined) return time;
-  return text.length <= longestField ? text : `${text.slice(0, longestField)}…`;
+  return truncate(text, longestField);
+}
+
+export function truncate(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length)}…` : text;
 }
 
 /** Characters of a field that are told. */
@@ -87,9 +91,7 @@ export function commandName(operation: string): string {
 export function commandText(operation: Operation): string {
   const args = Array.isArray(operation.args) ? operation.args : [];
   const statement = statementOf(operation);
-  if (statement !== undefined) {
-    return statement.length > longestStatement ? `${statement.slice(0, longestStatement)}…` : statement;
-  }
+  if (statement !== undefined) return truncate(statement, longestStatement);
   const id = idOf(operation.args);
   if (id !== undefined) return `${commandName(operation.name)} ${argument(id)}`;
   return [commandName(operation.name), ...args.map(argument)].join(' ');

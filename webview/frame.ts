@@ -1,9 +1,11 @@
 /** All that one drawing of the panel needs. Made anew for each frame; nothing in it changes while it is drawn. */
 
+import { codeChoices } from '../src/protocol/choices.ts';
 import type { ExerciseProgress, FromPanel } from '../src/protocol/panel.ts';
 import type { Language, Text } from '../src/protocol/text.ts';
 import type { View } from '../src/protocol/view.ts';
 import type { Lanes } from './fit.ts';
+import { fileName } from './format.ts';
 import type { RunModel } from './model.ts';
 import type { Speed } from './playback.ts';
 import type { Strings } from './strings.ts';
@@ -65,4 +67,10 @@ export interface Frame {
 /** A text of the lab or of the run in the language of the panel. */
 export function say(frame: Frame, text: Text): string {
   return text[frame.language];
+}
+
+/** The display name of the code that a run's clients executed. */
+export function clientTitle(frame: Frame, { header }: RunModel): string {
+  const client = frame.view.lab && codeChoices(frame.view.lab).find(({ id }) => id === header.client);
+  return client ? say(frame, client.title) : fileName(header.client);
 }

@@ -1,7 +1,7 @@
 /** The state of a run at one moment: what each client believes and what each server holds. */
 import type { RunModel } from './model.ts';
 import type { ClientLane, Hold, KeyLane, Stretch } from './shapes.ts';
-import { lastIndex } from './sorted.ts';
+import { lastIndex, latestAt, startTime } from './sorted.ts';
 
 /**
  * absent: not started; idle: started, has asked for nothing; waiting: asks for the lock; holds: has it, within its lease;
@@ -32,8 +32,6 @@ export interface KeyMoment {
   readonly lease: { readonly left: number; readonly length: number } | undefined;
 }
 
-const from = (item: { readonly from: number }): number => item.from;
-
 /** Whether a stretch of time is under way at `t`. */
 export function covers(stretch: { readonly from: number; readonly to: number | undefined }, t: number): boolean {
   return stretch.from <= t && (stretch.to === undefined || t < stretch.to);
@@ -41,9 +39,9 @@ export function covers(stretch: { readonly from: number; readonly to: number | u
 
 /** What a client believes at `t`, ns. */
 export function clientAt(model: RunModel, lane: ClientLane, t: number): ClientMoment {
-  const latest = lane.holds[lastIndex(lane.holds, t, from)];
+  const latest = latestAt(lane.holds, t);
   const hold = latest && (latest.until === undefined || t < latest.until) ? latest : undefined;
-  const acquire = lane.acquires[lastIndex(lane.acquires, t, from)];
+  const acquire = latestAt(lane.acquires, t);
   const waiting = acquire && (acquire.to === undefined || t < acquire.to) ? acquire : undefined;
   let belief: Belief = 'absent';
   if (lane.deaths.some(({ time, back }) => time <= t && t < back)) belief = 'killed';
@@ -65,9 +63,9 @@ export function clientAt(model: RunModel, lane: ClientLane, t: number): ClientMo
 
 /** What a server holds under a key at `t`, ns; undefined: nothing, the key is free. */
 export function keyAt(lane: KeyLane, t: number): KeyMoment | undefined {
-  const span = lane.spans[lastIndex(lane.spans, t, from)];
+  const span = latestAt(lane.spans, t);
   if (!span || (span.to !== undefined && t >= span.to)) return undefined;
-  const lease = span.leases[lastIndex(span.leases, t, from)];
+  const lease = latestAt(span.leases, t);
   return {
     value: span.value,
     owner: span.owner,
@@ -78,7 +76,7 @@ export function keyAt(lane: KeyLane, t: number): KeyMoment | undefined {
 
 /** Commands that came to nothing, or have not come to anything yet. Looking at a queue and standing in it is no attempt. */
 function attemptsBetween({ commands }: ClientLane, since: number, t: number): number {
-  const sent = commands.slice(lastIndex(commands, since - 1, from) + 1, lastIndex(commands, t, from) + 1);
+  const sent = commands.slice(lastIndex(commands, since - 1, startTime) + 1, lastIndex(commands, t, startTime) + 1);
   return sent.filter(({ outcome, reply }) => outcome !== 'ok' || reply === null || reply === 0).length;
 }
 

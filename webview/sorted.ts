@@ -20,3 +20,10 @@ export function lastIndex<T>(list: readonly T[], at: number, time: (item: T) => 
   }
   return low - 1;
 }
+
+export const startTime = ({ from }: { readonly from: number }): number => from;
+
+/** The last item that started at or before `at`. */
+export function latestAt<T extends { readonly from: number }>(list: readonly T[], at: number): T | undefined {
+  return list[lastIndex(list, at, startTime)];
+}

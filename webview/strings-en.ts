@@ -17,7 +17,6 @@ export const en = {
     'Real servers, real clients, real faults. Run a scene and see here what each client believes, and what the server knows.',
   emptyKeys: 'Press F1 and type “Distributed Lab: Start a Lab…”',
   scenes: 'Scenes',
-  sceneStates: { holds: 'held', violated: 'broken', unknown: 'not proven', aborted: 'not judged', none: 'not run yet' },
   asExpected: 'as the lab says',
   notAsExpected: 'not what the lab says',
   serviceStates: { stopped: 'stopped', starting: 'starting', ready: 'ready', failed: 'failed' },
@@ -34,7 +33,7 @@ export const en = {
   code: 'Code that the clients run',
   exercise: 'Your code',
   exerciseScenes: 'Scenes with your code',
-  exerciseStates: {
+  sceneStates: {
     holds: 'held',
     violated: 'broken',
     unknown: 'not proven',
@@ -120,7 +119,6 @@ export const en = {
   contradicted: (service: string, owner: string) => `${service} says ${owner}`,
   holdsBar: 'holds',
   believesBar: 'believes it holds',
-  waitsBar: 'waits',
   killedMark: 'killed',
   noReply: 'no reply',
   watchTold: (event: string, key: string) => `watch: ${event} ${key}`,
@@ -374,8 +372,6 @@ export const en = {
     key: 'key',
     heldFor: 'for',
     beyond: 'beyond its lease',
-    target: 'target',
-    attempts: 'attempts',
   },
   unknownOutcome: 'none came: nobody knows',
   stillOpen: 'still under way',

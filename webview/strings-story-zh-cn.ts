@@ -1,9 +1,9 @@
 /** The words of a run's story in Simplified Chinese. */
-import type { StoryWords } from './strings.ts';
+import type { storyEn } from './strings-story-en.ts';
 
 const about = (what: string): string => (what ? `（${what}）` : '');
 
-export const storyZhCn: StoryWords = {
+export const storyZhCn: typeof storyEn = {
   title: '经过',
   asks: (who) => `${who} 开始抢锁`,
   gets: (who, tries) => (tries > 1 ? `${who} 第 ${tries} 次尝试才拿到锁` : `${who} 拿到锁`),

@@ -1,10 +1,10 @@
 /** The panel's words in Simplified Chinese. */
 import { faultWords } from '../src/protocol/faults.ts';
-import type { Strings } from './strings.ts';
+import type { en } from './strings-en.ts';
 import { findingsIn } from './strings-findings.ts';
 import { storyZhCn } from './strings-story-zh-cn.ts';
 
-export const zhCn: Strings = {
+export const zhCn: typeof en = {
   story: storyZhCn,
   findings: findingsIn('zh-cn'),
   tracks: { locks: '锁', transactions: '事务', services: '服务' },
@@ -12,7 +12,6 @@ export const zhCn: Strings = {
   emptyText: '真实的服务器、真实的客户端、真实的故障。运行一个场景，在这里对照：客户端以为的，和服务器知道的。',
   emptyKeys: '按 F1，输入 “Distributed Lab: 开始实验…”',
   scenes: '场景',
-  sceneStates: { holds: '守住了', violated: '没守住', unknown: '无法证明', aborted: '未判定', none: '尚未运行' },
   asExpected: '符合预期',
   notAsExpected: '与预期不符',
   serviceStates: { stopped: '已停止', starting: '启动中', ready: '就绪', failed: '启动失败' },
@@ -29,7 +28,7 @@ export const zhCn: Strings = {
   code: '客户端运行的代码',
   exercise: '你的代码',
   exerciseScenes: '你的代码在各场景中的结果',
-  exerciseStates: {
+  sceneStates: {
     holds: '守住了',
     violated: '没守住',
     unknown: '无法证明',
@@ -105,7 +104,6 @@ export const zhCn: Strings = {
   contradicted: (service, owner) => `${service} 说是 ${owner}`,
   holdsBar: '持有',
   believesBar: '以为自己持有',
-  waitsBar: '等待',
   killedMark: '被杀掉',
   noReply: '无应答',
   watchTold: (event, key) => `watch 触发：${event} ${key}`,
@@ -337,8 +335,6 @@ export const zhCn: Strings = {
     key: '键',
     heldFor: '时长',
     beyond: '超出租期',
-    target: '对象',
-    attempts: '尝试次数',
   },
   unknownOutcome: '没有应答：结果无人知晓',
   stillOpen: '尚未结束',

@@ -1,6 +1,7 @@
 /** Every word of the panel that does not come with the lab or the run, in both languages. */
 import type { Passed } from '../src/protocol/history.ts';
 import type { Language } from '../src/protocol/text.ts';
+import { truncate } from './format.ts';
 import { en } from './strings-en.ts';
 import { zhCn } from './strings-zh-cn.ts';
 
@@ -15,7 +16,7 @@ const told = 40;
 /** Where a client was stopped between two of its commands. */
 export function stopWord(t: Strings, { side, operation, service, words }: Passed): string {
   const command = operation.startsWith('call ') ? operation : words;
-  return t.stoppedAt(side, command.length > told ? `${command.slice(0, told)}…` : command, service);
+  return t.stoppedAt(side, truncate(command, told), service);
 }
 
 /** What a pause of a client is called that no fault made. @param debugged the client that has a debugger */

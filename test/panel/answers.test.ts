@@ -24,7 +24,7 @@ describe('an ensemble in the panel', () => {
   it('has a line for each server and a row for each answer, and says which was out of date', async () => {
     const { page } = await open();
     assert.equal(await page.locator('.ensemble li').count(), 3);
-    const bad = await page.locator('.answers td.bad-text').allInnerTexts();
+    const bad = await page.locator('.answers td.bad-words').allInnerTexts();
     assert.equal(bad.length, 1);
     assert.match(bad[0] ?? '', /^[\d.]+\sm?s stale$/);
   });
@@ -39,6 +39,6 @@ describe('an ensemble in the panel', () => {
   it('says the same in Chinese, in a narrow panel', async () => {
     const { page } = await open({ width: 420, language: 'zh-cn' });
     assert.match(await page.locator('.answers h4').innerText(), /^谁回答了/);
-    assert.match((await page.locator('.answers td.bad-text').innerText()) ?? '', /^已过期/);
+    assert.match((await page.locator('.answers td.bad-words').innerText()) ?? '', /^已过期/);
   });
 });

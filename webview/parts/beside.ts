@@ -1,11 +1,10 @@
 /** Another run of the same scene under the one that is shown, on the same axis, with the first difference of the two. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { codeChoices } from '../../src/protocol/choices.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { type Difference, firstDifference } from '../difference.ts';
 import { eventText } from '../event-text.ts';
-import { fileName, formatTime } from '../format.ts';
-import { type Frame, say } from '../frame.ts';
+import { formatTime } from '../format.ts';
+import { clientTitle, type Frame } from '../frame.ts';
 import type { RunModel } from '../model.ts';
 import { timeline } from '../timeline/timeline.ts';
 import type { Card } from './card.ts';
@@ -55,9 +54,8 @@ function parting(frame: Frame, model: RunModel, shown: RunModel, difference: Dif
 /** '✓ reference'; of the run before the one that is shown, with the same code, '✗ mine, before'. */
 function nameOf(frame: Frame, run: RunModel): string {
   const { header, verdict } = run;
-  const client = frame.view.lab && codeChoices(frame.view.lab).find(({ id }) => id === header.client);
   const sign = { holds: '✓', violated: '✗', unknown: '?', aborted: '–' }[verdict?.outcome ?? 'aborted'];
-  const name = `${sign} ${client ? say(frame, client.title) : fileName(header.client)}`;
+  const name = `${sign} ${clientTitle(frame, run)}`;
   const isBefore = run !== frame.model && header.client === frame.model?.header.client;
   return isBefore ? frame.t.beside.before(name) : name;
 }

@@ -5,22 +5,14 @@ import { mine } from '../../src/protocol/catalogue.ts';
 import type { FromPanel } from '../../src/protocol/panel.ts';
 import type { Text } from '../../src/protocol/text.ts';
 import { type Frame, say } from '../frame.ts';
-import { icons } from './icons.ts';
+import { icons, outcomeIcons } from './icons.ts';
 import { richText } from './rich-text.ts';
 
 type Action = Extract<FromPanel, { type: 'exercise' }>['action'];
 /** What is known of a scene with the learner's code: what it came to last, or what stands from before. */
 type State = 'holds' | 'violated' | 'unknown' | 'aborted' | 'passed' | 'marked' | 'none';
 
-const signs: Readonly<Record<State, TemplateResult>> = {
-  holds: icons.check,
-  passed: icons.check,
-  marked: icons.check,
-  violated: icons.cross,
-  unknown: icons.question,
-  aborted: icons.dash,
-  none: icons.dash,
-};
+const signs = { ...outcomeIcons, passed: icons.check, marked: icons.check, none: icons.dash };
 
 export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeof nothing {
   const { t, view, act } = frame;
@@ -59,7 +51,7 @@ function hintLine(frame: Frame, hint: Text, i: number, taken: number): TemplateR
 }
 
 function sceneState(frame: Frame, scene: SceneInfo, state: State): TemplateResult {
-  const words = frame.t.exerciseStates[state];
+  const words = frame.t.sceneStates[state];
   return html`<li class=${state} aria-current=${scene.id === frame.view.scene ? 'step' : 'false'} title=${words}>
     <span class="sign" role="img" aria-label=${words}>${signs[state]}</span>${say(frame, scene.title)}</li>`;
 }
@@ -67,8 +59,8 @@ function sceneState(frame: Frame, scene: SceneInfo, state: State): TemplateResul
 /** Whether the code has held at every place between two commands. */
 function placesState({ t, exercise }: Frame): TemplateResult {
   const state = exercise?.places ? 'passed' : 'none';
-  return html`<li class=${state} title=${t.exerciseStates[state]}>
-    <span class="sign" role="img" aria-label=${t.exerciseStates[state]}>${signs[state]}</span>${t.everyPlace}</li>`;
+  return html`<li class=${state} title=${t.sceneStates[state]}>
+    <span class="sign" role="img" aria-label=${t.sceneStates[state]}>${signs[state]}</span>${t.everyPlace}</li>`;
 }
 
 function stateOf({ view, exercise }: Frame, scene: SceneInfo): State {

@@ -4,7 +4,7 @@ import type { FaultKind } from '../../src/protocol/faults.ts';
 import { initials } from '../format.ts';
 import type { Frame } from '../frame.ts';
 import type { RunModel } from '../model.ts';
-import type { ServiceLane } from '../shapes.ts';
+import type { ServiceLane, Stretch } from '../shapes.ts';
 import { colourClass } from '../timeline/picture.ts';
 import { icons } from './icons.ts';
 
@@ -17,13 +17,6 @@ export interface FaultButton {
   /** Places the fault; otherwise it is undone. */
   readonly on: boolean;
   readonly disabled?: boolean | undefined;
-}
-
-/** Something that began and may be over. */
-interface Lasting {
-  readonly kind: string;
-  readonly target: string;
-  readonly to: number | undefined;
 }
 
 export function faultButton(
@@ -39,7 +32,7 @@ function place({ act }: Frame, fault: FaultKind, targets: readonly string[], on:
 }
 
 /** Whether a fault of this kind is still on. */
-export function isOn(stretches: readonly Lasting[] | undefined, kind: string, target?: string): boolean {
+export function isOn(stretches: readonly Stretch[] | undefined, kind: string, target?: string): boolean {
   return (
     stretches?.some((s) => s.kind === kind && s.to === undefined && (target === undefined || s.target === target)) ??
     false

@@ -5,11 +5,10 @@ import { codeChoices } from '../../src/protocol/choices.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import { serviceName } from '../../src/protocol/servers.ts';
 import type { ServiceStatus, View } from '../../src/protocol/view.ts';
-import { fileName } from '../format.ts';
-import { type Frame, say } from '../frame.ts';
+import { clientTitle, type Frame, say } from '../frame.ts';
 import type { RunModel } from '../model.ts';
 import type { Strings } from '../strings.ts';
-import { icons } from './icons.ts';
+import { outcomeIcons } from './icons.ts';
 
 type Result = View['results'][number];
 
@@ -44,7 +43,7 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
   return html`<li>
     <button class="dot ${shown?.outcome ?? 'none'}" aria-current=${current ? 'step' : 'false'} title=${label}
       aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${view.phase === 'running' || view.phase === 'stopping'}
-      @click=${() => act.post({ type: 'choose', scene: scene.id })}>${shown ? resultIcon(shown) : index + 1}</button>
+      @click=${() => act.post({ type: 'choose', scene: scene.id })}>${shown ? outcomeIcons[shown.outcome] : index + 1}</button>
     <span class="pips" aria-hidden="true">${results.map((r) => html`<i class=${r?.outcome ?? 'none'}></i>`)}</span>
   </li>`;
 }
@@ -52,12 +51,6 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
 /** Whether a client has a place in the head: the learner's own code has one once it is chosen or has run. */
 function shownAtAll({ client, results }: View, id: string): boolean {
   return client === id || results.some((result) => result.client === id);
-}
-
-function resultIcon({ outcome }: Result): TemplateResult {
-  if (outcome === 'holds') return icons.check;
-  if (outcome === 'violated') return icons.cross;
-  return outcome === 'unknown' ? icons.question : icons.dash;
 }
 
 function resultWords({ t }: Frame, result: Result | undefined): string {
@@ -94,8 +87,7 @@ function runFacts(frame: Frame, run: RunModel | undefined): string {
   const scene = view.lab?.scenes.find((s) => s.id === view.scene);
   const facts = [t.clientCount(run?.clients.length ?? scene?.processes.length ?? 0)];
   if (run) {
-    const client = view.lab && codeChoices(view.lab).find((c) => c.id === run.header.client);
-    facts.push(client ? say(frame, client.title) : fileName(run.header.client));
+    facts.push(clientTitle(frame, run));
     const libraries = new Set(
       run.header.services.flatMap(({ id, library }) =>
         library && run.service(id)?.keys.length ? [t.spokenBy(library)] : [],

@@ -41,3 +41,5 @@ export const icons = {
   dash: stroke('M4 8h8'),
   question: stroke('M5.6 6a2.4 2.4 0 1 1 3.6 2.1c-.8.5-1.2.9-1.2 1.8M8 12.2v.2'),
 } as const;
+
+export const outcomeIcons = { holds: icons.check, violated: icons.cross, unknown: icons.question, aborted: icons.dash };

@@ -1,12 +1,12 @@
 /** Under the timeline: the buttons of the replay, and the event at the playhead in words. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { subjectOf, whatHappened } from '../event-text.ts';
-import { placeText } from '../format.ts';
 import type { Frame } from '../frame.ts';
 import type { RunModel } from '../model.ts';
 import { eventAt } from '../playback.ts';
 import { colourClass } from '../timeline/picture.ts';
 import { icons } from './icons.ts';
+import { sourceLink } from './links.ts';
 
 export function readOut(frame: Frame, model: RunModel): TemplateResult {
   const { t, act, live, playing, clock, speed } = frame;
@@ -26,12 +26,7 @@ export function readOut(frame: Frame, model: RunModel): TemplateResult {
         ? html`<b class=${colourClass(model, subjectOf(event))}>${subjectOf(event)}</b> <span class="what">${whatHappened(model, t, event)}</span>`
         : nothing
     }</span>
-    ${line ? html`<vscode-link href="#" class="place" aria-label=${t.goTo(placeText(line))} @click=${open}>${placeText(line)}</vscode-link>` : nothing}
+    ${line ? sourceLink(frame, line, 'place') : nothing}
     ${live ? nothing : html`<button class="speed" title=${t.speed(`${speed}×`)} aria-label=${t.speed(`${speed}×`)} @click=${() => act.nextSpeed()}>${speed}×</button>`}
   </div>`;
-
-  function open(e: Event): void {
-    e.preventDefault();
-    if (line) act.post({ type: 'goto', line });
-  }
 }

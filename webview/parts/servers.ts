@@ -5,7 +5,7 @@ import { serviceName } from '../../src/protocol/servers.ts';
 import { rowText, shorten } from '../format.ts';
 import type { Frame } from '../frame.ts';
 import type { RunModel } from '../model.ts';
-import { covers, keyAt } from '../moment.ts';
+import { covers, type KeyMoment, keyAt } from '../moment.ts';
 import type { KeyLane, ServiceLane } from '../shapes.ts';
 import { colourClass } from '../timeline/picture.ts';
 import { linkFaults, serverFaults } from './fault-button.ts';
@@ -97,10 +97,7 @@ function shownValue({ key }: KeyLane, value: string): string {
 }
 
 /** A lease that runs out, as a bar; full where there is none. */
-function leaseBar(
-  held: boolean,
-  lease: { readonly left: number; readonly length: number } | undefined,
-): TemplateResult {
+function leaseBar(held: boolean, lease: KeyMoment['lease']): TemplateResult {
   const share = lease ? lease.left / lease.length : 1;
   return html`<svg class="lease" width="100%" height="4" aria-hidden="true"><rect class="lease-ground" width="100%" height="4" rx="2"></rect>${
     held ? svg`<rect class="lease-left" width="${share * 100}%" height="4" rx="2"></rect>` : nothing

@@ -1,10 +1,10 @@
 /** The story of a run: its moments, one of which the playhead stands at. A click or an arrow key steps to another. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { SourceLine } from '../../src/protocol/history.ts';
-import { formatTime, placeText } from '../format.ts';
+import { formatTime } from '../format.ts';
 import type { Frame } from '../frame.ts';
 import type { RunModel } from '../model.ts';
 import { momentAt, type StoryMoment, storyOf } from '../story/story.ts';
+import { sourceLink } from './links.ts';
 import { inline } from './rich-text.ts';
 
 const directions = new Map([
@@ -46,13 +46,6 @@ function item(frame: Frame, model: RunModel, moment: StoryMoment, index: number,
   return html`<li class="${isNow ? 'now' : ''} ${isCause ? 'cause' : ''} ${place ? 'has-place' : ''}">
     <button aria-current=${isNow ? 'step' : 'false'} tabindex=${index === Math.max(now, 0) ? 0 : -1}
       @click=${() => act.seek(seen)}><i aria-hidden="true">${index + 1}</i><span>${inline(tell(t.story))}</span><time>${formatTime(time)}</time></button>
-    ${place ? placeLink(frame, place) : nothing}
+    ${place ? sourceLink(frame, place) : nothing}
   </li>`;
-}
-
-function placeLink({ t, act }: Frame, line: SourceLine): TemplateResult {
-  return html`<vscode-link href="#" aria-label=${t.goTo(placeText(line))} @click=${(e: Event) => {
-    e.preventDefault();
-    act.post({ type: 'goto', line });
-  }}>${placeText(line)}</vscode-link>`;
 }

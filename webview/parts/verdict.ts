@@ -4,13 +4,11 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
 import { libraryIn } from '../../src/protocol/libraries.ts';
-import { placeText } from '../format.ts';
 import { type Frame, say } from '../frame.ts';
 import { storyOf } from '../story/story.ts';
-import { icons } from './icons.ts';
+import { outcomeIcons } from './icons.ts';
+import { link, sourceLink } from './links.ts';
 import { inline } from './rich-text.ts';
-
-const signs = { holds: icons.check, violated: icons.cross, unknown: icons.question, aborted: icons.dash } as const;
 
 export function verdictCard(frame: Frame, verdict: Verdict | undefined): TemplateResult | typeof nothing {
   const { t } = frame;
@@ -25,7 +23,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
   const remark = why && verdict.expected ? undefined : remarkOn(frame, verdict);
   const reason = verdict.reason === undefined ? undefined : t.abortReasons[verdict.reason];
   return html`<section class="verdict ${verdict.outcome} ${verdict.expected ? 'expected' : 'unexpected'}">
-    <span class="sign" role="img" aria-label=${t.outcomes[verdict.outcome]}>${signs[verdict.outcome]}</span>
+    <span class="sign" role="img" aria-label=${t.outcomes[verdict.outcome]}>${outcomeIcons[verdict.outcome]}</span>
     <div>
       <h3>${inline(say(frame, verdict.sentence))}</h3>
       ${cause ? html`<p>${inline(say(frame, cause))}</p>` : nothing}
@@ -35,14 +33,9 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
   </section>`;
 }
 
-function links({ t, act, model }: Frame, { line, interval }: Verdict): TemplateResult[] {
-  const link = (text: string, name: string, go: () => void): TemplateResult =>
-    html`<vscode-link href="#" aria-label=${name} @click=${(e: Event) => {
-      e.preventDefault();
-      go();
-    }}>${text}</vscode-link>`;
-  const made: TemplateResult[] = [];
-  if (line) made.push(link(placeText(line), t.goTo(placeText(line)), () => act.post({ type: 'goto', line })));
+function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {
+  const { t, act, model } = frame;
+  const made = line ? [sourceLink(frame, line)] : [];
   // A story leads to each of its moments.
   const isTold = model !== undefined && storyOf(model).length > 0;
   if (interval && !isTold) made.push(link(t.stepToIt, t.stepToIt, () => act.seek(interval.to)));

@@ -1,9 +1,7 @@
 /** What stands where on the page of a shared run: the panel's picture, beside or above the code. */
 import { html, type TemplateResult } from 'lit';
-import { codeChoices } from '../../src/protocol/choices.ts';
 import type { Language } from '../../src/protocol/text.ts';
-import { fileName } from '../format.ts';
-import { type Frame, say } from '../frame.ts';
+import { clientTitle, type Frame, say } from '../frame.ts';
 import { run } from '../page.ts';
 import { factsLine } from '../parts/head.ts';
 import { prose } from '../parts/scene.ts';
@@ -21,7 +19,6 @@ export function sharedPage(whole: Frame, code: CodePane, speak: (language: Langu
   const { view, model, language, t } = frame;
   const [scene] = view.lab?.scenes ?? [];
   if (!view.lab || !scene || !model) return html``;
-  const client = codeChoices(view.lab).find(({ id }) => id === view.client);
   document.documentElement.lang = language;
   const startedAt = new Date(model.header.startedAt).toLocaleString(language, {
     dateStyle: 'long',
@@ -33,7 +30,7 @@ export function sharedPage(whole: Frame, code: CodePane, speak: (language: Langu
         <h1><span class="dim">${t.tracks[view.lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${say(frame, view.lab.title)}</h1>
         ${languageChoice(language, speak)}
       </header>
-      <h2>${say(frame, scene.title)} <span class="dim">· ${client ? say(frame, client.title) : fileName(model.header.client)}</span></h2>
+      <h2>${say(frame, scene.title)} <span class="dim">· ${clientTitle(frame, model)}</span></h2>
       ${prose(frame, scene, true)}
       ${run(frame, model, isWide ? '' : code.draw(frame, model))}
       <footer>${factsLine(frame, view.lab, model)}

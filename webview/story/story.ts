@@ -200,11 +200,9 @@ function ofHold({ sentence }: Verdict, all: readonly Beat[]): Beat[] {
   if (!first) return beats;
   const begin = first.time - together;
   const struck = beats.findLast(({ about, time }) => about && time <= first.time + together);
-  const named = new Set(
-    beats.flatMap(({ about = '', time }) =>
-      time >= begin && /\d/.test(about) && sentence.en.includes(about) ? about : [],
-    ),
-  );
+  // A passing verdict stores request IDs only in its sentence. IDs are not translated, so any language can supply them.
+  const isNamed = (id: string): boolean => /\d/.test(id) && Object.values(sentence).some((one) => one.includes(id));
+  const named = new Set(beats.flatMap(({ about = '', time }) => (time >= begin && isNamed(about) ? about : [])));
   // The story is of the request that the verdict speaks of, where that is one.
   const [spoken] = named.size === 1 ? named : [];
   const topic =

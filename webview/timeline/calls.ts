@@ -1,7 +1,7 @@
 /** The threads between processes of services: from a call to its handling. */
-import { type SVGTemplateResult, svg } from 'lit';
+import type { SVGTemplateResult } from 'lit';
 import type { ClientRow } from './layout.ts';
-import { Paths } from './paths.ts';
+import { arrowGroup, Paths } from './paths.ts';
 import { colourClass, type Picture } from './picture.ts';
 
 /** Threads closer together than this are left out, px. */
@@ -26,11 +26,7 @@ export function calls({ model, layout, scale }: Picture): SVGTemplateResult[] {
     lines.add(style, from, line);
     tips.add(style, from, tip);
   }
-  return lines.styles().map(
-    (style) => svg`<g class="thread call ${style}">
-      ${lines.of(style).map((d) => svg`<path d=${d}></path>`)}${tips.of(style).map((d) => svg`<path class="tip" d=${d}></path>`)}
-    </g>`,
-  );
+  return lines.styles().map((style) => arrowGroup(`thread call ${style}`, lines.of(style), tips.of(style)));
 }
 
 /** Straight along the time of the call, and over to that of its handling at the end. */

@@ -3,7 +3,7 @@ import { type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../facts.ts';
 import { markText } from '../format.ts';
 import type { ClientLane, Operation } from '../shapes.ts';
-import { lastIndex } from '../sorted.ts';
+import { latestAt } from '../sorted.ts';
 import { type Candidate, placeLabels } from './labels.ts';
 import type { ClientRow } from './layout.ts';
 import { textWidth } from './measure.ts';
@@ -75,6 +75,6 @@ function texts({ layout }: Picture, row: ClientRow, labels: readonly Candidate<L
 }
 
 function isWithinHold({ holds }: ClientLane, { from }: Operation): boolean {
-  const hold = holds[lastIndex(holds, from, (h) => h.from)];
+  const hold = latestAt(holds, from);
   return hold !== undefined && (hold.until === undefined || from < hold.until);
 }

@@ -5,7 +5,7 @@ import type { Change } from '../shapes.ts';
 import { isConcerned, violationWords } from '../violation.ts';
 import type { ClientRow, KeyRow } from './layout.ts';
 import { textWidth } from './measure.ts';
-import { arrowTip, Paths, vertical } from './paths.ts';
+import { arrowGroup, arrowTip, Paths, vertical } from './paths.ts';
 import { colourClass, type Picture } from './picture.ts';
 
 /** Threads closer together than this are left out, px; the guilty one never is. */
@@ -38,11 +38,7 @@ export function threads(picture: Picture): SVGTemplateResult[] {
   }
   // The guilty thread lies over the others.
   const styles = lines.styles().toSorted((a, b) => Number(a === 'guilty') - Number(b === 'guilty'));
-  return styles.map(
-    (style) => svg`<g class="thread ${style}">
-      ${lines.of(style).map((d) => svg`<path d=${d}></path>`)}${tips.of(style).map((d) => svg`<path class="tip" d=${d}></path>`)}
-    </g>`,
-  );
+  return styles.map((style) => arrowGroup(`thread ${style}`, lines.of(style), tips.of(style)));
 }
 
 function* changesOf({ lane }: KeyRow): Generator<Change> {

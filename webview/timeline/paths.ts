@@ -82,3 +82,9 @@ export class Paths {
     );
   }
 }
+
+export function arrowGroup(style: string, lines: readonly string[], tips: readonly string[]): SVGTemplateResult {
+  return svg`<g class=${style}>
+    ${lines.map((d) => svg`<path d=${d}></path>`)}${tips.map((d) => svg`<path class="tip" d=${d}></path>`)}
+  </g>`;
+}

@@ -1,7 +1,6 @@
 /** What the parts of the timeline share while one frame is drawn. */
 import type { Frame } from '../frame.ts';
 import type { RunModel } from '../model.ts';
-import type { ClientLane, Operation } from '../shapes.ts';
 import type { Layout } from './layout.ts';
 import type { Scale } from './scale.ts';
 
@@ -30,16 +29,7 @@ export function colourClass(model: RunModel, process: string | null | undefined)
 /** The verdict's guilty operation and, where that is no command itself, the commands that it issued and that changed something. */
 export function guiltyOps(model: RunModel): Set<number> {
   const guilty = model.verdict?.guilty;
-  const ops = new Set<number>();
-  if (guilty === undefined) return ops;
-  ops.add(guilty);
-  const operation = model.operations.get(guilty);
-  const lane = operation && model.client(operation.process);
-  for (const command of lane ? commandsOf(lane, operation) : []) ops.add(command.op);
-  return ops;
-}
-
-/** The commands that an operation issued. */
-export function commandsOf(lane: ClientLane, operation: Operation): Operation[] {
-  return lane.commands.filter((command) => command.parent === operation.op);
+  if (guilty === undefined) return new Set();
+  const commands = model.client(model.operations.get(guilty)?.process ?? '')?.commands ?? [];
+  return new Set([guilty, ...commands.filter(({ parent }) => parent === guilty).map(({ op }) => op)]);
 }

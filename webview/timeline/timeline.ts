@@ -6,7 +6,7 @@ import { factsOf, refs } from '../facts.ts';
 import { formatTime } from '../format.ts';
 import { type Frame, say } from '../frame.ts';
 import { RunModel } from '../model.ts';
-import { lastIndex } from '../sorted.ts';
+import { lastIndex, startTime } from '../sorted.ts';
 import { playhead, timeAxis } from './axis.ts';
 import { calls } from './calls.ts';
 import { clientLane } from './client-lane.ts';
@@ -132,25 +132,23 @@ function refUnder(e: PointerEvent, picture: Picture): string | undefined {
   const client = layout.clients.find((row) => y >= row.top && y < row.bottom);
   if (client) {
     const onBar = y >= client.bar && y < client.bar + client.barHeight;
-    const hold = onBar ? lastIndex(client.lane.holds, time, from) : -1;
+    const hold = onBar ? lastIndex(client.lane.holds, time, startTime) : -1;
     if (hold >= 0 && !isOver(client.lane.holds[hold]?.until, time)) return refs.hold(client.lane.process, hold);
     return (y >= client.bar ? commandNear(picture, client, x) : undefined) ?? drawn;
   }
   const rows = layout.services.flatMap((group) => group.rows);
   const key = rows.find((row) => y >= row.bar && y < row.bar + row.barHeight);
-  const span = key?.lane ? lastIndex(key.lane.spans, time, from) : -1;
+  const span = key?.lane ? lastIndex(key.lane.spans, time, startTime) : -1;
   if (!key || span < 0 || isOver(key.lane?.spans[span]?.to, time)) return drawn;
   return refs.span(key.service.service, key.index, span);
 }
-
-const from = (item: { readonly from: number }): number => item.from;
 
 function isOver(end: number | undefined, time: number): boolean {
   return end !== undefined && time >= end;
 }
 
 function commandNear({ scale }: Picture, { lane }: ClientRow, x: number): string | undefined {
-  const at = lastIndex(lane.commands, scale.time(x), from);
+  const at = lastIndex(lane.commands, scale.time(x), startTime);
   let nearest: string | undefined;
   let distance = reach;
   for (const command of lane.commands.slice(Math.max(0, at), at + 2)) {

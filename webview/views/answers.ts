@@ -52,7 +52,7 @@ function row({ t, at }: Frame, model: RunModel, answer: Answer): TemplateResult 
       ? html`<td class="dim">${words.unknown(times)}</td>`
       : outdated === undefined
         ? html`<td>${words.right}</td>`
-        : html`<td class="bad-text">${words.outdated(formatDuration(outdated))}</td>`;
+        : html`<td class="bad-words">${words.outdated(formatDuration(outdated))}</td>`;
   return html`<tr class="${colourClass(model, process)} ${time > at ? 'later' : ''}"><td class="dim time">${formatTime(time)}</td><td class="who">${process}</td>
     <td><span class="mono">${service}</span> <span class="dim">${isMixed(model) ? '' : (words.roles[role] ?? role)}</span></td><td class="mono">${value ?? '–'}</td>${right}</tr>`;
 }

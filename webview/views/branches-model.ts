@@ -4,7 +4,8 @@ import type { BranchRows, Meanings, TransactionState } from '../../src/protocol/
 import { isDatabase } from '../../src/protocol/servers.ts';
 import type { RunModel } from '../model.ts';
 import type { KeyLane } from '../shapes.ts';
-import { lastIndex } from '../sorted.ts';
+import { latestAt, startTime } from '../sorted.ts';
+import { remembered } from '../told.ts';
 import { fieldOf, type Row, rowIn, tableOf } from './row.ts';
 
 export interface Branch {
@@ -70,24 +71,14 @@ interface Told {
   readonly said: readonly Said[];
 }
 
-interface Known {
-  readonly size: number;
-  readonly meanings: Meanings;
-  readonly told: readonly Told[];
-}
-
-const known = new WeakMap<RunModel, Known>();
-const begin = ({ from }: { readonly from: number }): number => from;
+const cacheOf = remembered(() => new Map<Meanings, readonly Told[]>());
 
 /** The transactions at `t`, ns; undefined: none was heard of in the run, and nothing was set aside. */
 export function branchesAt(model: RunModel, meanings: Meanings | undefined, t: number): BranchesMoment | undefined {
   if (!model.header.parts || !meanings) return undefined;
-  let fold = known.get(model);
-  if (fold?.size !== model.size || fold.meanings !== meanings) {
-    fold = { size: model.size, meanings, told: toldOf(model, meanings.branches ?? []) };
-    known.set(model, fold);
-  }
-  const { told } = fold;
+  const cache = cacheOf(model);
+  const told = cache.get(meanings) ?? toldOf(model, meanings.branches ?? []);
+  cache.set(meanings, told);
   const aside = asideAt(model, meanings, t);
   if (told.length === 0 && aside.length === 0) return undefined;
   const named = Map.groupBy(
@@ -129,7 +120,7 @@ function asPartOf(whole: Branch, branch: Branch): Branch {
 /** How it stands by the row that has changed last. */
 function branchAt(told: readonly Told[], t: number): Branch | undefined {
   const now = told.flatMap(({ table, isEffect, said }) => {
-    const last = said[lastIndex(said, t, begin)];
+    const last = latestAt(said, t);
     return last && last.state !== null ? [{ table, isEffect, state: last.state, from: last.from }] : [];
   });
   const last = now.toSorted((a, b) => a.from - b.from).at(-1);
@@ -140,7 +131,7 @@ function branchAt(told: readonly Told[], t: number): Branch | undefined {
     ({ table }) => table,
   );
   const times = Math.max(1, ...[...effects.values()].map(({ length }) => length));
-  return { state: last.state, since: Math.min(...alike.map(begin)), times };
+  return { state: last.state, since: Math.min(...alike.map(startTime)), times };
 }
 
 function toldOf(model: RunModel, meanings: readonly BranchRows[]): Told[] {
@@ -176,7 +167,7 @@ function asideAt(model: RunModel, { setAside = [] }: Meanings, t: number): Aside
   return model.services.flatMap(({ service, keys }) =>
     keys.flatMap(({ key, spans }): Aside[] => {
       const column = setAside.find(({ table }) => table === tableOf(key))?.column;
-      const span = spans[lastIndex(spans, t, begin)];
+      const span = latestAt(spans, t);
       if (column === undefined || !span || (span.to !== undefined && span.to <= t)) return [];
       const amount = fieldOf(rowIn(span.value), column);
       return /[1-9]/.test(amount) ? [{ service, key, amount }] : [];

@@ -65,16 +65,7 @@ export function drawn(flow: Flow, boxes: ReadonlyMap<string, Box>): DrawnArrow[]
     // One that passes over goes out and comes in above the others.
     const leaving = ends.filter((one) => one.a === a).sort((p, q) => rank(p.over, p.b) - rank(q.over, q.b));
     const coming = ends.filter((one) => one.b === b).sort((p, q) => rank(p.over, p.a) - rank(q.over, q.a));
-    const y1 = port(
-      a,
-      leaving.findIndex((one) => one.arrow === arrow),
-      leaving.length,
-    );
-    const y2 = port(
-      b,
-      coming.findIndex((one) => one.arrow === arrow),
-      coming.length,
-    );
+    const [y1, y2] = [port(a, leaving, arrow), port(b, coming, arrow)];
     const [x1, x2] = [a.x + a.width, b.column > a.column ? b.x - 5 : b.x + b.width + 5];
     const tip = b.column > a.column ? `M${x2 + 5} ${y2}l-6 -3.5v7Z` : `M${x2 - 5} ${y2}l6 -3.5v7Z`;
     if (over) {
@@ -95,6 +86,7 @@ function rank(over: boolean, { y }: Box): number {
   return over ? y - 10_000 : y;
 }
 
-function port({ y, height }: Box, index: number, of: number): number {
-  return Math.round(y + (height * (index + 1)) / (of + 1));
+function port({ y, height }: Box, ends: readonly { readonly arrow: Arrow }[], arrow: Arrow): number {
+  const index = ends.findIndex((one) => one.arrow === arrow);
+  return Math.round(y + (height * (index + 1)) / (ends.length + 1));
 }

@@ -2,7 +2,7 @@
 import type { RunModel } from '../model.ts';
 import { clientAt, covers } from '../moment.ts';
 import type { Operation, Stretch } from '../shapes.ts';
-import { lastIndex } from '../sorted.ts';
+import { latestAt } from '../sorted.ts';
 import { remembered } from '../told.ts';
 
 /** none: nothing was sent yet; way: under way; unknown: it ended without a reply, and may have happened. */
@@ -45,7 +45,6 @@ interface Known {
 }
 
 const commandsOf = remembered(foldOf);
-const begin = (operation: Operation): number => operation.from;
 
 /** The flow at `t`, ns; undefined: the run is none of services. */
 export function flowAt(model: RunModel, t: number): Flow | undefined {
@@ -54,13 +53,13 @@ export function flowAt(model: RunModel, t: number): Flow | undefined {
   const links = model.clients.flatMap(({ process }) => model.linksOf(process));
   const arrows = links.map((link): Arrow => {
     const [from = '', to = ''] = link.split('>');
-    const command = latest(sent.get(link), t);
+    const command = latestAt(sent.get(link) ?? [], t);
     const faults = model.client(from)?.links.filter((one) => one.target === link && covers(one, t)) ?? [];
     return { from, to, command, state: stateOf(model, command, t), faults };
   });
   const node = (name: string, column: number): FlowNode => {
     const lane = model.client(name);
-    const operation = lane ? latest(asked.get(name), t) : lastSent(arrows, name);
+    const operation = lane ? latestAt(asked.get(name) ?? [], t) : lastSent(arrows, name);
     const about = { name, column, operation, operationState: stateOf(model, operation, t) };
     if (lane) {
       const { belief, frozen } = clientAt(model, lane, t);
@@ -85,10 +84,6 @@ export function stateOf(model: RunModel, command: Operation | undefined, t: numb
   const lane = model.client(command.process);
   const ends = [lane?.exit?.time, ...(lane?.deaths.map(({ time }) => time) ?? [])];
   return ends.some((end) => end !== undefined && end >= command.from && end <= t) ? 'unknown' : 'way';
-}
-
-function latest(operations: readonly Operation[] = [], t: number): Operation | undefined {
-  return operations[lastIndex(operations, t, begin)];
 }
 
 function lastSent(arrows: readonly Arrow[], server: string): Operation | undefined {

@@ -1,7 +1,7 @@
 /** Who asks whom in a run of services at the playhead: a graph where there is room for its columns, else a list. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
-import { replyState, taskText } from '../format.ts';
+import { replyState, taskText, truncate } from '../format.ts';
 import type { Frame } from '../frame.ts';
 import type { RunModel } from '../model.ts';
 import type { Card } from '../parts/card.ts';
@@ -44,7 +44,7 @@ export function flowView(frame: Frame, model: RunModel): Card[] {
 function lastSent({ frame, flow }: Scene): string {
   const [last] = flow.arrows.toSorted((a, b) => (b.command?.from ?? -1) - (a.command?.from ?? -1));
   if (!last?.command) return frame.t.flow.states.none;
-  return frame.t.speaksOf(`${last.from} → ${last.to}`, cut(outcome(frame, last.command, last.state).words));
+  return frame.t.speaksOf(`${last.from} → ${last.to}`, truncate(outcome(frame, last.command, last.state).words, most));
 }
 
 interface Scene {
@@ -161,21 +161,16 @@ function list(scene: Scene): TemplateResult {
   const nodes = flow.columns.flat();
   const line = (node: FlowNode): TemplateResult => {
     const { words, style } = about(scene, node);
-    return html`<span class="flow-line"><b>${node.name}</b><span class="flow-words ${style}">${cut(words)}</span></span>`;
+    return html`<span class="flow-line"><b>${node.name}</b><span class="flow-words ${style}">${truncate(words, most)}</span></span>`;
   };
   const link = (arrow: Arrow): TemplateResult => {
     const said = arrow.command ? outcome(frame, arrow.command, arrow.state) : { words: '', style: '' };
-    return html`<li class="flow-link is-${arrow.state}" data-link="${arrow.from}>${arrow.to}"><span>→ ${arrow.to}</span><span class="flow-words ${said.style}">${cut(said.words)}</span></li>`;
+    return html`<li class="flow-link is-${arrow.state}" data-link="${arrow.from}>${arrow.to}"><span>→ ${arrow.to}</span><span class="flow-words ${said.style}">${truncate(said.words, most)}</span></li>`;
   };
   return html`<ul class="flow-list">${nodes.map((node) => {
     const links = flow.arrows.filter(({ from }) => from === node.name);
     return html`<li class="flow-entry is-${node.state} ${node.isServer ? 'c-none' : colourClass(model, node.name)}" data-node=${node.name}>${line(node)}${links.length > 0 ? html`<ul>${links.map(link)}</ul>` : nothing}</li>`;
   })}</ul>`;
-}
-
-/** A statement's beginning tells which. */
-function cut(words: string): string {
-  return words.length > most ? `${words.slice(0, most)}…` : words;
 }
 
 /** Characters of a command that the list tells. */

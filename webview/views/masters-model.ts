@@ -1,22 +1,16 @@
 /** Independent masters at one moment: whom each has voted for, who has a majority, and for how long. */
 import type { FaultKind } from '../../src/protocol/faults.ts';
 import type { RunModel } from '../model.ts';
-import { type Belief, clientAt, covers, keyAt } from '../moment.ts';
+import { type Belief, clientAt, covers, type KeyMoment, keyAt } from '../moment.ts';
 import type { ServiceLane, Stretch } from '../shapes.ts';
 
 /** Fewer servers of a kind have no majority that outlives one of them. */
 const fewest = 3;
 
-/** One master's vote. */
-export interface Ballot {
-  readonly owner: string | null;
-  /** What is left of its lease and its whole length, ns; undefined: it has none. */
-  readonly lease: { readonly left: number; readonly length: number } | undefined;
-}
-
 export interface Master {
   readonly service: string;
-  readonly ballot: Ballot | undefined;
+  /** This master's vote. */
+  readonly ballot: KeyMoment | undefined;
   /** Why it does not serve. */
   readonly down: Stretch | undefined;
   /** It has come back without its data, and has not voted since. */
@@ -59,7 +53,7 @@ export function mastersAt(model: RunModel, t: number): MastersMoment | undefined
 
 const endless = { left: Number.POSITIVE_INFINITY, length: Number.POSITIVE_INFINITY };
 
-function leftOf({ lease }: Ballot): number {
+function leftOf({ lease }: KeyMoment): number {
   return lease?.left ?? Number.POSITIVE_INFINITY;
 }
 

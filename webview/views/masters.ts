@@ -75,7 +75,6 @@ function segment(
   const [from, to] = [i * turn - turn / 2 + gap / 2, i * turn + turn / 2 - gap / 2];
   const share = ballot?.lease ? Math.min(1, ballot.lease.left / ballot.lease.length) : 1;
   const [x, y] = at(i * turn, ring.radius);
-  const [sx, sy] = at(i * turn, ring.radius);
   const number = /\d+$/.exec(service)?.[0] ?? service;
   const state = down ? 'is-down' : unheard.length > 0 ? 'is-unheard' : '';
   const fills = share > 0.5;
@@ -85,7 +84,7 @@ function segment(
     ${down ? svg`<path class="outage" d=${arc(ring.radius, from, to)} stroke-width=${ring.width}></path>` : nothing}
     ${forgot && !down ? svg`<path class="forgot" d=${arc(ring.radius + ring.width / 2 + 3, from, to)}></path>` : nothing}
     ${unheard.length > 0 ? svg`<path class="unheard" d=${arc(ring.radius + ring.width / 2 + 3, from, to)}></path>` : nothing}
-    ${down ? sign(down.kind, sx, sy) : svg`<text class="number ${fills && ballot ? 'on' : ''}" x=${x} y=${y} dy=".35em">${number}</text>`}
+    ${down ? sign(down.kind, x, y) : svg`<text class="number ${fills && ballot ? 'on' : ''}" x=${x} y=${y} dy=".35em">${number}</text>`}
   </g>`;
 }
 
@@ -127,7 +126,7 @@ function candidate(
       ${masters.map((_, i) => svg`<rect class=${i < votes ? 'cast' : 'open'} x=${i * (slot.width + slot.gap)} y="4" width=${slot.width} height=${slot.height} rx="2"></rect>`)}
       <path class="quorum" d="M${line} 0V${slot.height + 8}"></path>
     </svg>
-    <span class="note-text ${unfounded ? 'bad-text' : 'dim'}">${note}</span>
+    <span class="note-text ${unfounded ? 'bad-words' : 'dim'}">${note}</span>
   </li>`;
 }
 

@@ -1,6 +1,7 @@
 /** Servers of which one leads, as a history tells them: who, how far the others are behind, and who was promoted. */
 import type { RunModel } from '../model.ts';
 import { covers } from '../moment.ts';
+import { rowIn } from './row.ts';
 
 /** What a server says of its replication, at its latest word. */
 export interface MemberMoment {
@@ -18,20 +19,16 @@ export interface MemberMoment {
   readonly behind: number | undefined;
 }
 
-interface Told {
-  readonly role: 'primary' | 'replica';
-  readonly offset: number;
-}
-
 /** The members of a group at `t`, ns, in the lab's order; none, when no server has told of its replication. */
 export function membersAt(model: RunModel, t: number): MemberMoment[] {
   if (model.services.length < 2) return [];
-  const told = new Map<string, Told>();
+  const told = new Map<string, Pick<MemberMoment, 'role' | 'offset'>>();
   for (const event of model.moments) {
     if (event.time > t) break;
     if (event.type !== 'state' || event.key !== 'replication' || event.value === null) continue;
-    const word = toldBy(event.value);
-    if (word) told.set(event.service, word);
+    const { role, offset } = rowIn(event.value) ?? {};
+    const isRole = role === 'primary' || role === 'replica';
+    if (isRole && typeof offset === 'number') told.set(event.service, { role, offset });
   }
   const faults = model.faults.filter((fault) => covers(fault, t));
   const under = (service: string, ...kinds: string[]) =>
@@ -52,14 +49,4 @@ export function membersAt(model: RunModel, t: number): MemberMoment[] {
       },
     ];
   });
-}
-
-function toldBy(value: string): Told | undefined {
-  try {
-    const { role, offset } = JSON.parse(value) as Record<string, unknown>;
-    const isRole = role === 'primary' || role === 'replica';
-    return isRole && typeof offset === 'number' ? { role, offset } : undefined;
-  } catch {
-    return undefined;
-  }
 }

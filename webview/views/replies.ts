@@ -38,7 +38,7 @@ function request(
   shown: ReadonlySet<Handling>,
 ): TemplateResult {
   const { alike: same, unlike } = frame.t.replies;
-  const word = alike === undefined ? nothing : html`<b class=${alike ? '' : 'bad-text'}>${alike ? same : unlike}</b>`;
+  const word = alike === undefined ? nothing : html`<b class=${alike ? '' : 'bad-words'}>${alike ? same : unlike}</b>`;
   return html`<p class="request"><span class="mono">${key}</span> ${word}</p>
     <table><tbody>${handlings.filter((one) => shown.has(one)).map((one) => row(frame, model, one))}</tbody></table>`;
 }

@@ -5,8 +5,7 @@ import { isDatabase } from '../../src/protocol/servers.ts';
 import { fieldText } from '../format.ts';
 import type { RunModel } from '../model.ts';
 import { remembered } from '../told.ts';
-
-type Row = Readonly<Record<string, unknown>>;
+import { type Row, rowIn } from './row.ts';
 
 interface Version {
   readonly time: number;
@@ -103,10 +102,6 @@ function rowsOf(model: RunModel): Told[] {
 
 function versionOf({ time, value, by }: ServerState): Version | undefined {
   if (value === null) return { time, row: null, text: null, by };
-  try {
-    const row: unknown = JSON.parse(value);
-    return typeof row === 'object' && row !== null ? { time, row: row as Row, text: value, by } : undefined;
-  } catch {
-    return undefined;
-  }
+  const row = rowIn(value);
+  return row && { time, row, text: value, by };
 }

@@ -3,6 +3,7 @@ import type { HistoryEvent } from '../../src/protocol/history.ts';
 import type { RunModel } from '../model.ts';
 import type { Operation } from '../shapes.ts';
 import { remembered } from '../told.ts';
+import { rowIn } from './row.ts';
 
 /** One word of the store about the row; times are ns of the run. */
 interface Word {
@@ -98,12 +99,8 @@ function rowsOf(model: RunModel): Row[] {
 /** A row has its token beside its values. */
 function wordOf(value: string, time: number): Word | undefined {
   if (!value.startsWith('{')) return undefined;
-  try {
-    const { fence, ...values } = JSON.parse(value) as Record<string, unknown>;
-    return typeof fence === 'number' ? { time, fence, values: Object.values(values).map(String) } : undefined;
-  } catch {
-    return undefined;
-  }
+  const { fence, ...values } = rowIn(value) ?? {};
+  return typeof fence === 'number' ? { time, fence, values: Object.values(values).map(String) } : undefined;
 }
 
 /** Writes under the lock that has the row's name: 'order-42' for 'orders/order-42'. */

@@ -17,6 +17,19 @@ function told({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): str
 }
 
 describe('the story of a run', () => {
+  it('follows the same request when the verdict is reworded in either language', () => {
+    const { header, events } = recorded('eureka/reference/no-registry');
+    for (const sentence of [
+      text('The payment succeeded.', 'order-2 支付成功。'),
+      text('order-2 was paid.', '支付成功。'),
+    ]) {
+      const reworded = events.map((event) => (event.type === 'verdict' ? { ...event, sentence } : event));
+      const story = told({ header, events: reworded });
+      assert.deepEqual(story, told({ header, events }));
+      assert.match(story.join(), /order-2/);
+    }
+  });
+
   it('leads from what was done to a client to two who hold one lock', () => {
     assert.deepEqual(told(wrongRelease('naive')), [
       'A stands still',

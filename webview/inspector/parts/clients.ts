@@ -58,5 +58,5 @@ function faultControls(view: SessionView, { id: client, faults }: ClientRecord, 
     <select class="control ${delayMs > 0 ? 'active' : ''}" data-action="delay" aria-label=${say(strings.delayLabel)} aria-disabled=${disabled || !isLive} ?disabled=${!isLive} @change=${setDelay}>
       ${[...new Set([...delays, delayMs])].map((ms) => html`<option value=${ms} .selected=${ms === delayMs}>${say(ms === 0 ? strings.noDelay : strings.delay(ms))}</option>`)}
     </select>
-    ${faultButton(view, { kind: 'drop-reply', client, on: !dropNextReply }, { label: strings.dropReply, hint: strings.dropReplyHint, pressed: dropNextReply, disabled })}`;
+    ${faultButton(view, { kind: 'sever', client, on: !dropNextReply }, { label: strings.dropReply, hint: strings.dropReplyHint, pressed: dropNextReply, disabled })}`;
 }

@@ -1,0 +1,17 @@
+/** Links that run an action instead of navigating. */
+import { html, nothing, type TemplateResult } from 'lit';
+import type { SourceLine } from '../../src/protocol/history.ts';
+import { placeText } from '../format.ts';
+import type { Frame } from '../frame.ts';
+
+export function link(text: string, label: string, open: () => void, style?: string): TemplateResult {
+  return html`<vscode-link href="#" class=${style ?? nothing} aria-label=${label} @click=${(e: Event) => {
+    e.preventDefault();
+    open();
+  }}>${text}</vscode-link>`;
+}
+
+/** A link that opens a source line in the editor. */
+export function sourceLink({ t, act }: Frame, line: SourceLine, style?: string): TemplateResult {
+  return link(placeText(line), t.goTo(placeText(line)), () => act.post({ type: 'goto', line }), style);
+}

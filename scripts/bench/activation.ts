@@ -6,6 +6,7 @@
  */
 import { CodeServer } from '../../test/support/code-server.ts';
 import { launchChromium, Window } from '../../test/support/vscode.ts';
+import { median } from './locks/figures.ts';
 
 const times = Number(process.argv[2] ?? 5);
 const server = await CodeServer.start();
@@ -31,8 +32,7 @@ try {
     console.log(`${i + 1}: ${ms} ms`);
     await window.close();
   }
-  const sorted = measured.toSorted((a, b) => a - b);
-  console.log(`activation: median ${sorted[Math.floor(times / 2)]} ms, worst ${sorted.at(-1)} ms of ${times}`);
+  console.log(`activation: median ${median(measured)} ms, worst ${Math.max(...measured)} ms of ${times}`);
 } finally {
   await browser.close();
   await server.close();

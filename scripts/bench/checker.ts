@@ -7,6 +7,7 @@ import { labs } from '../../src/labs/index.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { measureScaling } from './check-scaling.ts';
+import { median } from './locks/figures.ts';
 
 const names = process.argv.slice(2);
 const unknown = names.find((name) => !labs.some(({ id }) => id === name));
@@ -46,9 +47,8 @@ for (const operations of [40_000, 1_000_000]) {
       times.push(Number(process.hrtime.bigint() - began));
       if ((violation !== undefined) !== broken) throw new Error('the checker is wrong about this history');
     }
-    const sorted = times.toSorted((a, b) => a - b);
     const what = `${operations.toLocaleString('en')} operations, ${broken ? 'broken' : 'valid'}`;
-    console.log(`${what}: median ${formatDuration(sorted[2] ?? 0)}, first ${formatDuration(times[0] ?? 0)}`);
+    console.log(`${what}: median ${formatDuration(median(times))}, first ${formatDuration(times[0] ?? 0)}`);
   }
 }
 

@@ -22,7 +22,8 @@ import {
 import { RedisIdempotencyKeys } from '../../src/patterns/idempotency-key-redis.ts';
 import { ProcessRuntime } from '../../src/runtimes/processes.ts';
 import { TestDatabase } from '../../test/support/databases.ts';
-import { digits, median, printTable, quantile } from './locks/figures.ts';
+import { batchSize, compareThroughput, printThroughput } from './compare-throughput.ts';
+import { digits, printTable } from './locks/figures.ts';
 
 interface Payment {
   readonly customer: number;
@@ -32,7 +33,6 @@ interface Payment {
 type Pay = (key: string, payment: Payment) => Promise<Answer>;
 
 const goal = 0.9;
-const inOneGo = 500;
 const customers = 1000;
 /** Cents. */
 const wealth = 1_000_000_000;
@@ -106,53 +106,24 @@ async function overHttp(services: Readonly<Record<string, Pay>>): Promise<{ by: 
 let keys = 0;
 let taken = 0;
 
-/** Payments a second. @throws Error when one is not charged */
-async function go(pay: Pay, count: number, workers: number, latency: number[]): Promise<number> {
-  let left = count;
-  const work = async (): Promise<void> => {
-    while (left > 0) {
-      left -= 1;
-      keys += 1;
-      const payment = { customer: 1 + Math.floor(Math.random() * customers), amount: 1 + (keys % 100) };
-      taken += payment.amount;
-      const asked = performance.now();
-      const { status } = await pay(`key-${keys}`, payment);
-      latency.push(performance.now() - asked);
-      if (status !== 201) throw new Error(`a new payment was answered ${status}`);
-    }
-  };
-  const began = performance.now();
-  await Promise.all(Array.from({ length: workers }, work));
-  return (count / (performance.now() - began)) * 1000;
+/** @throws Error if the payment is not charged */
+async function newPayment(pay: Pay): Promise<void> {
+  keys += 1;
+  const payment = { customer: 1 + Math.floor(Math.random() * customers), amount: 1 + (keys % 100) };
+  taken += payment.amount;
+  const { status } = await pay(`key-${keys}`, payment);
+  if (status !== 201) throw new Error(`a new payment was answered ${status}`);
 }
 
-async function compare(
-  title: string,
-  services: Readonly<Record<string, Pay>>,
-  load: Load,
-  least?: number,
-): Promise<void> {
-  const all = Object.entries(services).map(([name, pay]) => ({
+async function compare(title: string, services: Readonly<Record<string, Pay>>, target?: number): Promise<void> {
+  const variants = Object.entries(services).map(([name, pay], i) => ({
     name,
-    pay,
-    speed: [] as number[],
-    latency: [] as number[],
+    goal: [1, 2].includes(i) ? target : undefined,
+    request: () => newPayment(pay),
   }));
-  for (const { pay } of all) await go(pay, inOneGo, load.workers, []);
-  for (let left = load.payments; left > 0; left -= inOneGo) {
-    for (const { pay, speed, latency } of all)
-      speed.push(await go(pay, Math.min(left, inOneGo), load.workers, latency));
-  }
-  const rows = all.map(({ name, speed, latency }, i) => [
-    name,
-    `${digits(median(speed), 0)}/s`,
-    digits(median(speed.map((one, n) => one / (all[0]?.speed[n] ?? Number.NaN))), 3),
-    [1, 2].includes(i) && least !== undefined ? `≥ ${least}` : '',
-    `${digits(median(latency), 2)} ms`,
-    `${digits(quantile(latency, 0.99), 2)} ms`,
-  ]);
+  const results = await compareThroughput(variants, load.payments, load.workers);
   process.stdout.write(`${title}: ${load.payments} new payments each, ${load.workers} at a time\n`);
-  printTable(['', 'throughput', 'of without', 'goal', 'median', 'p99'], rows);
+  printThroughput(results, 'without', 2);
 }
 
 /** What a payment sends to Postgres and has it write, by one worker. @param sent how many statements were sent so far */
@@ -173,10 +144,10 @@ async function count(
   for (const [name, pay] of Object.entries(services)) {
     const before = await written();
     const already = sent();
-    await go(pay, inOneGo, 1, []);
+    for (let i = 0; i < batchSize; i++) await newPayment(pay);
     const statements = sent() - already;
     const after = await written();
-    const each = [statements, after.flushes - before.flushes, after.bytes - before.bytes].map((all) => all / inOneGo);
+    const each = [statements, after.flushes - before.flushes, after.bytes - before.bytes].map((all) => all / batchSize);
     rows.push([name, ...each.map((value, i) => digits(value, i === 2 ? 0 : 1))]);
   }
   process.stdout.write('One payment\n');
@@ -194,15 +165,10 @@ async function audit(database: TestDatabase): Promise<void> {
   process.stdout.write('each payment charged once, no cent lost\n');
 }
 
-interface Load {
-  readonly payments: number;
-  readonly workers: number;
-}
-
 const { values } = parseArgs({
   options: { payments: { type: 'string', default: '5000' }, workers: { type: 'string', default: '8' } },
 });
-const load: Load = { payments: Number(values.payments), workers: Number(values.workers) };
+const load = { payments: Number(values.payments), workers: Number(values.workers) };
 if (!Object.values(load).every((count) => Number.isInteger(count) && count > 0)) {
   process.stderr.write('usage: npm run bench:idempotency -- [--payments <n>] [--workers <n>]\n');
   process.exit(2);
@@ -238,9 +204,9 @@ try {
     'key in a Redis': (key, payment) => inRedis.answer(key, payment),
     'without a key, two empty statements more': (_, payment) => longer(payment),
   };
-  await compare('The code alone', services, load);
+  await compare('The code alone', services);
   const http = await overHttp(services);
-  await compare('As requests over HTTP', http.by, load, goal);
+  await compare('As requests over HTTP', http.by, goal);
   http.close();
   await count(services, database, () => sent);
   await audit(database);

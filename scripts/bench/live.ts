@@ -21,12 +21,7 @@ import { Session } from '../../src/host/session.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import type { ViewMessage } from '../../src/protocol/view.ts';
 import { PanelBrowser } from '../../test/support/panel-browser.ts';
-
-interface Painted {
-  readonly seen: readonly (readonly [count: number, at: number])[];
-  readonly longTasks: readonly number[];
-  readonly frames: number;
-}
+import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';
 
 const entry = join(import.meta.dirname, '../../test/support/busy/lab-process.ts');
 const browser = await PanelBrowser.start();
@@ -108,28 +103,17 @@ async function measure(which: string): Promise<void> {
 
   const stamps = events.map((event) => zero + event.time / 1e6);
   const toHost = stamps.map((stamp, i) => (arrivals[i] ?? 0) - stamp);
-  const toScreen: number[] = [];
-  for (const [count, at] of seen.slice(before.seen.length)) {
-    while (toScreen.length < count && toScreen.length < stamps.length)
-      toScreen.push(at - (stamps[toScreen.length] ?? at));
-  }
+  const toScreen = paintLatencies(stamps, seen.slice(before.seen.length));
   const seconds = ((stamps.at(-1) ?? 0) - (stamps[0] ?? 0)) / 1000;
   const many = longTasks.length - before.longTasks.length;
   console.log(
     `${which} run: ${events.length} events in ${seconds.toFixed(1)} s, ${frames - before.frames} frames painted, ${many} long tasks in the page`,
   );
-  console.log(`  from a client's stamp to the host:   ${quantiles(toHost)}`);
-  console.log(`  from a client's stamp to the screen: ${quantiles(toScreen)}`);
+  console.log(`  from a client's stamp to the host:   ${latencySummary(toHost)}`);
+  console.log(`  from a client's stamp to the screen: ${latencySummary(toScreen)}`);
   // What the monitor gives includes its own interval.
   const blocked = [50, 99, 100].map(
     (share) => `p${share} ${Math.max(0, loop.percentile(share) / 1e6 - 5).toFixed(1)} ms`,
   );
   console.log(`  the host's event loop was late by:   ${blocked.join(', ')}`);
-}
-
-function quantiles(values: number[]): string {
-  const sorted = values.toSorted((a, b) => a - b);
-  const at = (share: number): string =>
-    `${(sorted[Math.floor((sorted.length - 1) * share)] ?? Number.NaN).toFixed(1)} ms`;
-  return `p50 ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, most ${at(1)}`;
 }

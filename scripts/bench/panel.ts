@@ -9,6 +9,7 @@ import { availableParallelism, loadavg } from 'node:os';
 import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
 import { viewOf } from '../../test/support/labs.ts';
 import { PanelBrowser } from '../../test/support/panel-browser.ts';
+import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';
 
 const seconds = Number(process.argv[2] ?? 20);
 /** Events a second, and ms between two batches. */
@@ -51,13 +52,6 @@ function* events(): Generator<(time: number) => HistoryEvent> {
         cause: 'set',
       });
   }
-}
-
-interface Painted {
-  /** How many events were drawn, and when that was on the screen, ms since 1970. */
-  readonly seen: readonly (readonly [count: number, at: number])[];
-  readonly longTasks: readonly number[];
-  readonly frames: number;
 }
 
 const browser = await PanelBrowser.start();
@@ -107,16 +101,9 @@ async function latency(from: PanelBrowser): Promise<string> {
   await panel.until(`host.painted().seen.at(-1)?.[0] >= ${stamps.length}`);
   const { seen, longTasks, frames } = await panel.page.evaluate<Painted>('host.painted()');
   await panel.close();
-  const latencies: number[] = [];
-  let next = 0;
-  for (const [count, at] of seen) {
-    for (; next < count; next++) latencies.push(at - (stamps[next] ?? at));
-  }
-  latencies.sort((a, b) => a - b);
-  const at = (share: number): string => `${(latencies[Math.floor(latencies.length * share)] ?? 0).toFixed(1)} ms`;
   return [
     `${stamps.length} events in ${seconds} s, ${frames} frames painted (${(frames / seconds).toFixed(0)} a second)`,
-    `from an event's stamp to the screen: p50 ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, most ${(latencies.at(-1) ?? 0).toFixed(1)} ms`,
+    `from an event's stamp to the screen: ${latencySummary(paintLatencies(stamps, seen))}`,
     `long tasks (over 50 ms): ${longTasks.length}${longTasks.length > 0 ? `, the longest ${Math.max(...longTasks).toFixed(0)} ms` : ''}`,
   ].join('\n');
 }

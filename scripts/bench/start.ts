@@ -9,6 +9,7 @@ import { parseSettings, type RuntimeKind, type Settings } from '../../src/protoc
 import { chooseRuntime } from '../../src/runtimes/choose.ts';
 import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import { standInImages } from '../../test/support/images.ts';
+import { median } from './locks/figures.ts';
 
 const rounds = 3;
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
@@ -46,10 +47,6 @@ async function timeStart(
   } finally {
     await runtime.close();
   }
-}
-
-function median(times: readonly number[]): number {
-  return times.toSorted((a, b) => a - b)[Math.floor(times.length / 2)] ?? Number.NaN;
 }
 
 /** Rounds in turn, so that what else the machine does is shared by all of them. */

@@ -6,6 +6,7 @@ import type { ClientLink } from '../../src/protocol/client.ts';
 import { ZooKeeperSession } from '../../src/servers/zookeeper/client.ts';
 import { processesPlace, startOptions, uniqueId } from '../../test/contract/support/places.ts';
 import { relayed } from '../../test/support/relayed.ts';
+import { quantile, timed } from './locks/figures.ts';
 
 const rounds = 10_000;
 
@@ -41,14 +42,10 @@ for (const kind of ['redis', 'postgres', 'zookeeper'] as const) {
       { name: 'read', hand: await hands[kind](read), times: [] as number[] },
     ];
     for (let round = 0; round < rounds; round++) {
-      for (const { hand, times } of ways) {
-        const began = performance.now();
-        await hand.ask();
-        times.push(performance.now() - began);
-      }
+      for (const { hand, times } of ways) times.push(await timed(hand.ask));
     }
     for (const { name, hand, times } of ways) {
-      const [p50, p99] = [0.5, 0.99].map((share) => times.sort((a, b) => a - b)[rounds * share]?.toFixed(2));
+      const [p50, p99] = [0.5, 0.99].map((share) => quantile(times, share).toFixed(2));
       console.log(`${kind}, ${name}: p50 ${p50} ms, p99 ${p99} ms`);
       await hand.close();
     }

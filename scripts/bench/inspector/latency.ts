@@ -39,10 +39,6 @@ const recordPaints = `{
 
 export async function run(): Promise<void> {
   await Promise.all([installCodeServer(), provideExtension()]);
-  await measurePackagedExtension();
-}
-
-export async function measurePackagedExtension(): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const server = await CodeServer.start({
     settings: {

@@ -1,4 +1,11 @@
-/** The arithmetic of the comparison, and how it is printed. */
+/** Timing, statistics and tables for the benchmarks. */
+
+/** Runs `work` repeatedly, one call at a time, and returns the total milliseconds. */
+export async function timed(work: () => Promise<unknown>, times = 1): Promise<number> {
+  const began = performance.now();
+  for (let i = 0; i < times; i++) await work();
+  return performance.now() - began;
+}
 
 /** The value below which a share of all lies; NaN of none. */
 export function quantile(values: readonly number[], share: number): number {
@@ -21,7 +28,7 @@ export function fairness(shares: readonly number[]): number {
 }
 
 /** A row of a table, the first column to the left and all others to the right. */
-export function row(cells: readonly string[], widths: readonly number[]): string {
+function row(cells: readonly string[], widths: readonly number[]): string {
   return cells.map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0))).join('  ');
 }
 

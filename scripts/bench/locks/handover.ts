@@ -62,22 +62,10 @@ export async function handover(
   );
   const rows = locks.map(({ name }) => {
     if (hung.has(name)) return [name, `cut off after ${patience / 1000} s`];
-    const of = (pick: (one: Measured) => number): number => median((measured.get(name) ?? []).map(pick));
-    const ms = (ns: number): string => `${digits(ns / 1e6, 2)} ms`;
-    return [
-      name,
-      ms(of((one) => one.p50)),
-      digits(of((one) => one.p50) / trip, 1),
-      ms(of((one) => one.p99)),
-      digits(
-        of((one) => one.commands),
-        2,
-      ),
-      digits(
-        of((one) => one.fairness),
-        3,
-      ),
-    ];
+    const of = (field: keyof Measured): number => median((measured.get(name) ?? []).map((one) => one[field]));
+    const ms = (field: keyof Measured): string => `${digits(of(field) / 1e6, 2)} ms`;
+    const inTrips = digits(of('p50') / trip, 1);
+    return [name, ms('p50'), inTrips, ms('p99'), digits(of('commands'), 2), digits(of('fairness'), 3)];
   });
   printTable(['', 'handover p50', 'in trips', 'p99', 'commands', 'fairness'], rows);
 }

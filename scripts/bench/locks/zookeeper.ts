@@ -7,7 +7,7 @@ import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts
 import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/javascript.ts';
 import { nativeLibrary } from '../../../src/servers/zookeeper/connector/native.ts';
 import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open.ts';
-import { digits, fairness, median, printTable } from './figures.ts';
+import { digits, fairness, median, printTable, timed } from './figures.ts';
 
 const path = '/bench';
 const sessionTimeout = 10_000;
@@ -102,8 +102,8 @@ async function alone(client: ZooKeeper, rounds: number): Promise<void> {
   for (let round = -1; round < rounds; round++) {
     let [ofRaw, ofLock] = [0, 0];
     for (let go = 0; go < goes; go++) {
-      ofRaw += await time(raw);
-      ofLock += await time(lock);
+      ofRaw += await timed(raw, pairs);
+      ofLock += await timed(lock, pairs);
     }
     // The first warms up.
     if (round >= 0) spent.push([ofRaw / (goes * pairs), ofLock / (goes * pairs)]);
@@ -116,12 +116,6 @@ async function alone(client: ZooKeeper, rounds: number): Promise<void> {
       ['zookeeper-lock', `${ofLock} µs`, digits(median(spent.map(([r, l]) => r / l)), 3)],
     ],
   );
-}
-
-async function time(work: () => Promise<void>): Promise<number> {
-  const began = performance.now();
-  for (let i = 0; i < pairs; i++) await work();
-  return performance.now() - began;
 }
 
 async function together(clients: readonly LockClient[]): Promise<[events: number, requests: number, fairness: number]> {

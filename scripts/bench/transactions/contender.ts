@@ -1,13 +1,5 @@
 /** What takes part in the comparison: a way to move money from an account in the north to one in the south. */
-import type { World } from './world.ts';
-
-/** So many cents go from an account in the north to one in the south; each has an id of its own. */
-export interface Transfer {
-  readonly id: string;
-  readonly from: number;
-  readonly to: number;
-  readonly cents: number;
-}
+import type { Transfer, World } from './world.ts';
 
 export interface Contender {
   readonly name: string;

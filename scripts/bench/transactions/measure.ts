@@ -1,7 +1,7 @@
-/** All contenders in turn, in short goes, so that a machine whose speed changes does so to all of them. */
+/** Measures the transaction patterns and verifies that every transfer completed. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { digits, median, printTable, quantile } from '../locks/figures.ts';
-import type { Contender, Mover, Transfer } from './contender.ts';
+import { compareThroughput, printThroughput } from '../compare-throughput.ts';
+import type { Contender, Mover } from './contender.ts';
 import type { World } from './world.ts';
 
 export interface Load {
@@ -11,16 +11,9 @@ export interface Load {
   readonly workers: number;
 }
 
-/** In one go of one contender. */
-const inOneGo = 500;
-
 interface Measured {
   readonly contender: Contender;
   readonly mover: Mover;
-  /** Of each go, transfers a second. */
-  readonly throughput: number[];
-  /** Of each transfer, ms. */
-  readonly latency: number[];
 }
 
 /**
@@ -29,38 +22,21 @@ interface Measured {
  */
 export async function measure(world: World, contenders: readonly Contender[], load: Load): Promise<void> {
   const all: Measured[] = [];
-  for (const contender of contenders) {
-    all.push({ contender, mover: await contender.open(world), throughput: [], latency: [] });
-  }
+  for (const contender of contenders) all.push({ contender, mover: await contender.open(world) });
+  const variants = all.map(({ contender, mover }) => ({
+    ...contender,
+    request: () => mover.move(world.nextTransfer()),
+    drain: () => mover.arrived?.(),
+  }));
   try {
-    for (const { mover } of all) await go(mover, world.transfers(inOneGo), load.workers, []);
-    for (let left = load.transfers; left > 0; left -= inOneGo) {
-      for (const { mover, throughput, latency } of all) {
-        throughput.push(await go(mover, world.transfers(Math.min(left, inOneGo)), load.workers, latency));
-      }
-    }
+    const results = await compareThroughput(variants, load.transfers, load.workers);
     await untilNothingIsOpen(all);
     await world.audit();
+    process.stdout.write(`${load.transfers} transfers each, ${load.workers} at a time; no cent lost, nothing open\n`);
+    printThroughput(results, contenders[0]?.name ?? '', 1);
   } finally {
     await Promise.all(all.map(({ mover }) => mover.close?.()));
   }
-  print(all, load);
-}
-
-/** Transfers a second. */
-async function go(mover: Mover, transfers: readonly Transfer[], workers: number, latency: number[]): Promise<number> {
-  const left = transfers.values();
-  const work = async (): Promise<void> => {
-    for (const transfer of left) {
-      const asked = performance.now();
-      await mover.move(transfer);
-      latency.push(performance.now() - asked);
-    }
-  };
-  const began = performance.now();
-  await Promise.all(Array.from({ length: workers }, work));
-  await mover.arrived?.();
-  return (transfers.length / (performance.now() - began)) * 1000;
 }
 
 async function untilNothingIsOpen(all: readonly Measured[]): Promise<void> {
@@ -74,21 +50,4 @@ async function untilNothingIsOpen(all: readonly Measured[]): Promise<void> {
       await pause(50);
     }
   }
-}
-
-function print(all: readonly Measured[], { transfers, workers }: Load): void {
-  const [first] = all;
-  const rows = all.map(({ contender, throughput, latency }) => {
-    const ratios = throughput.map((value, i) => value / (first?.throughput[i] ?? Number.NaN));
-    return [
-      contender.name,
-      `${digits(median(throughput), 0)}/s`,
-      digits(median(ratios), 3),
-      contender.goal === undefined ? '' : `≥ ${contender.goal}`,
-      `${digits(median(latency), 1)} ms`,
-      `${digits(quantile(latency, 0.99), 1)} ms`,
-    ];
-  });
-  process.stdout.write(`${transfers} transfers each, ${workers} at a time; no cent lost, nothing open\n`);
-  printTable(['', 'throughput', `of ${first?.contender.name}`, 'goal', 'median', 'p99'], rows);
 }

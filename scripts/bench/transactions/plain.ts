@@ -1,33 +1,27 @@
 /** The measure of all others: the same two changes as two plain transactions at once, which nothing coordinates. */
+
+import type { Session, TestDatabase } from '../../../test/support/databases.ts';
 import type { Contender } from './contender.ts';
 import { give, take } from './world.ts';
 
-export const plain: Contender = {
-  name: 'two plain commits',
-  open: async (world) => {
-    const [north, south] = [world.database('north'), world.database('south')];
-    return {
-      move: async (transfer) => {
-        await Promise.all([
-          north.transaction((session) => take(session, transfer)),
-          south.transaction((session) => give(session, transfer)),
-        ]);
-      },
-      open: async () => [],
-    };
-  },
-};
+export const plain = uncoordinated('two plain commits', (database, change) => database.transaction(change));
 
 /** For comparison: each change is a transaction by itself, without BEGIN and COMMIT. */
-export const bare: Contender = {
-  name: 'two statements alone',
-  open: async (world) => {
-    const [north, south] = [world.database('north'), world.database('south')];
-    return {
-      move: async (transfer) => {
-        await Promise.all([take(north, transfer), give(south, transfer)]);
-      },
-      open: async () => [],
-    };
-  },
-};
+export const bare = uncoordinated('two statements alone', (database, change) => change(database));
+
+type Apply = (database: TestDatabase, change: (session: Session) => Promise<void>) => Promise<void>;
+
+function uncoordinated(name: string, apply: Apply): Contender {
+  return {
+    name,
+    open: async (world) => {
+      const [north, south] = [world.database('north'), world.database('south')];
+      return {
+        move: async (transfer) => {
+          await Promise.all([apply(north, (db) => take(db, transfer)), apply(south, (db) => give(db, transfer))]);
+        },
+        open: async () => [],
+      };
+    },
+  };
+}

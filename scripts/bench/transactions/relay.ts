@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { announcer, enqueue, outboxTables, publishUnsent, relay } from '../../../src/patterns/local-message-table.ts';
 import type { TestDatabase } from '../../../test/support/databases.ts';
-import { digits, median, printTable, quantile } from '../locks/figures.ts';
+import { digits, median, printTable, quantile, timed } from '../locks/figures.ts';
 import type { World } from './world.ts';
 
 const messages = 20_000;
@@ -85,9 +85,7 @@ async function throughput(
 }
 
 async function rate(work: () => Promise<void>): Promise<number> {
-  const began = performance.now();
-  await work();
-  return (messages / (performance.now() - began)) * 1000;
+  return (messages / (await timed(work))) * 1000;
 }
 
 async function inOrder(entries: readonly [string, string[]][]): Promise<void> {
@@ -111,9 +109,7 @@ async function latency(world: World, north: TestDatabase): Promise<Record<'heard
   const heard: number[] = [];
   const commit: number[] = [];
   for (let i = 0; i < 300; i += 1) {
-    const began = performance.now();
-    await database.query('UPDATE accounts SET balance = balance WHERE id = $1', [1 + i]);
-    commit.push(performance.now() - began);
+    commit.push(await timed(() => database.query('UPDATE accounts SET balance = balance WHERE id = $1', [1 + i])));
     const arrives = reader.xread('BLOCK', 5000, 'STREAMS', 'woken', '$').then(() => performance.now());
     await pause(10);
     await database.transaction((session) => enqueue(session, `account-${i}`, '{}'));

@@ -1,8 +1,8 @@
 import { type Call, runSaga, type SagaStep, sagaSchema } from '../../../src/patterns/saga.ts';
 import { compensateStep, runStatement, runStep, type StepId, sagaStepSchema } from '../../../src/patterns/saga-step.ts';
 import type { TestDatabase } from '../../../test/support/databases.ts';
-import type { Contender, Transfer } from './contender.ts';
-import { give, take } from './world.ts';
+import type { Contender } from './contender.ts';
+import { give, type Transfer, take } from './world.ts';
 
 const steps: readonly SagaStep[] = [
   { service: 'north', operation: 'take', compensation: 'prevent', pivot: true },

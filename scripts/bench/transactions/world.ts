@@ -4,11 +4,18 @@ import pg from 'pg';
 import { ProcessRuntime } from '../../../src/runtimes/processes.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
 import { type Session, TestDatabase } from '../../../test/support/databases.ts';
-import type { Transfer } from './contender.ts';
 
 const accounts = 1000;
 /** On each account at the start, cents. */
 const wealth = 10_000_000;
+
+/** A transfer from an account in the north database to one in the south database. */
+export interface Transfer {
+  readonly id: string;
+  readonly from: number;
+  readonly to: number;
+  readonly cents: number;
+}
 
 export type Side = 'north' | 'south';
 
@@ -66,15 +73,13 @@ export class World {
     await client.query(`LISTEN ${channel}`);
   }
 
-  /** So many transfers between accounts at random. They count as made. */
-  transfers(count: number): Transfer[] {
+  /** Creates a transfer between random accounts. The audit expects it to complete. */
+  nextTransfer(): Transfer {
     const any = (limit: number): number => 1 + Math.floor(Math.random() * limit);
-    return Array.from({ length: count }, () => {
-      this.#transfers += 1;
-      const cents = any(100);
-      this.#moved += cents;
-      return { id: `transfer-${this.#transfers}`, from: any(accounts), to: any(accounts), cents };
-    });
+    this.#transfers += 1;
+    const cents = any(100);
+    this.#moved += cents;
+    return { id: `transfer-${this.#transfers}`, from: any(accounts), to: any(accounts), cents };
   }
 
   /** @throws Error when the accounts are not, to the cent, as all transfers leave them */

@@ -1,0 +1,21 @@
+/** Event-to-screen latency, from the paints that the panel's test page records. */
+import { quantile } from './locks/figures.ts';
+
+export interface Painted {
+  /** The number of events drawn by each paint, and its time in epoch milliseconds. */
+  readonly seen: readonly (readonly [count: number, at: number])[];
+  readonly longTasks: readonly number[];
+  readonly frames: number;
+}
+
+/** The milliseconds from each timestamp to the first paint that includes its event. */
+export function paintLatencies(stamps: readonly number[], seen: Painted['seen']): number[] {
+  const latencies: number[] = [];
+  for (const [count, at] of seen) for (const stamp of stamps.slice(latencies.length, count)) latencies.push(at - stamp);
+  return latencies;
+}
+
+export function latencySummary(values: readonly number[]): string {
+  const at = (share: number): string => `${quantile(values, share).toFixed(1)} ms`;
+  return `p50 ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, most ${at(1)}`;
+}

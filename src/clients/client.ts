@@ -15,12 +15,10 @@ import { signalPrograms } from './programs/running.ts';
 import { rest } from './rest.ts';
 import { lockRole } from './roles/lock.ts';
 import { partRole } from './roles/part.ts';
-import { Misfit, type Role, type RoleContext, type RoleFactory } from './roles/role.ts';
+import { Misfit, type Role, type RoleContext } from './roles/role.ts';
 import { serveCalls } from './serve.ts';
 import { messageOf, Tracer } from './tracer.ts';
 import { runAnyTypeScript } from './typescript.ts';
-
-const roles: Readonly<Record<string, RoleFactory>> = { lock: lockRole };
 
 /** How the process was started. */
 export interface Start {
@@ -117,9 +115,8 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
 
 function roleOf(runs: Runs, context: RoleContext): Promise<Role> {
   if ('part' in runs) return partRole(context, runs);
-  const make = roles[runs.role];
-  if (!make) throw new Misfit(`There is no role '${runs.role}'.`);
-  return make(context);
+  if (runs.role !== 'lock') throw new Misfit(`There is no role '${runs.role}'.`);
+  return lockRole(context);
 }
 
 /** Stands still until a debugger is there: a breakpoint in the first line is met, too. */

@@ -1,8 +1,6 @@
-/**
- * How a client connects to each kind of server. Loaded kind by kind: most clients speak to one kind, and its library takes
- * longer to load than all of ours.
- */
+/** Loads the client-side code of a server type on demand, because each driver is slow to load and most clients need only one. */
 import type { ClientLink } from '../protocol/client.ts';
+import type { Wire } from './programs/wire.ts';
 import type { Tracer } from './tracer.ts';
 
 export type Connect = (link: ClientLink, tracer: Tracer, service: string) => Promise<unknown>;
@@ -11,4 +9,13 @@ export type Connect = (link: ClientLink, tracer: Tracer, service: string) => Pro
 export async function connectorOf(kind: string): Promise<Connect> {
   // The bundler takes in every file that this can name.
   return (await import(`../servers/${kind}/connector.ts`)).connect;
+}
+
+/** Loads the wire protocol of a server type. Undefined if it has none. */
+export async function loadWireProtocol(kind: string): Promise<Wire | undefined> {
+  try {
+    return await import(`../servers/${kind}/connector/wire.ts`);
+  } catch {
+    return undefined;
+  }
 }

@@ -18,7 +18,12 @@ export interface Asking<Client> {
   readonly line?: SourceLine | undefined;
 }
 
-/** How a kind of database is spoken to. */
+/** A connection of `pg` or `mysql2`. Either event means that it has ended. */
+interface SqlClient {
+  on(event: 'end' | 'error', listener: () => void): unknown;
+}
+
+/** Adapts the client library of an SQL server. */
 export interface Driver<Client> {
   /** Opens a connection, which the server can tell by the client's name. @throws the connection's error */
   open(link: ClientLink, tracer: Tracer): Promise<Client>;
@@ -27,8 +32,6 @@ export interface Driver<Client> {
   /** Whether a transaction is open, or one that has failed. */
   isInTransaction(client: Client): boolean;
   close(client: Client): void;
-  /** Calls back when the connection has ended, perhaps more than once. */
-  onGone(client: Client, gone: () => void): void;
 }
 
 /** So many rows of a reply are told on the history. */
@@ -42,7 +45,7 @@ export function toldRows<Row>({ rows, rowCount }: PostgresResult<Row>): unknown 
 const most = 8;
 
 /** One of them is made at once, so that a database that cannot be reached is known from the start. @throws the connection's error */
-export async function connectDatabase<Client>(
+export async function connectDatabase<Client extends SqlClient>(
   driver: Driver<Client>,
   link: ClientLink,
   tracer: Tracer,
@@ -50,10 +53,7 @@ export async function connectDatabase<Client>(
 ): Promise<Database> {
   const pool = new Pool(driver, () => tracer.unlessOver(() => driver.open(link, tracer)));
   pool.giveBack(await pool.take());
-  return databaseOn(pool, driver, tracer, service);
-}
 
-function databaseOn<Client>(pool: Pool<Client>, driver: Driver<Client>, tracer: Tracer, service: string): Database {
   const session = async <T>(use: (session: OneSession<Client>) => Promise<T>): Promise<T> => {
     const client = await pool.take();
     const one = new OneSession(driver, { client, tracer, service });
@@ -152,7 +152,7 @@ class OneSession<Client> implements Session {
 }
 
 /** Connections, each in the hands of one at a time. */
-class Pool<Client> {
+class Pool<Client extends SqlClient> {
   readonly #driver: Driver<Client>;
   readonly #open: () => Promise<Client>;
   readonly #free: Client[] = [];
@@ -172,7 +172,7 @@ class Pool<Client> {
     if (free) return free;
     try {
       const client = await this.#open();
-      this.#driver.onGone(client, () => this.#forget(client));
+      for (const event of ['end', 'error'] as const) client.on(event, () => this.#forget(client));
       return client;
     } catch (error) {
       this.#given();

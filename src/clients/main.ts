@@ -1,4 +1,4 @@
-/** Starts a client from its sources. What is packaged starts with `packaged.ts`. */
+/** Starts a client from source. The packaged client starts from src/clients/packaged.ts. */
 import { takePart } from './client.ts';
 
 takePart({ importFile: (url) => import(url) });

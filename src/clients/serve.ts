@@ -1,7 +1,7 @@
 /** Answers other processes of the run: each request is one operation, and several are served side by side. */
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { listenOnLoopback } from '../network/listen.ts';
 import { parentHeader } from './calls.ts';
 import { readJson } from './json.ts';
 import type { Role } from './roles/role.ts';
@@ -21,7 +21,7 @@ class Refused extends Error {
  * @returns the port
  */
 export async function serveCalls(role: Role, token: string, tracer: Tracer): Promise<number> {
-  // As in `calls.ts`: an import would load more than is needed.
+  // An import would load more than is needed.
   const { createServer } = process.getBuiltinModule('node:http');
   const server = createServer((request, response) => {
     answer(request, role, token, tracer).then(
@@ -32,13 +32,11 @@ export async function serveCalls(role: Role, token: string, tracer: Tracer): Pro
       },
     );
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject).listen(0, '127.0.0.1', resolve);
-  });
+  const port = await listenOnLoopback(server);
   // It keeps nobody alive: a client ends with the lab process.
   server.unref();
   tracer.atEnd(() => server.close());
-  return (server.address() as AddressInfo).port;
+  return port;
 }
 
 /** @throws Refused; what the operation throws */

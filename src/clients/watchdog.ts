@@ -1,5 +1,5 @@
 /**
- * A worker thread beside code that is not ours, where the lab process cannot watch it from outside (`engine/outside.ts`). It
+ * A worker thread beside code that is not ours, where the lab process cannot watch it from outside. It
  * still runs when the main thread is stopped at a breakpoint or in an endless loop: it tells when that stands still, ends the
  * process when it eats up the machine's memory, and when the lab process is gone.
  */

@@ -7,6 +7,7 @@ import { basename, extname, join } from 'node:path';
 import { commandFile, extensionOf, languages } from '../languages.ts';
 import { fetchJars } from '../maven.ts';
 import { librariesFolder } from '../paths.ts';
+import { serialQueue } from '../platform/serial-queue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { encodingOf, guessEncoding, notUtf8, sourceText } from '../saved-text.ts';
@@ -21,16 +22,14 @@ type Told = (words: Text) => void;
 const pinned = (name: string): [string, string] => [name, readFileSync(join(librariesFolder, 'usual', name), 'utf8')];
 
 /** Scenes that are asked for at once wait for one another here, and all but the first find it built. */
-let building: Promise<unknown> = Promise.resolve();
+const serially = serialQueue();
 
 /**
  * What is run in the place of a file: the file itself, where there is nothing to compile.
  * @throws HumanError 'does-not-compile', 'no-builder', 'not-built', 'not-fetched', 'not-unicode', 'bad-setting'; the signal's reason
  */
 export function programOf(file: string, told: Told, signal: AbortSignal, python: PythonChoice = {}): Promise<string> {
-  const built = building.then(() => prepare(file, told, signal, python));
-  building = built.catch(() => {});
-  return built;
+  return serially(() => prepare(file, told, signal, python));
 }
 
 /** Chooses Python or Java for a file that a lab names. Unlike {@link programOf}, it adds no libraries. */

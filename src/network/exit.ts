@@ -5,6 +5,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Address, Link } from './link.ts';
+import { listenOnLoopback } from './listen.ts';
 
 const version = 5;
 /** Bytes of an address, by its kind (IPv4, IPv6); a name's length is told by its first byte. */
@@ -27,8 +28,7 @@ export class Exit {
    */
   static async open(route: (port: number) => Link | undefined): Promise<Exit> {
     const exit = new Exit(route);
-    exit.#listener.listen(0, '127.0.0.1');
-    await once(exit.#listener, 'listening');
+    await listenOnLoopback(exit.#listener);
     return exit;
   }
 

@@ -3,6 +3,7 @@
  * when the service restarts, and on which the network's faults can be placed.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { listenOnLoopback } from './listen.ts';
 import { type Flow, Pipe, type PipeOptions, reset } from './pipe.ts';
 
 export interface Address {
@@ -47,9 +48,7 @@ export class Link {
    */
   static async open(name: string, target: () => Address, admits?: () => boolean): Promise<Link> {
     const link = new Link(name, target, admits);
-    await new Promise<void>((resolve, reject) => {
-      link.#listener.once('error', reject).listen(0, '127.0.0.1', resolve);
-    });
+    await listenOnLoopback(link.#listener);
     return link;
   }
 

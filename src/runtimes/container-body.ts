@@ -1,7 +1,8 @@
 /** One server in one container. */
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
-import { HumanError } from '../protocol/errors.ts';
+import { serialQueue } from '../platform/serial-queue.ts';
+import { errorMessage, HumanError } from '../protocol/errors.ts';
 import type { Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
 import { within } from '../servers/limit.ts';
@@ -56,7 +57,7 @@ export class ContainerBody implements Body {
   readonly #membership: Membership | undefined;
   /** Off the network of its group. */
   #apart = false;
-  #plugging: Promise<void> = Promise.resolve();
+  readonly #networkChanges = serialQueue();
 
   constructor(
     engine: Engine,
@@ -109,11 +110,7 @@ export class ContainerBody implements Body {
 
   /** One change of where it is plugged in after the other. */
   #plug(change: (membership: Membership) => Promise<void>): Promise<void> {
-    const done = this.#plugging.then(async () => {
-      if (this.#membership) await change(this.#membership);
-    });
-    this.#plugging = done.catch(() => {});
-    return done;
+    return this.#networkChanges(() => this.#membership && change(this.#membership));
   }
 
   async #create(signal: AbortSignal): Promise<void> {
@@ -137,7 +134,7 @@ export class ContainerBody implements Body {
       // A container that ends at once would have Testcontainers wait for its ports for 10 s.
       await Promise.race([started, created.promise.then(() => this.#ended)]);
     } catch (error) {
-      throw notStarted(this.#spec.image, error instanceof Error ? error.message : String(error));
+      throw notStarted(this.#spec.image, errorMessage(error));
     }
   }
 

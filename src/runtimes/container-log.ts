@@ -1,6 +1,7 @@
 /** What a container writes, line by line as it comes. */
 import { createInterface } from 'node:readline';
 import { Transform } from 'node:stream';
+import { unlessAborted } from '../servers/limit.ts';
 import type { Engine } from './engine.ts';
 
 const keptLines = 20;
@@ -26,9 +27,7 @@ export class ContainerLog {
 
   /** The last lines; of a container that has ended, all of its last lines. */
   async lastLines(limit: AbortSignal): Promise<string> {
-    const { promise: late, resolve } = Promise.withResolvers<void>();
-    limit.addEventListener('abort', () => resolve(), { once: true });
-    await Promise.race([this.#following, late]);
+    await unlessAborted(limit, this.#following).catch(() => {});
     return this.#lines.join('\n');
   }
 

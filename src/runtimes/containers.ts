@@ -1,5 +1,7 @@
 /** Servers in containers, through Testcontainers. */
 import { randomBytes } from 'node:crypto';
+import { recordEngine } from '../platform/processes/owned-resources.ts';
+import { errorMessage } from '../protocol/errors.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import type { Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
@@ -13,7 +15,6 @@ import { findEngine } from './engine.ts';
 import type { EngineHost } from './engine-host.ts';
 import { hostOf } from './engine-host.ts';
 import { hasImage, pullImage } from './image.ts';
-import { recordEngine } from './leftovers.ts';
 import { ManagedNode } from './node.ts';
 import { NodeSet } from './node-set.ts';
 import type { Owner } from './owner.ts';
@@ -89,7 +90,7 @@ export class ContainerRuntime implements Runtime {
       if (swept > 0) log(`Removed ${swept} containers that an earlier window had left.`);
     } catch (error) {
       // Another window may be sweeping, too; and a new server does not need the place of an old one.
-      log(`What an earlier window had left could not be removed: ${error instanceof Error ? error.message : error}`);
+      log(`What an earlier window had left could not be removed: ${errorMessage(error)}`);
     }
     return { engine, at };
   }

@@ -1,6 +1,6 @@
 /** What this machine has, what it lacks, and the command that mends it. */
 import type { LabInfo } from '../protocol/catalogue.ts';
-import { HumanError } from '../protocol/errors.ts';
+import { errorMessage, HumanError } from '../protocol/errors.ts';
 import type { Finding } from '../protocol/host.ts';
 import { allKinds, factsOf, isCommon, type ServiceKind } from '../protocol/servers.ts';
 import type { Settings } from '../protocol/settings.ts';
@@ -50,7 +50,7 @@ export async function diagnose(settings: Settings, labs: readonly LabInfo[] = []
 function broken(id: string, error: unknown): Finding {
   if (error instanceof HumanError)
     return { id, status: 'broken', text: error.text, ...(error.next && { mend: error.next.en }) };
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return {
     id,
     status: 'broken',

@@ -1,13 +1,10 @@
 /** Ending and freezing processes with all their children, on Linux, macOS and Windows. */
-import { execFile } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { listIds, readStat } from '../platform/processes/procfs.ts';
+import { runCommand } from '../platform/processes/run-command.ts';
 import type { ProcessIdentity } from './owner.ts';
 import { isAlive } from './owner.ts';
 import { releaseSharedMemory } from './shared-memory.ts';
-
-const run = promisify(execFile);
 
 /** Sends a signal; a process that is gone is no error. */
 export function signal(pid: number, name: NodeJS.Signals): void {
@@ -37,19 +34,11 @@ export async function descendants(...pids: number[]): Promise<number[]> {
 }
 
 function parentsFromProc(): [child: number, parent: number][] {
-  return readdirSync('/proc').flatMap((name): [number, number][] => {
-    if (!/^\d+$/.test(name)) return [];
-    try {
-      const stat = readFileSync(`/proc/${name}/stat`, 'utf8');
-      return [[Number(name), Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1])]];
-    } catch {
-      return [];
-    }
-  });
+  return listIds().map((pid) => [pid, readStat(pid).parent]);
 }
 
 async function parentsFromPs(): Promise<[child: number, parent: number][]> {
-  const { stdout } = await run('ps', ['-axo', 'pid=,ppid='], { timeout: 5000 });
+  const { stdout } = await runCommand('ps', ['-axo', 'pid=,ppid='], { timeout: 5000 });
   return stdout
     .trim()
     .split('\n')
@@ -77,7 +66,7 @@ async function untilStopped(pid: number): Promise<void> {
 
 async function isStopped(pid: number): Promise<boolean> {
   if (process.platform === 'linux') return threadStates(pid).every((state) => 'TtZX'.includes(state));
-  const { stdout } = await run('ps', ['-o', 'state=', '-p', String(pid)], { timeout: 5000 }).catch(() => ({
+  const { stdout } = await runCommand('ps', ['-o', 'state=', '-p', String(pid)], { timeout: 5000 }).catch(() => ({
     stdout: '',
   }));
   return /^([TZ]|$)/.test(stdout.trim());
@@ -85,16 +74,8 @@ async function isStopped(pid: number): Promise<boolean> {
 
 /** The state of each thread, as /proc has it; none for a process that is gone. */
 function threadStates(pid: number): string[] {
-  const read = (path: string): string => {
-    try {
-      const stat = readFileSync(path, 'utf8');
-      return stat.charAt(stat.lastIndexOf(')') + 2);
-    } catch {
-      return 'X';
-    }
-  };
   try {
-    return readdirSync(`/proc/${pid}/task`).map((thread) => read(`/proc/${pid}/task/${thread}/stat`));
+    return listIds(pid).map((thread) => readStat(`${pid}/task/${thread}`).state);
   } catch {
     return [];
   }
@@ -103,7 +84,9 @@ function threadStates(pid: number): string[] {
 /** SIGKILL to a process and all its descendants, at once as far as anybody can tell. */
 export async function killTree(pid: number): Promise<void> {
   if (process.platform === 'win32') {
-    await run('taskkill', ['/PID', String(pid), '/T', '/F'], { windowsHide: true, timeout: 5000 }).catch(() => {});
+    await runCommand('taskkill', ['/PID', String(pid), '/T', '/F'], { windowsHide: true, timeout: 5000 }).catch(
+      () => {},
+    );
     return;
   }
   for (const id of await freezeTree(pid)) signal(id, 'SIGKILL');
@@ -116,7 +99,12 @@ export async function killTree(pid: number): Promise<void> {
 export async function endServer(target: ProcessIdentity): Promise<boolean> {
   if (!(await isAlive(target))) return false;
   await killTree(target.pid);
-  for (let left = 500; left > 0 && (await isAlive(target)); left -= 1) await delay(10);
+  await waitForExit([target]);
   await releaseSharedMemory(target.pid);
   return true;
+}
+
+/** Waits up to 5 s until none of the processes is alive. */
+export async function waitForExit(processes: readonly ProcessIdentity[]): Promise<void> {
+  for (let left = 500; left > 0 && (await Promise.all(processes.map(isAlive))).includes(true); left--) await delay(10);
 }

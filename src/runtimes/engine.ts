@@ -45,7 +45,7 @@ export class Engine {
     const timeout = limit > 0 ? setTimeout(() => timer.abort(new Silence('no answer')), limit) : undefined;
     const signal = options.signal ? AbortSignal.any([timer.signal, options.signal]) : timer.signal;
     try {
-      const response = await this.#open(path, options.method ?? 'GET', signal, options.body);
+      const response = await this.stream(path, options.method ?? 'GET', signal, options.body);
       const chunks: Buffer[] = [];
       for await (const chunk of response) chunks.push(chunk as Buffer);
       const raw = Buffer.concat(chunks).toString('utf8');
@@ -55,11 +55,6 @@ export class Engine {
     } finally {
       clearTimeout(timeout);
     }
-  }
-
-  /** An answer that is still coming. The caller limits it with the signal. */
-  stream(path: string, method: 'GET' | 'POST', signal: AbortSignal): Promise<IncomingMessage> {
-    return this.#open(path, method, signal);
   }
 
   /**
@@ -87,7 +82,8 @@ export class Engine {
     }
   }
 
-  async #open(path: string, method: string, signal: AbortSignal, body?: object): Promise<IncomingMessage> {
+  /** Resolves when the response headers arrive. Only the signal limits the wait. */
+  async stream(path: string, method: string, signal: AbortSignal, body?: object): Promise<IncomingMessage> {
     const { secure, ...reach } = reachOf(this.address);
     const headers = { Host: 'docker', ...(body && { 'Content-Type': 'application/json' }) };
     const options: RequestOptions = { ...reach, path, method, signal, agent: false, headers };

@@ -1,11 +1,12 @@
 /** Servers that the user has and gives the addresses of. They are used, never started or stopped. */
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
-import { HumanError } from '../protocol/errors.ts';
+import { serialQueue } from '../platform/serial-queue.ts';
+import { errorMessage, HumanError } from '../protocol/errors.ts';
+import { hostAndPort } from '../protocol/inspector/server-url.ts';
 import { type CommonKind, isCommon, type ServiceKind } from '../protocol/servers.ts';
 import type { Settings } from '../protocol/settings.ts';
 import { text } from '../protocol/text.ts';
-import { addressOf } from '../servers/claims.ts';
 import { within } from '../servers/limit.ts';
 import { serviceOf } from '../servers/servers.ts';
 import type { Claim, ClaimedRun, Endpoint } from '../servers/service.ts';
@@ -18,6 +19,11 @@ import type { Runtime, ServerNode, StartOptions } from './runtime.ts';
 /** A server that is there answers in less, ms. */
 const answerLimit = 5000;
 
+const useManagedRuntime = text(
+  'For this choose the runtime "containers" or "processes".',
+  '如需此操作，请把运行方式改为“containers”或“processes”。',
+);
+
 export class ExternalNode implements ServerNode {
   readonly id: string;
   readonly kind: ServiceKind;
@@ -26,7 +32,7 @@ export class ExternalNode implements ServerNode {
   readonly peers = undefined;
   readonly #claim: Claim;
   readonly #onStop: () => void;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = serialQueue();
   #stopped: Promise<void> | undefined;
 
   constructor(id: string, kind: ServiceKind, version: string, claim: Claim, onStop: () => void) {
@@ -38,21 +44,10 @@ export class ExternalNode implements ServerNode {
     this.#onStop = onStop;
   }
 
-  kill(): Promise<void> {
-    return Promise.reject(notOurs(this.id, this.endpoint));
-  }
-
-  restart(): Promise<void> {
-    return Promise.reject(notOurs(this.id, this.endpoint));
-  }
-
-  pause(): Promise<void> {
-    return Promise.reject(notOurs(this.id, this.endpoint));
-  }
-
-  resume(): Promise<void> {
-    return Promise.reject(notOurs(this.id, this.endpoint));
-  }
+  readonly kill = (): Promise<void> => Promise.reject(notOurs(this.id, this.endpoint));
+  readonly restart = this.kill;
+  readonly pause = this.kill;
+  readonly resume = this.kill;
 
   /** See {@link Claim.reset}. */
   reset(): Promise<void> {
@@ -65,11 +60,9 @@ export class ExternalNode implements ServerNode {
   }
 
   #serially<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#queue.then(work).catch((error: unknown) => {
+    return this.#queue(work).catch((error: unknown) => {
       throw error instanceof HumanError ? error : refused(this.kind, this.endpoint, error);
     });
-    this.#queue = done.catch(() => {});
-    return done;
   }
 
   /** Deletes the lab's data and releases the server. The next claim deals with anything that could not be deleted. */
@@ -86,17 +79,14 @@ export class ExternalNode implements ServerNode {
 }
 
 function notOurs(id: string, endpoint: Endpoint): HumanError {
-  const at = addressOf(endpoint);
+  const at = hostAndPort(endpoint);
   return new HumanError(
     'not-ours',
     text(
       `${id} at ${at} is a server of yours: Distributed Lab does not stop or freeze it.`,
       `${at} 上的 ${id} 是你自己的服务器，Distributed Lab 不会停止或冻结它。`,
     ),
-    text(
-      'For this choose the runtime "containers" or "processes".',
-      '如需此操作，请把运行方式改为“containers”或“processes”。',
-    ),
+    useManagedRuntime,
   );
 }
 
@@ -121,9 +111,9 @@ export class ExternalRuntime implements Runtime {
     if (options.logins) return Promise.reject(noLogins(id));
     return this.#nodes.start(options.signal, async (signal) => {
       const endpoint = this.#take(id, kind);
-      const giveBack = (): void => void this.#taken.delete(addressOf(endpoint));
+      const giveBack = (): void => void this.#taken.delete(hostAndPort(endpoint));
       try {
-        options.progress({ text: text(`Connecting to ${addressOf(endpoint)}`, `正在连接 ${addressOf(endpoint)}`) });
+        options.progress({ text: text(`Connecting to ${hostAndPort(endpoint)}`, `正在连接 ${hostAndPort(endpoint)}`) });
         const service = serviceOf(kind);
         const version = await answering(kind, endpoint, signal);
         const claim = await service.claim(endpoint, `${this.#owner.window}@${machine}`).catch((error: unknown) => {
@@ -146,9 +136,9 @@ export class ExternalRuntime implements Runtime {
   /** The first address of this kind that no other node of ours has. */
   #take(id: string, kind: CommonKind): Endpoint {
     const all = parseAddresses(kind, this.#settings.external[kind]);
-    const free = all.find((endpoint) => !this.#taken.has(addressOf(endpoint)));
+    const free = all.find((endpoint) => !this.#taken.has(hostAndPort(endpoint)));
     if (!free) throw noAddress(id, kind, all.length);
-    this.#taken.add(addressOf(free));
+    this.#taken.add(hostAndPort(free));
     return free;
   }
 }
@@ -158,7 +148,9 @@ async function answering(kind: ServiceKind, endpoint: Endpoint, signal: AbortSig
   const attempt = new AbortController();
   const either = AbortSignal.any([signal, attempt.signal]);
   try {
-    await reach(endpoint, either).catch((error: Error) => {
+    const socket = createConnection({ host: endpoint.host, port: endpoint.port });
+    const connected = within(answerLimit, once(socket, 'connect'), undefined, either).finally(() => socket.destroy());
+    await connected.catch((error: Error) => {
       signal.throwIfAborted();
       throw unreachable(kind, endpoint, error.message);
     });
@@ -167,16 +159,6 @@ async function answering(kind: ServiceKind, endpoint: Endpoint, signal: AbortSig
     return version;
   } finally {
     attempt.abort(new Error('given up'));
-  }
-}
-
-/** Connects, and lets go of the connection. @throws the socket's error, or 'no answer' */
-async function reach({ host, port }: Endpoint, signal: AbortSignal): Promise<void> {
-  const socket = createConnection({ host, port });
-  try {
-    await within(answerLimit, once(socket, 'connect'), () => new Error('no answer'), signal);
-  } finally {
-    socket.destroy();
   }
 }
 
@@ -208,10 +190,7 @@ function noGroup(id: string): HumanError {
       `${id} is one of several servers that know of one another and that the lab kills and cuts off from each other: they cannot be servers of yours.`,
       `${id} 属于一组彼此相连的服务器，实验要停掉它们、切断它们之间的网络，因此不能使用你自己的服务器。`,
     ),
-    text(
-      'For this choose the runtime "containers" or "processes".',
-      '如需此操作，请把运行方式改为“containers”或“processes”。',
-    ),
+    useManagedRuntime,
   );
 }
 
@@ -223,17 +202,14 @@ function noLogins(id: string): HumanError {
       `The lab makes logins of its own in ${id}, which belong to the whole server: it cannot be a server of yours.`,
       `实验要在 ${id} 里创建自己的登录角色，这些角色属于整台服务器，因此不能使用你自己的服务器。`,
     ),
-    text(
-      'For this choose the runtime "containers" or "processes".',
-      '如需此操作，请把运行方式改为“containers”或“processes”。',
-    ),
+    useManagedRuntime,
   );
 }
 
 /** It answers but cannot be used: a read-only replica, a cluster, a user with too few rights. */
 function refused(kind: ServiceKind, endpoint: Endpoint, cause: unknown): HumanError {
-  const at = addressOf(endpoint);
-  const message = cause instanceof Error ? cause.message : String(cause);
+  const at = hostAndPort(endpoint);
+  const message = errorMessage(cause);
   return new HumanError(
     'server-refused',
     text(`The ${kind} at ${at} cannot be used: ${message}`, `${at} 上的 ${kind} 无法使用：${message}`),
@@ -246,7 +222,7 @@ function refused(kind: ServiceKind, endpoint: Endpoint, cause: unknown): HumanEr
 }
 
 function unreachable(kind: ServiceKind, endpoint: Endpoint, cause: string): HumanError {
-  const at = addressOf(endpoint);
+  const at = hostAndPort(endpoint);
   return new HumanError(
     'unreachable',
     text(`No ${kind} answers at ${at}: ${cause}.`, `${at} 上没有可用的 ${kind}：${cause}。`),

@@ -3,7 +3,7 @@
  * or the registry falls silent, and swallows errors that come inside the stream.
  */
 import { createInterface } from 'node:readline';
-import { HumanError } from '../protocol/errors.ts';
+import { errorMessage, HumanError } from '../protocol/errors.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 import type { Engine } from './engine.ts';
@@ -98,7 +98,7 @@ export async function pullImage(engine: Engine, image: string, options: PullOpti
   } catch (error) {
     if (signal.aborted) throw signal.reason;
     if (error instanceof HumanError) throw error;
-    throw failed('image-reset', image, error instanceof Error ? error.message : String(error));
+    throw failed('image-reset', image, errorMessage(error));
   } finally {
     clearTimeout(timer);
     stall.abort();

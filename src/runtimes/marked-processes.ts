@@ -1,7 +1,7 @@
 /** Finds processes by a random marker in their environment. Orphans keep the marker, and a reused process ID lacks it. */
-import { execFile } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
-import { promisify } from 'node:util';
+
+import { listIds, readSystemFile } from '../platform/processes/procfs.ts';
+import { runCommand } from '../platform/processes/run-command.ts';
 import { descendants } from './end-process.ts';
 
 /** A process may start others while it is being killed. */
@@ -37,18 +37,11 @@ async function marked(entry: string): Promise<number[]> {
 }
 
 function markedInProc(entry: string): number[] {
-  return readdirSync('/proc').flatMap((name) => {
-    if (!/^\d+$/.test(name)) return [];
-    try {
-      // A process that is ended but not yet reaped has an empty environment.
-      return readFileSync(`/proc/${name}/environ`, 'latin1').includes(entry) ? [Number(name)] : [];
-    } catch {
-      return [];
-    }
-  });
+  // A process that has exited but is not yet reaped has an empty environment.
+  return listIds().filter((pid) => readSystemFile(`/proc/${pid}/environ`).includes(entry));
 }
 
 async function markedInPs(entry: string): Promise<number[]> {
-  const { stdout } = await promisify(execFile)('ps', ['-axEww', '-o', 'pid=,command='], { maxBuffer: 64 * 2 ** 20 });
+  const { stdout } = await runCommand('ps', ['-axEww', '-o', 'pid=,command='], { maxBuffer: 64 * 2 ** 20 });
   return stdout.split('\n').flatMap((line) => (line.includes(entry) ? [Number.parseInt(line, 10)] : []));
 }

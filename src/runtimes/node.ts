@@ -1,4 +1,6 @@
 /** One server, whatever it runs in: the order of its operations, its readiness, and whether an end was meant. */
+
+import { serialQueue } from '../platform/serial-queue.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
@@ -53,7 +55,7 @@ export class ManagedNode implements ServerNode {
   readonly #listeners: ((reason: string) => void)[] = [];
   #running: Running | undefined;
   #down: string | undefined;
-  #turn: Promise<void> = Promise.resolve();
+  readonly #queue = serialQueue();
   #stopped: Promise<void> | undefined;
 
   private constructor(id: string, service: Service, body: Body) {
@@ -124,18 +126,16 @@ export class ManagedNode implements ServerNode {
   async #remove(): Promise<void> {
     this.#running = undefined;
     this.#life.abort(new Error(`${this.id} is stopped`));
-    await this.#turn;
+    await this.#queue(() => {});
     await this.#body.remove();
   }
 
   /** One operation after the other, so that a restart never meets a kill half done. */
   #inTurn(operation: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(() => {
+    return this.#queue(() => {
       this.#life.signal.throwIfAborted();
       return operation();
     });
-    this.#turn = done.catch(() => {});
-    return done;
   }
 
   async #launch(signal: AbortSignal): Promise<void> {

@@ -2,13 +2,11 @@
  * Who owns what we start: a process, named by its id and its start time, since ids are used again. What belongs to a
  * process that is no more is a leftover.
  */
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { promisify } from 'node:util';
-
-const run = promisify(execFile);
+import { readStat, readSystemFile } from '../platform/processes/procfs.ts';
+import { runCommand } from '../platform/processes/run-command.ts';
 
 /** For whom servers are started. */
 export interface Owner {
@@ -28,15 +26,10 @@ export interface ProcessIdentity {
   readonly start: StartTime;
 }
 
-/** Field 22 of /proc/<pid>/stat; counted after the name, which may hold spaces. Undefined: no such process, or a zombie. */
+/** The start time on Linux. Undefined for a missing process or a zombie. */
 function ticksOf(pid: number): StartTime | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return fields[0] === 'Z' || fields[0] === 'X' ? undefined : `t${fields[19]}`;
-  } catch {
-    return undefined;
-  }
+  const { state, startTicks } = readStat(pid);
+  return state === 'Z' || state === 'X' ? undefined : `t${startTicks}`;
 }
 
 /**
@@ -83,11 +76,15 @@ async function wallClockStart(pid: number): Promise<number | undefined> {
   try {
     if (process.platform === 'win32') {
       const script = `([DateTimeOffset](Get-Process -Id ${pid}).StartTime).ToUnixTimeMilliseconds()`;
-      const { stdout } = await run('powershell.exe', ['-NoProfile', '-NonInteractive', '-Command', script], limits);
+      const { stdout } = await runCommand(
+        'powershell.exe',
+        ['-NoProfile', '-NonInteractive', '-Command', script],
+        limits,
+      );
       // Of a process that is not ours to look at, PowerShell tells nothing, and ends well.
       return Number(stdout.trim()) || undefined;
     }
-    const { stdout } = await run('ps', ['-o', 'lstart=', '-p', String(pid)], {
+    const { stdout } = await runCommand('ps', ['-o', 'lstart=', '-p', String(pid)], {
       ...limits,
       env: { ...process.env, LC_ALL: 'C' },
     });
@@ -95,14 +92,6 @@ async function wallClockStart(pid: number): Promise<number | undefined> {
     return Number.isNaN(began) ? undefined : began;
   } catch {
     return undefined;
-  }
-}
-
-function contentOf(path: string): string {
-  try {
-    return readFileSync(path, 'utf8').trim();
-  } catch {
-    return '';
   }
 }
 
@@ -119,9 +108,9 @@ function pidNamespace(): string {
  * A short digest, since it is put on containers.
  */
 export const machine: string = createHash('sha256')
-  .update([hostname(), contentOf('/etc/machine-id'), pidNamespace()].join('\n'))
+  .update([hostname(), readSystemFile('/etc/machine-id'), pidNamespace()].join('\n'))
   .digest('hex')
   .slice(0, 16);
 
 /** This boot of the machine; '' where that is not known. */
-export const boot: string = contentOf('/proc/sys/kernel/random/boot_id');
+export const boot: string = readSystemFile('/proc/sys/kernel/random/boot_id');

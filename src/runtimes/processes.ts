@@ -2,15 +2,15 @@
 import { randomBytes } from 'node:crypto';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { removeFolder, temporaryFolder } from '../platform/processes/owned-resources.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
 import { registerPassword } from '../redaction/secrets.ts';
-import type { Program, Purpose } from '../servers/program.ts';
+import type { Program } from '../servers/program.ts';
 import { servers, serviceOf } from '../servers/servers.ts';
 import type { Endpoint } from '../servers/service.ts';
 import { GroupLinks } from './group-links.ts';
-import { removeFolder, temporaryFolder } from './leftovers.ts';
 import type { Body, Running } from './node.ts';
 import { ManagedNode } from './node.ts';
 import { NodeSet } from './node-set.ts';
@@ -22,28 +22,19 @@ class ProcessBody implements Body {
   readonly #id: string;
   readonly #program: Program;
   readonly #group: GroupLinks | undefined;
-  readonly #log: (line: string) => void;
-  readonly #fixedPort: number | undefined;
+  readonly #options: StartOptions;
   readonly #secret: string;
-  readonly #purpose: Purpose | undefined;
   #folder: string | undefined;
   #process: ServerProcess | undefined;
   #endpoint: Endpoint | undefined;
   #removed = false;
 
-  constructor(
-    id: string,
-    program: Program,
-    group: GroupLinks | undefined,
-    { log, port, password, purpose }: StartOptions,
-  ) {
+  constructor(id: string, program: Program, group: GroupLinks | undefined, options: StartOptions) {
     this.#id = id;
     this.#group = group;
     this.#program = program;
-    this.#log = log;
-    this.#fixedPort = port;
-    this.#secret = password ?? randomBytes(18).toString('base64url');
-    this.#purpose = purpose;
+    this.#options = options;
+    this.#secret = options.password ?? randomBytes(18).toString('base64url');
   }
 
   get endpoint(): Endpoint {
@@ -61,10 +52,10 @@ class ProcessBody implements Body {
     const port = await this.#choosePort();
     const peers = this.#group?.peersOf(this.#id);
     for (const secret of [this.#secret, peers?.secret]) registerPassword(secret);
-    const launch = await this.#program.prepare(this.#folder, port, this.#secret, signal, peers, this.#purpose);
+    const launch = await this.#program.prepare(this.#folder, port, this.#secret, signal, peers, this.#options.purpose);
     signal.throwIfAborted();
     if (this.#removed) throw new Error(`${this.#id} is stopped`);
-    const process = await ServerProcess.start(launch, this.#folder, this.#log);
+    const process = await ServerProcess.start(launch, this.#folder, this.#options.log);
     this.#process = process;
     this.#endpoint = launch.endpoint;
     return process;
@@ -72,9 +63,9 @@ class ProcessBody implements Body {
 
   /** The port it had, if that is still free. */
   async #choosePort(): Promise<number> {
-    if (this.#fixedPort !== undefined) {
-      if (await isFree(this.#fixedPort)) return this.#fixedPort;
-      throw portTaken(this.#id, this.#fixedPort);
+    if (this.#options.port !== undefined) {
+      if (await isFree(this.#options.port)) return this.#options.port;
+      throw portTaken(this.#id, this.#options.port);
     }
     const before = this.#endpoint?.port;
     return before !== undefined && (await isFree(before)) ? before : freePort();

@@ -3,13 +3,12 @@ import type { ChildProcess } from 'node:child_process';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { setTimeout as delay } from 'node:timers/promises';
+import { forgetProcess, recordProcess } from '../platform/processes/owned-resources.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 import type { Launch } from '../servers/program.ts';
-import { descendants, freezeTree, killTree, signal } from './end-process.ts';
-import { forgetProcess, recordProcess } from './leftovers.ts';
-import { identify, isAlive } from './owner.ts';
+import { descendants, freezeTree, killTree, signal, waitForExit } from './end-process.ts';
+import { identify } from './owner.ts';
 import { releaseSharedMemory } from './shared-memory.ts';
 
 const keptLines = 20;
@@ -82,7 +81,7 @@ export class ServerProcess {
       await killTree(this.#pid);
       await this.ended;
       // They are not our children, so there is no event; SIGKILL takes a moment where much memory is to be given back.
-      for (let left = 500; left > 0 && (await anyAlive(children)); left -= 1) await delay(10);
+      await waitForExit(children);
     }
     if (this.#leavesSharedMemory) await releaseSharedMemory(this.#pid);
     for (const pid of this.#frozen) forgetProcess(pid);
@@ -116,9 +115,4 @@ export class ServerProcess {
   #children(): Promise<number[]> {
     return process.platform === 'win32' ? Promise.resolve([]) : descendants(this.#pid);
   }
-}
-
-async function anyAlive(processes: readonly { pid: number; start: string }[]): Promise<boolean> {
-  for (const each of processes) if (await isAlive(each)) return true;
-  return false;
 }

@@ -1,19 +1,15 @@
 /** What all kinds of servers have in common when a server of the user's is taken for a window. */
 import { HumanError } from '../protocol/errors.ts';
+import { hostAndPort } from '../protocol/inspector/server-url.ts';
 import { text } from '../protocol/text.ts';
 import type { Endpoint } from './service.ts';
 
 /** Prefix of the keys, znodes and connection names that Distributed Lab uses for itself. */
 export const claimMark = 'distributed-lab';
 
-/** 'host:port' as a person writes it. */
-export function addressOf(endpoint: Endpoint): string {
-  return endpoint.host.includes(':') ? `[${endpoint.host}]:${endpoint.port}` : `${endpoint.host}:${endpoint.port}`;
-}
-
 /** The server contains data that the lab is not known to have created. The first few names are listed. */
 export function notEmpty(name: string, endpoint: Endpoint, found: readonly string[]): HumanError {
-  const at = addressOf(endpoint) + (endpoint.database ? `/${endpoint.database}` : '');
+  const at = hostAndPort(endpoint) + (endpoint.database ? `/${endpoint.database}` : '');
   const shown = found.slice(0, 3).map((item) => `"${item.slice(0, 80).replace(/[\p{C}[\]<>`]/gu, '?')}"`);
   const list = shown.join(', ') + (found.length > shown.length ? ', …' : '');
   return new HumanError(
@@ -31,7 +27,7 @@ export function notEmpty(name: string, endpoint: Endpoint, found: readonly strin
 
 /** Another window, perhaps on another machine, is using the server. */
 export function inUse(name: string, endpoint: Endpoint, owner: string): HumanError {
-  const at = addressOf(endpoint);
+  const at = hostAndPort(endpoint);
   return new HumanError(
     'in-use',
     text(
@@ -44,7 +40,7 @@ export function inUse(name: string, endpoint: Endpoint, owner: string): HumanErr
 
 /** The server does not let us in. */
 export function accessDenied(name: string, endpoint: Endpoint, cause: Error): HumanError {
-  const at = addressOf(endpoint);
+  const at = hostAndPort(endpoint);
   return new HumanError(
     'access-denied',
     text(

@@ -1,15 +1,12 @@
 /** Looking for programs: on the PATH, and where packages put those that are not on it. */
-import { execFile } from 'node:child_process';
 import { constants, existsSync } from 'node:fs';
 import { access, readdir } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { promisify } from 'node:util';
+import { runCommand } from '../platform/processes/run-command.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
 import type { Origin } from './install.ts';
 import { installHint } from './install.ts';
-
-const run = promisify(execFile);
 
 async function isExecutable(path: string): Promise<boolean> {
   try {
@@ -64,7 +61,7 @@ export function inProgramFiles(path: string): string {
 /** What a command prints, within `timeout` ms; '' when it fails. */
 export async function outputOf(command: string, args: readonly string[], timeout = 5000): Promise<string> {
   try {
-    const { stdout, stderr } = await run(command, [...args], { timeout, windowsHide: true });
+    const { stdout, stderr } = await runCommand(command, [...args], { timeout, windowsHide: true });
     return `${stdout}${stderr}`;
   } catch {
     return '';

@@ -4,12 +4,12 @@ import { delimiter, join } from 'node:path';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 
-type Manager = 'apt' | 'dnf' | 'pacman' | 'apk' | 'brew' | 'winget' | 'none';
+type Manager = 'apt' | 'dnf' | 'pacman' | 'apk' | 'brew' | 'winget';
 
 /** Where a program is to be had. */
 export interface Origin {
   /** The package that has it, by what installs packages. */
-  readonly packages: Readonly<Partial<Record<Exclude<Manager, 'none'>, string>>>;
+  readonly packages: Readonly<Partial<Record<Manager, string>>>;
   /** Where the newest is, for every platform. */
   readonly home: string;
   /** What tells where it is, where no package has put it. */
@@ -41,13 +41,13 @@ export const engine: Origin = {
   home: 'https://docs.docker.com/get-started/get-docker/',
 };
 
-function manager(): Manager {
+function manager(): Manager | undefined {
   if (process.platform === 'win32') return 'winget';
   if (process.platform === 'darwin') return 'brew';
   const found = (['apt-get', 'dnf', 'pacman', 'apk'] as const).find(
     (name) => existsSync(`/usr/bin/${name}`) || existsSync(`/sbin/${name}`),
   );
-  return found === 'apt-get' ? 'apt' : (found ?? 'none');
+  return found === 'apt-get' ? 'apt' : found;
 }
 
 /**
@@ -56,6 +56,8 @@ function manager(): Manager {
  */
 const startPodman = `systemctl ${process.getuid?.() === 0 ? '' : '--user '}enable --now podman.socket`;
 
+const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
+
 /** Whether a program is on the PATH. */
 function installed(program: string): boolean {
   return (process.env.PATH ?? '').split(delimiter).some((folder) => folder && existsSync(join(folder, program)));
@@ -63,7 +65,6 @@ function installed(program: string): boolean {
 
 /** What starts a container engine that is installed but does not run; undefined where none is installed. */
 export function startCommand(): string | undefined {
-  const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
   if (process.platform === 'darwin') {
     if (existsSync('/Applications/Docker.app')) return 'open -a Docker';
     return installed('colima') ? 'colima start' : undefined;
@@ -99,25 +100,16 @@ function leadsTo(link: string): string {
 /** The command, or undefined where no package of this platform has it. */
 export function installCommand(what: Origin): string | undefined {
   const by = manager();
-  const name = by === 'none' ? undefined : what.packages[by];
+  const name = by && what.packages[by];
   if (!name) return undefined;
-  const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
-  switch (by) {
-    case 'apt':
-      return `${sudo}apt-get install -y ${name}`;
-    case 'dnf':
-      return `${sudo}dnf install -y ${name}${what === engine ? ` && ${startPodman}` : ''}`;
-    case 'pacman':
-      return `${sudo}pacman -S --noconfirm ${name}`;
-    case 'apk':
-      return `${sudo}apk add ${name}`;
-    case 'brew':
-      return what === engine ? `brew install ${name} && colima start` : `brew install ${name}`;
-    case 'winget':
-      return `winget install ${name}`;
-    case 'none':
-      return undefined;
-  }
+  return {
+    apt: `${sudo}apt-get install -y ${name}`,
+    dnf: `${sudo}dnf install -y ${name}${what === engine ? ` && ${startPodman}` : ''}`,
+    pacman: `${sudo}pacman -S --noconfirm ${name}`,
+    apk: `${sudo}apk add ${name}`,
+    brew: `brew install ${name}${what === engine ? ' && colima start' : ''}`,
+    winget: `winget install ${name}`,
+  }[by];
 }
 
 /** What to do to have it: the command, or where to get it. */

@@ -1,20 +1,20 @@
 /** Servers that are jars: fetched once, and started by a few lines of Java, on this machine's Java or in an image that has one. */
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { access, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
-import { promisify } from 'node:util';
 import { cacheFolder } from '../cache.ts';
 import { fetchJars, type Jars } from '../maven.ts';
+import { runCommand } from '../platform/processes/run-command.ts';
+import { serialQueue } from '../platform/serial-queue.ts';
 import { factsOf } from '../protocol/servers.ts';
 import { text } from '../protocol/text.ts';
+import type { Server } from './core/server.ts';
 import { java as origin } from './install.ts';
 import { findJdk, java, oldestJava } from './jdk.ts';
 import { unlessAborted } from './limit.ts';
 import { notPrepared, prepared } from './prepared.ts';
 import type { Program } from './program.ts';
-import type { Server } from './servers.ts';
 import type { Service } from './service.ts';
 
 /** For a quick start rather than a long life: the first compiler alone, classes shared where they are, a small heap. */
@@ -25,8 +25,6 @@ export const quickStart: readonly string[] = [
   '-Xms32m',
   '-Xmx256m',
 ];
-
-export { java };
 
 /** Where a server is, and where the others of its group are. */
 export interface Site {
@@ -39,7 +37,7 @@ export interface Site {
 }
 
 interface JarServer {
-  readonly service: Service;
+  readonly admin: Service;
   readonly version: string;
   readonly jars: Jars;
   /** Of all of them. */
@@ -58,7 +56,6 @@ interface JarServer {
 /** What it makes runs on any Java that is new enough, whichever has made it. */
 const compiler = ['com.sun.tools.javac.Main', '-proc:none', '-source', `${oldestJava}`, '-target', `${oldestJava}`];
 
-const run = promisify(execFile);
 const digestOf = (content: unknown): string =>
   createHash('sha256').update(JSON.stringify(content)).digest('hex').slice(0, 12);
 
@@ -71,7 +68,7 @@ exec java -XX:+IgnoreUnrecognizedVMOptions "$@" -cp "/tmp:$jars" Main
 `;
 
 export function jarServer({
-  service,
+  admin,
   version,
   jars,
   megabytes,
@@ -81,7 +78,7 @@ export function jarServer({
   flags = [],
   properties,
 }: JarServer): Server {
-  const { kind } = service;
+  const { kind } = admin;
   const name = `${factsOf[kind].name} ${version}`;
   const home = (): string => join(cacheFolder(), 'jars', `${kind}-${digestOf(jars)}`);
   const missing = (): [string, string][] =>
@@ -91,7 +88,7 @@ export function jarServer({
     ...[...quickStart, '-XX:ActiveProcessorCount=2', ...flags],
     ...Object.entries(properties(site)).map(([key, value]) => `-D${key}=${value}`),
   ];
-  let fetching: Promise<unknown> = Promise.resolve();
+  const serially = serialQueue();
 
   /** The folder of the class `Main`: compiled once, and not at each start. */
   const compiled = (command: string): Promise<string> =>
@@ -102,14 +99,15 @@ export function jarServer({
       async make(folder) {
         await writeFile(join(folder, 'Main.java'), main);
         const args = [...quickStart, '-cp', join(home(), '*'), ...compiler, '-d', '.', 'Main.java'];
-        await run(command, args, { cwd: folder, timeout: 120_000, windowsHide: true }).catch((cause: unknown) => {
-          throw notPrepared('no-server-binary', name, [command, ...args].join(' '), cause);
-        });
+        await runCommand(command, args, { cwd: folder, timeout: 120_000, windowsHide: true }).catch(
+          (cause: unknown) => {
+            throw notPrepared('no-server-binary', name, [command, ...args].join(' '), cause);
+          },
+        );
       },
     });
 
   const program: Program = {
-    kind,
     origin,
     async find() {
       await java();
@@ -127,7 +125,7 @@ export function jarServer({
   };
 
   return {
-    service,
+    service: admin,
     program,
     container(_own, group) {
       const peers = [...(group?.addresses ?? [])].flatMap(([id, host]) => (id === group?.id ? [] : `${host}:${usual}`));
@@ -145,10 +143,9 @@ export function jarServer({
     fetch(signal, progress) {
       const words = text(`Fetching ${name} (${megabytes} MB, once)`, `正在下载 ${name}（${megabytes} MB，仅此一次）`);
       // One after the other: the second server of a group finds all there.
-      const fetched = fetching.then(() =>
+      const fetched = serially(() =>
         fetchJars(Object.fromEntries(missing()), home(), signal, (fraction) => progress({ text: words, fraction })),
       );
-      fetching = fetched.catch(() => {});
       return unlessAborted(signal, fetched);
     },
   };

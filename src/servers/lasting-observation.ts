@@ -1,7 +1,7 @@
 /** Reconnects an observation after an election, a change to a container's network, or any other loss of its connection. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { NoAnswer, within } from './limit.ts';
-import type { ConnectionListener, Observation, Seen } from './service.ts';
+import type { ConnectionListener, Endpoint, Observation, Observe, Seen } from './service.ts';
 
 /** Starts an observation on a new connection and reports the current state. Calls `onBroken` when the connection ends. */
 export type Begin = (saw: (seen: Seen) => void, onBroken: () => void) => Promise<Observation>;
@@ -47,7 +47,7 @@ class LastingObservation implements Observation {
   async look(): Promise<void> {
     let deadline: number | undefined;
     do {
-      const { observation, broken } = await within(reconnectTimeoutMs, this.#current, () => new NoAnswer());
+      const { observation, broken } = await within(reconnectTimeoutMs, this.#current);
       await observation.look().catch(async (error: unknown) => {
         await delay(closeReportMs, undefined, { signal: broken }).catch(() => {});
         if (!broken.aborted || this.#closed) throw error;
@@ -62,7 +62,7 @@ class LastingObservation implements Observation {
     this.#closed = true;
     const closing = this.#current.then(({ observation }) => observation.close());
     // A frozen server can hold up a connection attempt. That connection is closed once it is established.
-    await within(reconnectTimeoutMs, closing, () => new NoAnswer()).catch(() => {});
+    await within(reconnectTimeoutMs, closing).catch(() => {});
   }
 
   async #connect(): Promise<Connection> {
@@ -122,4 +122,13 @@ export function observeLastingly(
   options: ReconnectOptions = {},
 ): Promise<Observation> {
   return new LastingObservation(begin, saw, options).begun();
+}
+
+/** Turns an observer of a single connection into one that reconnects. See {@link observeLastingly}. */
+export function reconnecting(
+  open: (endpoint: Endpoint, prefixes: readonly string[], ...listeners: Parameters<Begin>) => Promise<Observation>,
+  options?: Pick<ReconnectOptions, 'removalOf'>,
+): Observe {
+  return (endpoint, prefixes, saw, onConnection) =>
+    observeLastingly((...listeners) => open(endpoint, prefixes, ...listeners), saw, { ...options, onConnection });
 }

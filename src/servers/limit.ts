@@ -1,4 +1,4 @@
-/** Waits that end: a limit on a promise, and trying again until something answers. */
+/** Timeouts, cancellation and retries for promises. */
 import { setTimeout as delay } from 'node:timers/promises';
 
 /** A server has not answered the lab in time. By the name that `AbortSignal.timeout` has for it. */
@@ -14,7 +14,12 @@ export class NoAnswer extends Error {
  * The promise's outcome, or a rejection with `late()` after `ms` milliseconds, or with the signal's reason when it aborts.
  * The promise itself is not stopped; what it rejects with later is ignored.
  */
-export async function within<T>(ms: number, promise: Promise<T>, late: () => Error, signal?: AbortSignal): Promise<T> {
+export async function within<T>(
+  ms: number,
+  promise: Promise<T>,
+  late: () => Error = () => new NoAnswer(),
+  signal?: AbortSignal,
+): Promise<T> {
   const over = new AbortController();
   const timer = setTimeout(() => over.abort(late()), ms);
   try {
@@ -38,26 +43,26 @@ export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>)
   }
 }
 
-/** Thrown by an attempt to say that trying again is of no use; `cause` is what the caller gets. */
-export class GiveUp extends Error {
-  constructor(cause: Error) {
-    super(cause.message, { cause });
-  }
-}
-
 /**
  * Makes attempts, `pause` milliseconds apart, until one resolves. There is no event to wait for when a foreign server
  * becomes ready, so it has to be asked.
- * @throws the signal's reason when it aborts; the cause of a {@link GiveUp}
+ * @param fatal returns the error to throw for a failure that retrying cannot fix
+ * @throws the signal's reason when it aborts
  */
-export async function untilAnswered<T>(signal: AbortSignal, pause: number, attempt: () => Promise<T>): Promise<T> {
+export async function untilAnswered<T>(
+  signal: AbortSignal,
+  pause: number,
+  attempt: () => Promise<T>,
+  fatal?: (error: NodeJS.ErrnoException) => Error | false,
+): Promise<T> {
   for (;;) {
     signal.throwIfAborted();
     try {
       return await unlessAborted(signal, attempt());
     } catch (error) {
       signal.throwIfAborted();
-      if (error instanceof GiveUp) throw error.cause;
+      const failure = error instanceof Error && fatal?.(error);
+      if (failure) throw failure;
     }
     try {
       await delay(pause, undefined, { signal });

@@ -1,4 +1,4 @@
-/** Observing a server that tells of no change by itself. */
+/** Polling, for state that a server does not push. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { reconnectPauseMs, reconnectTimeoutMs } from './lasting-observation.ts';
 import { NoAnswer } from './limit.ts';
@@ -25,6 +25,14 @@ export async function readWithRetries(read: () => Promise<unknown>, signal: Abor
   }
 }
 
+/** Pauses and reads, until the signal aborts. Failures are ignored, because a frozen or busy server may answer later. */
+export async function repeatUntilAborted(signal: AbortSignal, ms: number, read: () => Promise<void>): Promise<void> {
+  while (!signal.aborted) {
+    await delay(ms, undefined, { signal }).catch(() => {});
+    if (!signal.aborted) await read().catch(() => {});
+  }
+}
+
 /** Reads now and then again and again, one reading after the other. @throws what the first one throws */
 export async function poll(
   read: (signal: AbortSignal) => Promise<void>,
@@ -48,13 +56,7 @@ export async function poll(
     return reading;
   };
   await look();
-  const following = (async () => {
-    // A server that is struck does not answer, and is asked again.
-    while (!signal.aborted)
-      await delay(pause, undefined, { signal })
-        .then(look)
-        .catch(() => {});
-  })();
+  const following = repeatUntilAborted(signal, pause, look);
   return {
     look: () => readWithRetries(look, signal),
     async close() {

@@ -3,18 +3,15 @@
  * tens of milliseconds. Two that prepare at once do no harm: each works apart, and the first to rename its result into place
  * has won.
  */
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chown, cp, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { cacheFolder } from '../cache.ts';
+import { removeFolder, temporaryFolder } from '../platform/processes/owned-resources.ts';
+import { runCommand } from '../platform/processes/run-command.ts';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
-import { removeFolder, temporaryFolder } from '../runtimes/leftovers.ts';
 import type { Account } from './program.ts';
-
-const run = promisify(execFile);
 
 /** How a folder is prepared. */
 export interface Preparation<Prepared> {
@@ -76,7 +73,7 @@ async function publish(work: string, path: string, load: (folder: string) => Pro
 /** Copies a file or a directory with its modes and owners. `cp` is several times as fast as Node for a thousand small files. */
 export async function copyTree(from: string, to: string, signal?: AbortSignal): Promise<void> {
   if (process.platform === 'win32') await cp(from, to, { recursive: true });
-  else await run('cp', ['-Rp', from, to], { timeout: 60_000, ...(signal && { signal }) });
+  else await runCommand('cp', ['-Rp', from, to], { timeout: 60_000, ...(signal && { signal }) });
 }
 
 /** The program that makes a server's data directory has failed. @param command to try by hand */

@@ -1,6 +1,5 @@
 /** A server program of this machine: where it is and how it is run. */
 import type { Address } from '../network/link.ts';
-import type { ServiceKind } from '../protocol/servers.ts';
 import type { Origin } from './install.ts';
 import type { Endpoint } from './service.ts';
 
@@ -65,7 +64,6 @@ export interface Peers {
 export type Purpose = 'lab' | 'sandbox';
 
 export interface Program {
-  readonly kind: ServiceKind;
   readonly origin: Origin;
   /** @throws HumanError 'no-server-binary', with the command that installs it */
   find(): Promise<Installation>;

@@ -1,8 +1,9 @@
 /** Carries a run's connections to an external server, so that they can be distinguished from everyone else's. */
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import type { Address } from '../network/link.ts';
-import { NoAnswer, within } from './limit.ts';
+import { listenOnLoopback } from '../network/listen.ts';
+import { within } from './limit.ts';
 
 /** Observes one connection. If a method throws, the connection is closed. */
 export interface Tap {
@@ -30,14 +31,13 @@ export async function openRelay({ host, port }: Address, newTap: () => Tap): Pro
     servers.add(server.once('close', () => servers.delete(server)));
     forward(client, server, newTap()).catch((error: Error) => server.destroy(error));
   });
-  await once(listener.listen(0, '127.0.0.1'), 'listening');
   return {
-    address: { host: '127.0.0.1', port: (listener.address() as AddressInfo).port },
+    address: { host: '127.0.0.1', port: await listenOnLoopback(listener) },
     async close(graceMs) {
       listener.close();
       for (const client of clients) client.destroy();
       const closed = Promise.allSettled([...servers].map((server) => once(server, 'close')));
-      await within(graceMs, closed, () => new NoAnswer()).catch(() => {});
+      await within(graceMs, closed).catch(() => {});
       for (const server of servers) server.destroy();
     },
   };

@@ -4,9 +4,7 @@ import type { ServerState, Unrecorded } from '../protocol/history.ts';
 import type { ServiceKind } from '../protocol/servers.ts';
 
 /** Where a server listens and how to get in. Made by a runtime; `host` is loopback except for external servers. */
-export interface Endpoint {
-  readonly host: string;
-  readonly port: number;
+export interface Endpoint extends Address {
   readonly user?: string;
   readonly password?: string;
   /** Postgres only. */
@@ -30,6 +28,13 @@ export interface Observation {
 
 /** 'restored' follows 'lost' once the observer has reconnected and reported the current state. */
 export type ConnectionListener = (state: 'lost' | 'restored') => void;
+
+export type Observe = (
+  endpoint: Endpoint,
+  prefixes: readonly string[],
+  saw: (seen: Seen) => void,
+  onConnection?: ConnectionListener,
+) => Promise<Observation>;
 
 /** One run on an external server. */
 export interface ClaimedRun {
@@ -88,12 +93,7 @@ export interface Service {
    * not polled, where the server can), until closed. Over its own connection, not through the lab's proxies.
    * Reconnects when that connection is lost; changes in between may go unreported.
    */
-  observe(
-    endpoint: Endpoint,
-    prefixes: readonly string[],
-    saw: (seen: Seen) => void,
-    onConnection?: ConnectionListener,
-  ): Promise<Observation>;
+  observe: Observe;
   /**
    * What a server says of its place in its group, which others may know to be over. Absent: this kind has no groups.
    * @param limit ms

@@ -1,21 +1,26 @@
-/** A server's place in its group, told as it changes. No server tells of elections, so each is asked again and again. */
-import { setTimeout as delay } from 'node:timers/promises';
-import { readWithRetries } from './polling.ts';
-import type { Observation, Seen, Standing } from './service.ts';
+/** Reports a server's role in its cluster. Servers do not announce elections, so the role is polled. */
 
-/** Who asks a server about keys with this prefix, which none can have, is told of its standing, under this key. */
+import { closeOnError } from '../platform/close-resource.ts';
+import { readWithRetries, repeatUntilAborted } from './polling.ts';
+import type { Endpoint, Observation, Observe, Seen, Standing } from './service.ts';
+
+/** Observing this prefix reports the role, under this key. */
 export const standingKey = 'standing';
 
-/**
- * Tells of a server's role at once, and whenever it has changed. One that does not answer has told nothing new.
- * @param ask the server itself
- * @param every ms between two questions
- */
-export async function observeStanding(
-  ask: () => Promise<Standing>,
-  every: number,
-  saw: (seen: Seen) => void,
-): Promise<Observation> {
+const pollIntervalMs = 50;
+
+/** Extends an observer to report the server's role when {@link standingKey} is among the prefixes. */
+export function withClusterRole(observe: Observe, ask: (endpoint: Endpoint) => Promise<Standing>): Observe {
+  return async (endpoint, prefixes, saw, onConnection) => {
+    const data = await observe(endpoint, prefixes, saw, onConnection);
+    if (!prefixes.includes(standingKey)) return data;
+    const role = observeRole(() => ask(endpoint), saw);
+    return together(data, role);
+  };
+}
+
+/** Reports the role at once, and whenever it changes. A server that does not answer keeps its last role. */
+async function observeRole(ask: () => Promise<Standing>, saw: (seen: Seen) => void): Promise<Observation> {
   let last = '';
   const closing = new AbortController();
   const { signal } = closing;
@@ -26,24 +31,16 @@ export async function observeStanding(
     saw({ key: standingKey, value: role, left: null, cause: 'seen' });
   };
   await look();
-  void (async () => {
-    while (!signal.aborted) {
-      await delay(every);
-      await look().catch(() => {});
-    }
-  })();
+  void repeatUntilAborted(signal, pollIntervalMs, look);
   return {
     look: () => readWithRetries(look, signal),
     close: async () => closing.abort(),
   };
 }
 
-/** Both of them as one. @throws what keeps the second from beginning; the first is closed then */
+/** Combines two observations. If the second fails to start, the first is closed. */
 export async function together(one: Observation, second: Promise<Observation>): Promise<Observation> {
-  const other = await second.catch(async (error) => {
-    await one.close();
-    throw error;
-  });
+  const other = await closeOnError(second, () => one.close());
   return {
     look: async () => void (await Promise.all([one.look(), other.look()])),
     close: async () => void (await Promise.all([one.close(), other.close()])),

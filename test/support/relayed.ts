@@ -1,7 +1,7 @@
 /** A server as a program reaches it, and what the history is told meanwhile. */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { loadWireProtocol } from '../../src/clients/connectors.ts';
 import { relay } from '../../src/clients/programs/relay.ts';
-import { wireOf } from '../../src/clients/programs/wire.ts';
 import { Tracer } from '../../src/clients/tracer.ts';
 import type { ClientLink } from '../../src/protocol/client.ts';
 
@@ -27,7 +27,7 @@ export async function traced(use: (tracer: Tracer) => Promise<unknown>): Promise
 /** As {@link traced}, of what is sent to the link that `use` is handed. */
 export function relayed(link: ClientLink, use: (link: ClientLink) => Promise<unknown>): Promise<string[]> {
   return traced(async (tracer) => {
-    const [wire, within] = [await wireOf(link.kind), AsyncLocalStorage.snapshot()];
+    const [wire, within] = [await loadWireProtocol(link.kind), AsyncLocalStorage.snapshot()];
     if (!wire) throw new Error(`Nobody reads ${link.kind}.`);
     const port = await relay({
       link,

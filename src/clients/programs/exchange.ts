@@ -1,7 +1,6 @@
 /** Puts a program's calls through to other processes: every language can POST and wait. */
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
+import { listenOnLoopback } from '../../network/listen.ts';
 import type { Call, CallFailure } from '../api.ts';
 import { readJson } from '../json.ts';
 import { messageOf } from '../tracer.ts';
@@ -24,6 +23,5 @@ export async function exchange(call: Call, tasks: Tasks): Promise<string> {
       answer(answered === undefined ? 400 : answered ? 500 : 504, { error: messageOf(error) });
     }
   });
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/${secret}`;
+  return `http://127.0.0.1:${await listenOnLoopback(server.unref())}/${secret}`;
 }

@@ -1,6 +1,6 @@
 /** Stands between a program and a server of its lab: it reads what passes, tells the tracer, and stops it where the lab says so. */
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
+import { listenOnLoopback } from '../../network/listen.ts';
 import type { ClientLink } from '../../protocol/client.ts';
 import type { Notice, Tracer } from '../tracer.ts';
 import { type DecodedCommand, type DecodedReply, type Decoder, tlsHandshake } from './decoder.ts';
@@ -22,11 +22,7 @@ export interface Relaying {
 export async function relay(relaying: Relaying): Promise<number> {
   // By path. A watch outlives the connection that set it.
   const watches = new Map<string, Notice>();
-  const server: Server = createServer((program) => new Passage(program, watches, relaying));
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  server.unref();
-  return (server.address() as AddressInfo).port;
+  return listenOnLoopback(createServer((program) => new Passage(program, watches, relaying)).unref());
 }
 
 class Refused extends Error {}

@@ -2,12 +2,12 @@
 import type { Runs } from '../../protocol/client.ts';
 import { serviceName } from '../../protocol/servers.ts';
 import type { RedisMastersTools, WritingLock } from '../api.ts';
+import { loadWireProtocol } from '../connectors.ts';
 import { Misfit, type RoleContext } from '../roles/role.ts';
 import { exchange } from './exchange.ts';
 import { Program } from './program.ts';
 import { relay } from './relay.ts';
 import { Tasks } from './tasks.ts';
-import { wireOf } from './wire.ts';
 
 /**
  * Starts the program and waits until it is ready.
@@ -22,7 +22,7 @@ export async function standIn(
   const tasks = new Tasks();
   const environment: Record<string, string> = { CLIENT_NAME: name };
   for (const [service, link] of Object.entries(links)) {
-    const wire = await wireOf(link.kind);
+    const wire = await loadWireProtocol(link.kind);
     if (!wire) throw new Misfit(`Only TypeScript can reach ${serviceName(link.kind)} in a lab.`);
     const port = await relay({ link, wire, tracer, service, within: tasks.within.bind(tasks), tell: console.error });
     const isAlone = Object.values(links).filter(({ kind }) => kind === link.kind).length === 1;

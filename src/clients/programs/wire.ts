@@ -27,13 +27,3 @@ export interface Frame {
   /** Sent after the request, where the server would otherwise buffer its reply. */
   readonly prompt?: Buffer;
 }
-
-/** undefined: nobody reads this kind. */
-export async function wireOf(kind: string): Promise<Wire | undefined> {
-  try {
-    // The bundler takes in every file that this can name.
-    return await import(`../../servers/${kind}/connector/wire.ts`);
-  } catch {
-    return undefined;
-  }
-}

@@ -15,8 +15,5 @@ export interface RoleContext {
 /** What a client can be asked to do, by name of the operation. */
 export type Role = Readonly<Record<string, (key: string, value: unknown) => Promise<Outcome>>>;
 
-/** Makes a role of a client's code; throws when the code does not fit it. */
-export type RoleFactory = (context: RoleContext) => Promise<Role>;
-
 /** The code exports something else than its role asks for. */
 export class Misfit extends Error {}

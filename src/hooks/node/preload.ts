@@ -1,5 +1,5 @@
 /**
- * Loaded into users' programs through NODE_OPTIONS, always as a CommonJS bundle (see bundle.ts). It hooks drivers as they
+ * Loaded into users' programs through NODE_OPTIONS, always as a CommonJS bundle (see `preloadBundle`). It hooks drivers as they
  * load. All supported drivers are CommonJS, so this also covers programs that import them from ES modules.
  */
 import { Module } from 'node:module';

@@ -20,7 +20,7 @@ class ConsulError extends Error implements ConsulFailure {
 }
 
 /** HTTP has no session: there is nothing to begin until something is asked for. */
-export async function connectConsul(link: ClientLink, tracer: Tracer, service: string): Promise<Consul> {
+export async function connect(link: ClientLink, tracer: Tracer, service: string): Promise<Consul> {
   const ask = <Body>(method: 'GET' | 'PUT', path: string, body?: unknown): Promise<ConsulReply<Body>> =>
     tracer.command<ConsulReply<Body>>(
       {
@@ -71,5 +71,3 @@ function send<Body>(
   asking.end(body === undefined ? undefined : JSON.stringify(body));
   return promise.finally(() => clearTimeout(timer));
 }
-
-export { connectConsul as connect };

@@ -1,8 +1,9 @@
 /** What a Consul says of the services that are registered, by blocking queries to that very server. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { serialQueue } from '../../platform/serial-queue.ts';
 import { readWithRetries } from '../polling.ts';
-import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
-import { observeStanding, standingKey, together } from '../standing.ts';
+import type { ConnectionListener, Endpoint, Observation, Observe, Seen } from '../service.ts';
+import { withClusterRole } from '../standing.ts';
 import { askConsul, type Reply } from './http.ts';
 import { standingOf } from './standing.ts';
 
@@ -10,8 +11,6 @@ import { standingOf } from './standing.ts';
 const wait = 60;
 /** Before one that has failed is asked again, ms. */
 const pause = 50;
-/** Between two questions about its standing, ms. */
-const askEvery = 50;
 
 interface Registered {
   readonly Address: string;
@@ -26,7 +25,7 @@ class CatalogObserver implements Observation {
   readonly #closing = new AbortController();
   /** By the service's name, where it is. */
   readonly #told = new Map<string, string>();
-  #reading: Promise<unknown> = Promise.resolve();
+  readonly #serially = serialQueue();
 
   constructor(endpoint: Endpoint, prefixes: readonly string[], saw: (seen: Seen) => void) {
     this.#endpoint = endpoint;
@@ -45,7 +44,7 @@ class CatalogObserver implements Observation {
 
   async close(): Promise<void> {
     this.#closing.abort();
-    await this.#reading.catch(() => {});
+    await this.#serially(() => {});
   }
 
   /** @param index of what was read last */
@@ -69,9 +68,7 @@ class CatalogObserver implements Observation {
 
   /** Reads the services and tells of them, one reading after the other. Resolves with the index of what it has read. */
   #read(cause: 'seen' | 'register'): Promise<string> {
-    const read = this.#reading.catch(() => {}).then(() => this.#readOnce(cause));
-    this.#reading = read;
-    return read;
+    return this.#serially(() => this.#readOnce(cause));
   }
 
   async #readOnce(cause: 'seen' | 'register'): Promise<string> {
@@ -114,18 +111,9 @@ function placeOf(registered: readonly Registered[]): string {
 /**
  * Observes services by the beginning of their name; the value is where they are: 'host:port'. `cause` is 'register',
  * 'deregister', or 'seen' for a look. It tells what this server has, also while it knows of no leader; of several changes within a
- * round trip the last is seen. Where {@link standingKey} is among the prefixes, the server's place in its group is told, too.
+ * round trip the last is seen. Where 'standing' is among the prefixes, the server's place in its group is told, too.
  */
-export async function observeConsul(
-  endpoint: Endpoint,
-  prefixes: readonly string[],
-  saw: (seen: Seen) => void,
-  onConnection?: ConnectionListener,
-): Promise<Observation> {
-  const catalog = await new CatalogObserver(endpoint, prefixes, saw).start(onConnection);
-  if (!prefixes.includes(standingKey)) return catalog;
-  return together(
-    catalog,
-    observeStanding(() => standingOf(endpoint), askEvery, saw),
-  );
-}
+export const observeConsul: Observe = withClusterRole(
+  (endpoint, prefixes, saw, onConnection) => new CatalogObserver(endpoint, prefixes, saw).start(onConnection),
+  standingOf,
+);

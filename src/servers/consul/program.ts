@@ -2,19 +2,14 @@ import { createHash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cacheFolder } from '../../cache.ts';
+import type { ContainerPeers } from '../container.ts';
 import { firstExecutable, inHomebrew, notInstalled, onPath, outputOf } from '../find.ts';
 import type { Origin } from '../install.ts';
 import type { Program } from '../program.ts';
 import { addressHeader } from './standing.ts';
 
 /** The group of a server. */
-export interface ConsulGroup {
-  /** Its own name. */
-  readonly id: string;
-  /** Where each is reached by the others, by id. */
-  readonly addresses: ReadonlyMap<string, string>;
-  /** The password among them. */
-  readonly secret: string;
+export interface ConsulGroup extends ContainerPeers {
   /** Where they gossip, if that is not Consul's own port. */
   readonly gossip?: number;
 }
@@ -72,7 +67,6 @@ async function executable(): Promise<string> {
 
 /** A server among others: labs have none that stands alone. */
 export const consulProgram: Program = {
-  kind: 'consul',
   origin,
 
   async find() {

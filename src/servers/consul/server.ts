@@ -1,4 +1,4 @@
-import type { Server } from '../servers.ts';
+import type { Server } from '../core/server.ts';
 import { consulContainer } from './container.ts';
 import { consulProgram } from './program.ts';
 import { consulService } from './service.ts';

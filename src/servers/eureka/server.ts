@@ -2,8 +2,9 @@
  * Eureka as people run it: Spring Cloud's server.
  * Source of the settings: EurekaServerConfigBean.java of github.com/spring-cloud/spring-cloud-netflix, 4.3
  */
+
+import type { Server } from '../core/server.ts';
 import { jarServer } from '../java.ts';
-import type { Server } from '../servers.ts';
 import jars from './jars.json' with { type: 'json' };
 import { eurekaService, version } from './service.ts';
 
@@ -20,7 +21,7 @@ public class Main {
 const urlOf = (address: string): string => `http://${address}/eureka/`;
 
 export const server: Server = jarServer({
-  service: eurekaService,
+  admin: eurekaService,
   version,
   jars,
   megabytes: 39,

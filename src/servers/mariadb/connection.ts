@@ -1,7 +1,8 @@
 /** One connection to a MariaDB, for the lab's own use: every wait is limited. */
 import { connect, type Socket } from 'node:net';
 import type { Connection, ConnectionOptions, RowDataPacket } from 'mysql2/promise';
-import { NoAnswer, within } from '../limit.ts';
+import { withResource } from '../../platform/close-resource.ts';
+import { within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 import type { SecureEndpoint, TlsSettings } from '../socket.ts';
 
@@ -55,23 +56,18 @@ export async function rowsOf<Row>(
   values: readonly (string | number)[] = [],
 ): Promise<Row[]> {
   const answer = client.query<RowDataPacket[]>(statement, [...values]);
-  const [rows] = await within(limit, answer, () => new NoAnswer());
+  const [rows] = await within(limit, answer);
   return rows as Row[];
 }
 
 /** Runs `use` over a connection of its own. */
-export async function withMariaDb<T>(endpoint: Endpoint, use: (client: Connection) => Promise<T>): Promise<T> {
-  const client = await connectMariaDb(endpoint);
-  try {
-    return await use(client);
-  } finally {
-    await disconnect(client);
-  }
+export function withMariaDb<T>(endpoint: Endpoint, use: (client: Connection) => Promise<T>): Promise<T> {
+  return withResource(connectMariaDb(endpoint), disconnect, use);
 }
 
 /** Says goodbye, but does not wait for a server that is frozen. */
 export async function disconnect(client: Connection): Promise<void> {
-  await within(500, client.end(), () => new NoAnswer()).catch(() => client.destroy());
+  await within(500, client.end()).catch(() => client.destroy());
   // mysql2 only half-closes the socket, which stays open for as long as a frozen server does not close its side.
   socketOf(client).destroySoon();
 }

@@ -25,10 +25,6 @@ const driver: Driver<Connection> = {
   run: runStatement,
   isInTransaction: (client) => open.has(client),
   close: (client) => client.destroy(),
-  onGone(client, gone) {
-    client.on('end', gone);
-    client.on('error', gone);
-  },
 };
 
 function runStatement<Row>(
@@ -52,8 +48,6 @@ function runStatement<Row>(
 }
 
 /** One of its sessions is made at once, so that a database that cannot be reached is known from the start. @throws the connection's error */
-export function connectMariaDb(link: ClientLink, tracer: Tracer, service: string): Promise<Database> {
+export function connect(link: ClientLink, tracer: Tracer, service: string): Promise<Database> {
   return connectDatabase(driver, link, tracer, service);
 }
-
-export { connectMariaDb as connect };

@@ -1,8 +1,10 @@
 /** What a MariaDB says of the rows of its tables, of the branches that are prepared, and of who waits for whom. It pushes nothing. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
-import { observeLastingly } from '../lasting-observation.ts';
-import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
+import { closeOnError } from '../../platform/close-resource.ts';
+import { serialQueue } from '../../platform/serial-queue.ts';
+import { reconnecting } from '../lasting-observation.ts';
+import { repeatUntilAborted } from '../polling.ts';
+import type { Observation, Observe, Seen } from '../service.ts';
 import { preparedBranches } from './branches.ts';
 import { connectMariaDb, disconnect, rowsOf, socketOf } from './connection.ts';
 import { Journal } from './journal.ts';
@@ -27,7 +29,7 @@ class MariaDbObserver implements Observation {
   /** Rows that were there at the last look, and branches and waits that were told last, by key. */
   #rows: ReadonlyMap<string, Seen> = new Map();
   #transactions: ReadonlyMap<string, Seen> = new Map();
-  #last: Promise<void> = Promise.resolve();
+  readonly #serially = serialQueue();
 
   constructor(client: Connection, prefixes: readonly string[], saw: (seen: Seen) => void) {
     this.#client = client;
@@ -37,9 +39,12 @@ class MariaDbObserver implements Observation {
   }
 
   async begin(): Promise<void> {
+    await rowsOf(this.#client, `SELECT GET_LOCK(${observerLock('CONNECTION_ID()')}, 0)`);
+    // Each question is to see what has been committed by then.
+    await rowsOf(this.#client, 'SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED');
     this.#journal = await Journal.open(this.#client);
     await this.look();
-    void this.#askAgainAndAgain();
+    void repeatUntilAborted(this.#closed.signal, askEvery, () => this.#serially(() => this.#ask(false)));
   }
 
   look(): Promise<void> {
@@ -54,15 +59,6 @@ class MariaDbObserver implements Observation {
   async close(): Promise<void> {
     this.#closed.abort();
     await disconnect(this.#client);
-  }
-
-  async #askAgainAndAgain(): Promise<void> {
-    const { signal } = this.#closed;
-    while (!signal.aborted) {
-      await delay(askEvery, undefined, { signal }).catch(() => {});
-      // A frozen server answers later; a lost connection closes this observer.
-      if (!signal.aborted) await this.#serially(() => this.#ask(false)).catch(() => {});
-    }
   }
 
   /** Transactions are asked about first and told last: when a branch is said to have ended, its changes have been told. */
@@ -85,13 +81,6 @@ class MariaDbObserver implements Observation {
   #tell(...seen: readonly Seen[]): void {
     for (const one of seen) if (this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#saw(one);
   }
-
-  /** One thing at a time, over one connection. */
-  #serially(task: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(task);
-    this.#last = done.catch(() => {});
-    return done;
-  }
 }
 
 /** What was there before and is not now. */
@@ -107,34 +96,10 @@ function without(now: ReadonlyMap<string, Seen>, before: ReadonlyMap<string, See
  * written by triggers) each change of them is told as well, with who made it. Prepared branches are told under 'prepared/<id>',
  * sessions that wait for a row under 'waiting/<client>'. It is asked every 25 ms.
  */
-export function observeMariaDb(
-  endpoint: Endpoint,
-  prefixes: readonly string[],
-  saw: (seen: Seen) => void,
-  onConnection?: ConnectionListener,
-): Promise<Observation> {
-  return observeLastingly((report, onBroken) => observeConnection(endpoint, prefixes, report, onBroken), saw, {
-    onConnection,
-  });
-}
-
-async function observeConnection(
-  endpoint: Endpoint,
-  prefixes: readonly string[],
-  saw: (seen: Seen) => void,
-  onBroken: () => void,
-): Promise<Observation> {
+export const observeMariaDb: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
   const client = await connectMariaDb(endpoint);
   socketOf(client).once('close', onBroken);
   const observer = new MariaDbObserver(client, prefixes, saw);
-  try {
-    await rowsOf(client, `SELECT GET_LOCK(${observerLock('CONNECTION_ID()')}, 0)`);
-    // Each question is to see what has been committed by then.
-    await rowsOf(client, 'SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED');
-    await observer.begin();
-    return observer;
-  } catch (error) {
-    await observer.close();
-    throw error;
-  }
-}
+  await closeOnError(observer.begin(), () => observer.close());
+  return observer;
+});

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { chown, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { runCommand } from '../../platform/processes/run-command.ts';
 import { accountFor } from '../account.ts';
 import { firstExecutable, notInstalled, onPath, outputOf } from '../find.ts';
 import type { Origin } from '../install.ts';
@@ -10,8 +9,6 @@ import { unlessAborted } from '../limit.ts';
 import { copyTree, notPrepared, prepared } from '../prepared.ts';
 import type { Account, Program, Purpose } from '../program.ts';
 import { installArguments, platformArguments, usualPaths } from './installation.ts';
-
-const run = promisify(execFile);
 
 /**
  * What differs from MariaDB's defaults, in a process and in a container: less memory, as labs hold a few rows. What a commit
@@ -68,7 +65,7 @@ async function preparedData(server: string, install: string, account: Account | 
     async make(folder) {
       const args = await installArguments(install, join(folder, 'data'));
       try {
-        await run(install, args, { ...account, cwd: folder, timeout: 60_000, windowsHide: true });
+        await runCommand(install, args, { ...account, cwd: folder, timeout: 60_000, windowsHide: true });
       } catch (error) {
         throw notPrepared('install-db-failed', 'MariaDB', `${install} ${args.join(' ')}`, error);
       }
@@ -93,7 +90,6 @@ function users(password: string, purpose: Purpose): string {
 
 /** `mariadbd` on a copy of a data directory that was prepared once. */
 export const mariaDbProgram: Program = {
-  kind: 'mariadb',
   origin,
 
   async find() {

@@ -1,4 +1,4 @@
-import type { Server } from '../servers.ts';
+import type { Server } from '../core/server.ts';
 import { mariaDbContainer } from './container.ts';
 import { mariaDbProgram } from './program.ts';
 import { mariaDbService } from './service.ts';

@@ -1,27 +1,24 @@
 import { createHash } from 'node:crypto';
 import type { Connection } from 'mysql2/promise';
 import { accessDenied } from '../claims.ts';
-import { GiveUp, untilAnswered } from '../limit.ts';
+import { untilAnswered } from '../limit.ts';
 import type { Endpoint, Service } from '../service.ts';
 import { preparedBranches, rollBackPrepared } from './branches.ts';
 import { rowsOf, withMariaDb } from './connection.ts';
 import { observeMariaDb, observerLock } from './observer.ts';
 import { databaseName } from './program.ts';
 
-async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
-  return untilAnswered(signal, 20, async () => {
-    try {
-      return await withMariaDb(endpoint, async (client) => {
+function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
+  return untilAnswered(
+    signal,
+    20,
+    () =>
+      withMariaDb(endpoint, async (client) => {
         const [row] = await rowsOf<{ version: string }>(client, 'SELECT VERSION() AS version');
         return { version: row?.version.split('-')[0] ?? '' };
-      });
-    } catch (error) {
-      if (error instanceof Error && (error as { code?: string }).code === 'ER_ACCESS_DENIED_ERROR') {
-        throw new GiveUp(accessDenied('MariaDB', endpoint, error));
-      }
-      throw error;
-    }
-  });
+      }),
+    (error) => error.code === 'ER_ACCESS_DENIED_ERROR' && accessDenied('MariaDB', endpoint, error),
+  );
 }
 
 /** Databases that are not the system's. */

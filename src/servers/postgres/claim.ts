@@ -1,5 +1,6 @@
 /** An external Postgres. The claim is an advisory lock in the configured database. */
 import type { Client } from 'pg';
+import { closeOnError } from '../../platform/close-resource.ts';
 import { claimMark, inUse, Loss } from '../claims.ts';
 import type { Claim, Endpoint } from '../service.ts';
 import { connectPostgres, disconnect } from './connection.ts';
@@ -36,10 +37,7 @@ async function acquire(client: Client, endpoint: Endpoint): Promise<LabDatabase>
 
 export async function claimPostgres(endpoint: Endpoint, owner: string): Promise<Claim> {
   const client = await connectPostgres(endpoint, `${claimName} ${owner}`);
-  const database = await acquire(client, endpoint).catch(async (error: unknown) => {
-    await disconnect(client);
-    throw error;
-  });
+  const database = await closeOnError(acquire(client, endpoint), () => disconnect(client));
 
   const loss = new Loss();
   client.on('end', () => loss.lose('no answer'));

@@ -1,7 +1,8 @@
 /** One connection to a Postgres, for the lab's own use: every wait is limited. */
 import type { Client, ClientConfig, Pool, PoolClient } from 'pg';
+import { closeOnError, withResource } from '../../platform/close-resource.ts';
 import { claimMark } from '../claims.ts';
-import { NoAnswer, within } from '../limit.ts';
+import { within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 import { type SecureEndpoint, tlsOptions } from '../socket.ts';
 
@@ -25,22 +26,14 @@ export async function connectPostgres(endpoint: SecureEndpoint, name = claimMark
   const client = new Client(settingsOf(endpoint, name));
   // A broken connection shows in the query that is under way, or in the next one.
   client.on('error', () => {});
-  await client.connect().catch((error: unknown) => {
-    // The driver leaves the socket open when it has no password to offer.
-    client.connection.stream.destroy();
-    throw error;
-  });
+  // The driver leaves the socket open when it has no password to offer.
+  await closeOnError(client.connect(), () => client.connection.stream.destroy());
   return client;
 }
 
 /** Runs `use` over a connection of its own. */
-export async function withPostgres<T>(endpoint: Endpoint, use: (client: Client) => Promise<T>): Promise<T> {
-  const client = await connectPostgres(endpoint);
-  try {
-    return await use(client);
-  } finally {
-    await disconnect(client);
-  }
+export function withPostgres<T>(endpoint: Endpoint, use: (client: Client) => Promise<T>): Promise<T> {
+  return withResource(connectPostgres(endpoint), disconnect, use);
 }
 
 /**
@@ -65,7 +58,7 @@ export class KeptConnections {
 
   /** @param tidy resolves when the connection is fit for the next; it is ended where that fails, or the server is frozen */
   async giveBack(client: PoolClient, tidy: Promise<unknown>): Promise<void> {
-    await within(goodbye, tidy, () => new NoAnswer()).then(
+    await within(goodbye, tidy).then(
       () => client.release(),
       () => {
         client.connection.stream.destroy();
@@ -86,5 +79,10 @@ export async function withKeptPostgres(endpoint: Endpoint, use: (client: Client)
 
 /** Says goodbye, but does not wait for a server that is frozen. */
 export async function disconnect(client: Client): Promise<void> {
-  await within(goodbye, client.end(), () => new NoAnswer()).catch(() => client.connection.stream.destroy());
+  await within(goodbye, client.end()).catch(() => client.connection.stream.destroy());
+}
+
+export async function serverVersion(client: Client): Promise<string> {
+  const { rows } = await client.query<{ server_version: string }>('SHOW server_version');
+  return rows[0]?.server_version.split(' ')[0] ?? '';
 }

@@ -58,10 +58,6 @@ const driver: Driver<Client> = {
   run: runStatement,
   isInTransaction: (client) => client.getTransactionStatus() !== 'I',
   close: (client) => void client.end().catch(() => {}),
-  onGone(client, gone) {
-    client.once('end', gone);
-    client.once('error', gone);
-  },
 };
 
 /** One of its sessions is made at once, so that a database that cannot be reached is known from the start. @throws the connection's error */

@@ -1,13 +1,10 @@
 /** Postgres's data directory, as initdb makes it. */
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chown, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { runCommand } from '../../platform/processes/run-command.ts';
 import { notPrepared, prepared } from '../prepared.ts';
 import type { Account } from '../program.ts';
-
-const run = promisify(execFile);
 
 /**
  * Without a valid locale, Postgres on macOS exits with "postmaster became multithreaded during startup" (bug 18783).
@@ -52,7 +49,7 @@ async function initdb(postgres: string, data: string, secretFile: string, accoun
   args.push('--encoding=UTF8', '--no-locale', '--wal-segsize=1');
   const env = { ...process.env, ...postgresEnvironment };
   try {
-    await run(command, args, { ...account, env, cwd: dirname(data), timeout: 60_000, windowsHide: true });
+    await runCommand(command, args, { ...account, env, cwd: dirname(data), timeout: 60_000, windowsHide: true });
   } catch (error) {
     throw notPrepared('initdb-failed', 'Postgres', `${command} ${args.join(' ')}`, error);
   }

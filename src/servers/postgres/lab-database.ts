@@ -4,8 +4,9 @@
  */
 import type { Client, QueryConfig } from 'pg';
 import { HumanError } from '../../protocol/errors.ts';
+import { hostAndPort } from '../../protocol/inspector/server-url.ts';
 import { text } from '../../protocol/text.ts';
-import { addressOf, claimMark, notEmpty } from '../claims.ts';
+import { claimMark, notEmpty } from '../claims.ts';
 import { untilAnswered } from '../limit.ts';
 import { openRelay } from '../relay.ts';
 import type { ClaimedRun, Endpoint } from '../service.ts';
@@ -205,7 +206,7 @@ export class LabDatabase {
 }
 
 function locked(endpoint: Endpoint): HumanError {
-  const at = `${addressOf(endpoint)}/${endpoint.database}`;
+  const at = `${hostAndPort(endpoint)}/${endpoint.database}`;
   return new HumanError(
     'locked',
     text(

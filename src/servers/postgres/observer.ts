@@ -1,8 +1,10 @@
 /** What a Postgres says of the rows of its tables, of its prepared transactions, and of who waits for whom. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Notification, PoolClient } from 'pg';
-import { observeLastingly } from '../lasting-observation.ts';
-import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
+import { closeOnError } from '../../platform/close-resource.ts';
+import { serialQueue } from '../../platform/serial-queue.ts';
+import { reconnecting } from '../lasting-observation.ts';
+import { repeatUntilAborted } from '../polling.ts';
+import type { Observation, Observe, Seen } from '../service.ts';
 import { KeptConnections } from './connection.ts';
 import { Journal } from './journal.ts';
 import { ownerPrefix, readOwners } from './owners.ts';
@@ -25,7 +27,7 @@ class PostgresObserver implements Observation {
   readonly #tellsOwners: boolean;
   #journal: Journal | undefined;
   #there = new Set<string>();
-  #last: Promise<void> = Promise.resolve();
+  readonly #queue = serialQueue();
   readonly #closed = new AbortController();
   #closing: Promise<void> | undefined;
   readonly #notified = ({ payload }: Notification): void => this.#tell(toldBy(payload));
@@ -47,7 +49,8 @@ class PostgresObserver implements Observation {
     await this.#client.query(`SET plan_cache_mode = force_generic_plan; LISTEN ${channel}`);
     this.#journal = await Journal.open(this.#client);
     await this.look();
-    if (this.#journal || this.#transactions) void this.#askAgainAndAgain();
+    if (this.#journal || this.#transactions)
+      void repeatUntilAborted(this.#closed.signal, askEvery, () => this.#serially(() => this.#ask()));
   }
 
   look(): Promise<void> {
@@ -79,17 +82,8 @@ class PostgresObserver implements Observation {
   #close(): Promise<void> {
     this.#closed.abort();
     const client = this.#client.off('notification', this.#notified).off('end', this.#ended);
-    const tidy = this.#last.then(() => client.query(`UNLISTEN ${channel}`));
+    const tidy = this.#queue(() => client.query(`UNLISTEN ${channel}`));
     return connections.giveBack(client, tidy);
-  }
-
-  async #askAgainAndAgain(): Promise<void> {
-    const { signal } = this.#closed;
-    while (!signal.aborted) {
-      await delay(askEvery, undefined, { signal }).catch(() => {});
-      // A frozen server answers later; a lost connection closes this observer.
-      if (!signal.aborted) await this.#serially(() => this.#ask()).catch(() => {});
-    }
   }
 
   /** Asked first and told last: when a transaction is said to be committed, its changes have been told. */
@@ -108,9 +102,7 @@ class PostgresObserver implements Observation {
   /** One thing at a time: a question within the transaction of a look would be answered with that one's moment. */
   #serially(task: () => Promise<void>): Promise<void> {
     if (this.#closing) return Promise.reject(new Error('The observation is closed.'));
-    const done = this.#last.then(task);
-    this.#last = done.catch(() => {});
-    return done;
+    return this.#queue(task);
   }
 }
 
@@ -130,33 +122,12 @@ class PostgresObserver implements Observation {
  * With the prefix 'prepared/' or 'waiting/' it tells of transactions, asked for as often: {@link Transactions}.
  * Source: https://www.postgresql.org/docs/current/sql-notify.html
  */
-export function observePostgres(
-  endpoint: Endpoint,
-  prefixes: readonly string[],
-  saw: (seen: Seen) => void,
-  onConnection?: ConnectionListener,
-): Promise<Observation> {
-  return observeLastingly((report, onBroken) => observeConnection(endpoint, prefixes, report, onBroken), saw, {
-    onConnection,
-  });
-}
-
-async function observeConnection(
-  endpoint: Endpoint,
-  prefixes: readonly string[],
-  saw: (seen: Seen) => void,
-  onBroken: () => void,
-): Promise<Observation> {
+export const observePostgres: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
   const client = await connections.take(endpoint);
   const observer = new PostgresObserver(client, prefixes, saw, onBroken);
-  try {
-    await observer.begin();
-    return observer;
-  } catch (error) {
-    await observer.close();
-    throw error;
-  }
-}
+  await closeOnError(observer.begin(), () => observer.close());
+  return observer;
+});
 
 /** A trigger's word; undefined: it is no trigger's of a lab, for everybody may notify. */
 function toldBy(payload: string | undefined): Seen | undefined {

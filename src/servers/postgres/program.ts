@@ -95,7 +95,6 @@ export function processSettings(port: number, platform: NodeJS.Platform = proces
 
 /** `postgres` on a copy of a data directory that was prepared once. Its password is random and belongs to that directory. */
 export const postgresProgram: Program = {
-  kind: 'postgres',
   origin,
 
   async find() {

@@ -1,8 +1,7 @@
 /** What a run's connections reveal about ownership: their backend processes and the objects that their SQL creates. */
 import type { Tap } from '../relay.ts';
+import { headerLength } from './connector/messages.ts';
 
-/** A message starts with a type byte and a four-byte length. */
-const headerBytes = 5;
 /** Long enough for the start of a statement, including its name. */
 const overlapBytes = 400;
 const creation =
@@ -78,8 +77,8 @@ function backendPid(startup: Buffer): number | undefined {
   // A single 'N' declines a request for encryption, and 'S' or 'G' accepts it.
   while (typeAt(at) === 'N') at += 1;
   if (/[SG]/.test(typeAt(at))) return undefined;
-  for (; at + headerBytes + 4 <= startup.length; at += 1 + startup.readUInt32BE(at + 1)) {
-    if (typeAt(at) === 'K') return startup.readInt32BE(at + headerBytes);
+  for (; at + headerLength + 4 <= startup.length; at += 1 + startup.readUInt32BE(at + 1)) {
+    if (typeAt(at) === 'K') return startup.readInt32BE(at + headerLength);
   }
   return undefined;
 }

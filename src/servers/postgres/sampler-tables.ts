@@ -1,7 +1,7 @@
 /** Table names for the relation IDs in `pg_locks`. Each database has its own catalog. */
 import type { Client } from 'pg';
 import { claimMark } from '../claims.ts';
-import { NoAnswer, within } from '../limit.ts';
+import { within } from '../limit.ts';
 import type { SecureEndpoint } from '../socket.ts';
 import { connectPostgres, disconnect } from './connection.ts';
 
@@ -50,7 +50,7 @@ export class TableNames {
     this.#loading = loadAll().finally(() => {
       this.#loading = undefined;
     });
-    await within(waitMs, this.#loading, () => new NoAnswer()).catch(() => {});
+    await within(waitMs, this.#loading).catch(() => {});
   }
 
   /** A connection to another database is closed at once, because it would make DROP DATABASE fail. */

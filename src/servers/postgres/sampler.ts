@@ -6,7 +6,7 @@ import type { SampledSession, SqlSample } from '../sample.ts';
 import { type Limitation, maxStatementLength, type Sampler, type SamplerOptions } from '../sampler.ts';
 import type { SecureEndpoint } from '../socket.ts';
 import { isOlder, oldestVersions } from '../versions.ts';
-import { connectPostgres, disconnect } from './connection.ts';
+import { connectPostgres, disconnect, serverVersion } from './connection.ts';
 import { samplerName, TableNames } from './sampler-tables.ts';
 import { lockViews, type Waiter, waitersView } from './transactions.ts';
 
@@ -107,8 +107,7 @@ class PostgresSampler implements Sampler {
 
   async prepare(): Promise<void> {
     if (this.version) return;
-    const { rows } = await this.#client.query<{ server_version: string }>('SHOW server_version');
-    this.version = rows[0]?.server_version.split(' ')[0] ?? '';
+    this.version = await serverVersion(this.#client);
     const oldest = oldestVersions.postgres ?? '';
     if (!isOlder(this.version, oldest)) return;
     throw new HumanError(

@@ -1,28 +1,25 @@
 import { accessDenied } from '../claims.ts';
-import { GiveUp, untilAnswered } from '../limit.ts';
+import { untilAnswered } from '../limit.ts';
 import type { Endpoint, Login, OwnService } from '../service.ts';
 import { claimPostgres } from './claim.ts';
-import { withKeptPostgres, withPostgres } from './connection.ts';
+import { serverVersion, withKeptPostgres, withPostgres } from './connection.ts';
 import { empty, fingerprint } from './content.ts';
 import { observePostgres } from './observer.ts';
 
-async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
-  return untilAnswered(signal, 10, async () => {
-    try {
-      return await withPostgres(endpoint, async (client) => {
+/** SQLSTATE class 28 is a refused authorization, and 3D000 is an unknown database. */
+const refusedLogin = /^(28|3D000)/;
+
+function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
+  return untilAnswered(
+    signal,
+    10,
+    () =>
+      withPostgres(endpoint, async (client) => {
         await client.query('SELECT 1');
-        const { rows } = await client.query<{ server_version: string }>('SHOW server_version');
-        return { version: rows[0]?.server_version.split(' ')[0] ?? '' };
-      });
-    } catch (error) {
-      // Class 28 is refused authorization, 3D000 an unknown database.
-      const { code } = error as { code?: unknown };
-      if (error instanceof Error && typeof code === 'string' && /^(28|3D000)/.test(code)) {
-        throw new GiveUp(accessDenied('Postgres', endpoint, error));
-      }
-      throw error;
-    }
-  });
+        return { version: await serverVersion(client) };
+      }),
+    (error) => refusedLogin.test(error.code ?? '') && accessDenied('Postgres', endpoint, error),
+  );
 }
 
 async function reset(endpoint: Endpoint): Promise<void> {

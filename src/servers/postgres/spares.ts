@@ -3,21 +3,19 @@
  * a second to create and to delete again. So a directory whose server has ended is put back as it was, which concerns a
  * few dozen files, and kept for the next start, which is then a rename.
  */
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { Dirent } from 'node:fs';
 import { lstat, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { runCommand } from '../../platform/processes/run-command.ts';
+import { serialQueue } from '../../platform/serial-queue.ts';
 import { copyTree } from '../prepared.ts';
 import type { PreparedData } from './data.ts';
 
-const run = promisify(execFile);
-
 /** As many as labs have servers at the most. 28 MB each. */
 const kept = 3;
-/** The last that is being given back: one after the other, or all of a search would find room. */
-let giving: Promise<void> = Promise.resolve();
+/** Directories are returned one at a time; otherwise parallel runs would all find room and exceed the limit. */
+const serially = serialQueue();
 
 function spares({ folder }: PreparedData): string {
   return join(folder, 'spare');
@@ -43,8 +41,7 @@ export async function takeData(prepared: PreparedData, to: string, signal: Abort
  * restored, stays where it is, to be deleted.
  */
 export function giveBack(prepared: PreparedData, data: string): Promise<void> {
-  giving = giving.then(() => keep(prepared, data));
-  return giving;
+  return serially(() => keep(prepared, data));
 }
 
 async function keep(prepared: PreparedData, data: string): Promise<void> {
@@ -75,7 +72,7 @@ async function restore(from: string, to: string): Promise<void> {
       else if (!(await isSame(source, target))) changed.push(source);
     }),
   );
-  if (changed.length > 0) await run('cp', ['-Rp', ...changed, to], { timeout: 60_000 });
+  if (changed.length > 0) await runCommand('cp', ['-Rp', ...changed, to], { timeout: 60_000 });
 }
 
 async function entries(folder: string): Promise<Map<string, Dirent>> {

@@ -1,5 +1,6 @@
 /** An external Redis. The lab owns a key if only its clients wrote it during a run and it has not changed since. */
 import type { Redis } from 'ioredis';
+import { closeOnError } from '../../platform/close-resource.ts';
 import { claimMark, inUse, Loss, notEmpty } from '../claims.ts';
 import { openRelay } from '../relay.ts';
 import type { Claim, ClaimedRun, Endpoint } from '../service.ts';
@@ -81,10 +82,7 @@ async function acquire(redis: Redis, endpoint: Endpoint, owner: string): Promise
 
 export async function claimRedis(endpoint: Endpoint, owner: string): Promise<Claim> {
   const redis = await connectRedis(endpoint);
-  await acquire(redis, endpoint, owner).catch((error: unknown) => {
-    redis.disconnect();
-    throw error;
-  });
+  await closeOnError(acquire(redis, endpoint, owner), () => redis.disconnect());
 
   const loss = new Loss();
   const lose = (reason: string): void => {

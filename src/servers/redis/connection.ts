@@ -1,6 +1,7 @@
 /** One connection to a Redis, for the lab's own use: no queue, no resending, every wait limited. */
 import type { Redis } from 'ioredis';
-import { NoAnswer, within } from '../limit.ts';
+import { withResource } from '../../platform/close-resource.ts';
+import { within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 import { type SecureEndpoint, tlsOptions } from '../socket.ts';
 
@@ -42,7 +43,7 @@ export async function connectRedis(endpoint: SecureEndpoint, patient = false): P
   });
   try {
     const answered = redis.connect().then(() => redis.ping());
-    await within(2 * commandLimit, answered, () => new NoAnswer());
+    await within(2 * commandLimit, answered);
     return redis;
   } catch (error) {
     // A restricted account is logged in even though it may not PING.
@@ -53,13 +54,8 @@ export async function connectRedis(endpoint: SecureEndpoint, patient = false): P
 }
 
 /** Runs `use` over a connection of its own. */
-export async function withRedis<T>(endpoint: Endpoint, use: (redis: Redis) => Promise<T>): Promise<T> {
-  const redis = await connectRedis(endpoint);
-  try {
-    return await use(redis);
-  } finally {
-    redis.disconnect();
-  }
+export function withRedis<T>(endpoint: Endpoint, use: (redis: Redis) => Promise<T>): Promise<T> {
+  return withResource(connectRedis(endpoint), (redis) => redis.disconnect(), use);
 }
 
 /** All keys that match a glob pattern, in no order, each once. */

@@ -2,10 +2,12 @@
  * What a Redis says of its keys. Keyspace notifications tell that something happened, a read tells what is there now.
  * Source: https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
-import { observeLastingly } from '../lasting-observation.ts';
-import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
+import { closeOnError } from '../../platform/close-resource.ts';
+import { serialQueue } from '../../platform/serial-queue.ts';
+import { reconnecting } from '../lasting-observation.ts';
+import { repeatUntilAborted } from '../polling.ts';
+import type { Endpoint, Observation, Observe, Seen } from '../service.ts';
 import { connectRedis, literally, scanKeys } from './connection.ts';
 import { isChange, type Known, readKeys, sinceRead, type Truth } from './read.ts';
 import { observeReplication, replicationKey } from './replication.ts';
@@ -59,7 +61,7 @@ class RedisObserver implements Observation {
   /** What was there when last seen, by the names that are told. */
   readonly #there = new Map<string, Watched>();
   #pending = new Map<string, string[]>();
-  #reading: Promise<void> = Promise.resolve();
+  readonly #queue = serialQueue();
   #closed = false;
 
   constructor(redis: Redis, prefixes: readonly string[], saw: (seen: Seen) => void) {
@@ -120,10 +122,6 @@ class RedisObserver implements Observation {
     });
   }
 
-  get closed(): boolean {
-    return this.#closed;
-  }
-
   close(): Promise<void> {
     this.#closed = true;
     for (const known of this.#there.values()) clearTimeout(known.leaseEnd);
@@ -134,7 +132,7 @@ class RedisObserver implements Observation {
 
   /** Reads never overtake each other, so reports are in the server's order. */
   #serially(task: () => Promise<void>): Promise<void> {
-    const done = this.#reading.then(async () => {
+    return this.#queue(async () => {
       if (this.#closed) return;
       try {
         await task();
@@ -142,8 +140,6 @@ class RedisObserver implements Observation {
         if (!this.#closed) throw error;
       }
     });
-    this.#reading = done.catch(() => {});
-    return done;
   }
 
   async #readPending(): Promise<void> {
@@ -225,28 +221,14 @@ function causeOf(events: readonly string[]): string {
  * 100 ms while there is a stream (cause 'pending'), since Redis notifies of none of it. A value that was written and gone before it could be read is
  * reported as an empty one, and nobody's; of several writes between two looks only the last is told, removals always.
  */
-export function observeRedis(
-  endpoint: Endpoint,
-  prefixes: readonly string[],
-  saw: (seen: Seen) => void,
-  onConnection?: ConnectionListener,
-): Promise<Observation> {
-  return observeLastingly((report, onBroken) => observeConnection(endpoint, prefixes, report, onBroken), saw, {
-    onConnection,
-  });
-}
-
-async function observeConnection(
-  endpoint: Endpoint,
-  prefixes: readonly string[],
-  saw: (seen: Seen) => void,
-  onBroken: () => void,
-): Promise<Observation> {
+export const observeRedis: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
   const redis = await connectRedis(endpoint, true);
   const observer = new RedisObserver(redis, prefixes, saw);
   const replication = prefixes.includes(replicationKey) ? observeReplication(redis, saw) : undefined;
   let subscriber: Redis | undefined;
+  const closing = new AbortController();
   const close = async (): Promise<void> => {
+    closing.abort();
     subscriber?.disconnect();
     await replication?.close();
     await observer.close();
@@ -257,10 +239,10 @@ async function observeConnection(
       subscriber = await subscribe(endpoint, prefixes, observer);
       subscriber.once('close', onBroken);
       await observer.look();
-      void again(observer, readStreamsEvery, () => observer.readStreams());
+      void repeatUntilAborted(closing.signal, readStreamsEvery, () => observer.readStreams());
     } else {
       await observer.look();
-      void again(observer, lookEvery, () => observer.lookForChanges());
+      void repeatUntilAborted(closing.signal, lookEvery, () => observer.lookForChanges());
     }
     return {
       look: async () => {
@@ -275,15 +257,7 @@ async function observeConnection(
     await close();
     throw error;
   }
-}
-
-async function again(observer: RedisObserver, pause: number, ask: () => Promise<void>): Promise<void> {
-  while (!observer.closed) {
-    await delay(pause);
-    // A busy server can refuse a read. A lost connection closes this observer.
-    await ask().catch(() => {});
-  }
-}
+});
 
 async function subscribe(endpoint: Endpoint, prefixes: readonly string[], observer: RedisObserver): Promise<Redis> {
   const subscriber = await connectRedis(endpoint, true);
@@ -291,11 +265,7 @@ async function subscribe(endpoint: Endpoint, prefixes: readonly string[], observ
   subscriber.on('pmessage', (_pattern: string, from: string, event: string) =>
     observer.notified(from.slice(channel.length), event),
   );
-  try {
-    await subscriber.psubscribe(...patternsOf(prefixes).map((pattern) => channel + pattern));
-    return subscriber;
-  } catch (error) {
-    subscriber.disconnect();
-    throw error;
-  }
+  const channels = patternsOf(prefixes).map((pattern) => channel + pattern);
+  await closeOnError(subscriber.psubscribe(...channels), () => subscriber.disconnect());
+  return subscriber;
 }

@@ -49,7 +49,6 @@ export function redisProgramIn(folders: readonly string[]): Program {
     return found;
   };
   return {
-    kind: 'redis',
     origin,
 
     async find() {

@@ -1,4 +1,4 @@
-import type { Server } from '../servers.ts';
+import type { Server } from '../core/server.ts';
 import type { OwnService } from '../service.ts';
 import { redisContainer } from './container.ts';
 import { redisProgram } from './program.ts';

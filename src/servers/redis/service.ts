@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { accessDenied } from '../claims.ts';
-import { GiveUp, untilAnswered } from '../limit.ts';
+import { untilAnswered } from '../limit.ts';
 import type { Endpoint, OwnService } from '../service.ts';
 import { claimKey, claimLeaseMs, claimRedis, ledgerKey } from './claim.ts';
 import { scanKeys, withRedis } from './connection.ts';
@@ -8,24 +8,16 @@ import { observeRedis } from './observer.ts';
 import { emptiedWithItsPrimary, promoteRedis, replicationOf } from './replication.ts';
 import { serverVersion } from './version.ts';
 
-async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
-  return untilAnswered(signal, 10, async () => {
-    try {
-      return await withRedis(endpoint, async (redis) => {
-        const info = await redis.info('server');
-        return { version: serverVersion(info) };
-      });
-    } catch (error) {
-      // 'ERR AUTH <password> called without any password configured' is a server that is not ours to begin with.
-      if (
-        error instanceof Error &&
-        /^(WRONGPASS|NOAUTH|NOPERM|ERR (AUTH|invalid password|Client sent AUTH))/.test(error.message)
-      ) {
-        throw new GiveUp(accessDenied('Redis', endpoint, error));
-      }
-      throw error;
-    }
-  });
+/** 'ERR AUTH' comes from a server that has no password, which cannot be one that we started. */
+const refusedLogin = /^(WRONGPASS|NOAUTH|NOPERM|ERR (AUTH|invalid password|Client sent AUTH))/;
+
+function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
+  return untilAnswered(
+    signal,
+    10,
+    () => withRedis(endpoint, async (redis) => ({ version: serverVersion(await redis.info('server')) })),
+    (error) => refusedLogin.test(error.message) && accessDenied('Redis', endpoint, error),
+  );
 }
 
 async function reset(endpoint: Endpoint): Promise<void> {

@@ -104,7 +104,7 @@ export class WriteLog {
       this.#onEcho = (message) => message === marker && resolve();
     });
     await this.#redis.echo(marker);
-    await within(replyLimitMs, seen, () => new NoAnswer());
+    await within(replyLimitMs, seen);
     return new Set([...this.#labKeys].filter((key) => !this.#foreignKeys.has(key)));
   }
 

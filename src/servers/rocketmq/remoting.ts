@@ -4,6 +4,7 @@
  * Source: RemotingCommand.java and RequestCode.java of github.com/apache/rocketmq, 5.3.3
  */
 import { connect, type Socket } from 'node:net';
+import type { Address } from '../../network/link.ts';
 
 export const requests = {
   pull: 11,
@@ -49,10 +50,7 @@ export class Remoting {
   #asked = 0;
 
   /** @param asked called with what the broker asks by itself */
-  constructor(
-    { host, port }: { readonly host: string; readonly port: number },
-    asked: (frame: Frame) => void = () => {},
-  ) {
+  constructor({ host, port }: Address, asked: (frame: Frame) => void = () => {}) {
     const socket = connect({ host, port, noDelay: true });
     this.#socket = socket;
     socket.on('error', () => {

@@ -1,6 +1,7 @@
 /** Source of the settings: BrokerConfig.java and MessageStoreConfig.java of github.com/apache/rocketmq, 5.3.3 */
+
+import type { Server } from '../core/server.ts';
 import { jarServer } from '../java.ts';
-import type { Server } from '../servers.ts';
 import jars from './jars.json' with { type: 'json' };
 import { rocketMqService } from './service.ts';
 import { dispatchEvery, groups, topics } from './topics.ts';
@@ -70,7 +71,7 @@ public class Main {
 }`;
 
 export const server: Server = jarServer({
-  service: rocketMqService,
+  admin: rocketMqService,
   version: '5.3.3',
   jars,
   megabytes: 51,

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { closeOnError } from '../../platform/close-resource.ts';
 import { untilAnswered } from '../limit.ts';
 import { poll } from '../polling.ts';
 import type { Endpoint, Seen, Service } from '../service.ts';
@@ -77,10 +78,7 @@ export const rocketMqService: Service = {
         told.set(key, entry);
       }
     }, onConnection);
-    const { look, close } = await polling.catch((error: unknown) => {
-      broker.close();
-      throw error;
-    });
+    const { look, close } = await closeOnError(polling, () => broker.close());
     return { look, close: () => close().finally(() => broker.close()) };
   },
 };

@@ -1,8 +1,10 @@
 /** An external ZooKeeper. The lab owns a znode if its own transactions both created it and last modified it. */
+
+import { closeOnError } from '../../platform/close-resource.ts';
 import { inUse, Loss, notEmpty } from '../claims.ts';
 import { openRelay } from '../relay.ts';
 import type { Claim, Endpoint } from '../service.ts';
-import { errorName, type NodeStat, ZooKeeperSession } from './client.ts';
+import { errorName, ZooKeeperSession } from './client.ts';
 import { ignoring, markPath, walk } from './content.ts';
 import { writeTap } from './write-tap.ts';
 
@@ -22,7 +24,7 @@ async function* znodes(session: ZooKeeperSession, zxids: ReadonlySet<string>): A
   for await (const path of walk(session)) {
     const node = await session.data(path).catch(ignoring('NO_NODE', undefined));
     if (!node) continue;
-    const { czxid, mzxid, version } = node.stat as NodeStat & { readonly mzxid: Buffer };
+    const { czxid, mzxid, version } = node.stat;
     yield { path, version, isLabs: [czxid, mzxid].every((zxid) => zxids.has(zxid.toString('hex'))) };
   }
 }
@@ -68,10 +70,7 @@ async function acquire(session: ZooKeeperSession, endpoint: Endpoint, owner: str
 
 export async function claimZooKeeper(endpoint: Endpoint, owner: string): Promise<Claim> {
   const session = await ZooKeeperSession.open(endpoint);
-  const zxids = await acquire(session, endpoint, owner).catch(async (error: unknown) => {
-    await session.close();
-    throw error;
-  });
+  const zxids = await closeOnError(acquire(session, endpoint, owner), () => session.close());
 
   const loss = new Loss();
   session.onBroken(() => {

@@ -1,101 +1,47 @@
-/**
- * `node-zookeeper-client` with promises, types and ends: the only module that knows it. For the lab's own use.
- * Source: node-zookeeper-client 1.1.3, which has no types and tries to connect for ever.
- */
-import type { Socket } from 'node:net';
+/** A ZooKeeper session for observers, samplers and resets: `node-zookeeper-client` with promises and timeouts. */
+
+import { closeOnError } from '../../platform/close-resource.ts';
+import { hostAndPort } from '../../protocol/inspector/server-url.ts';
 import { NoAnswer, within } from '../limit.ts';
 import type { Endpoint } from '../service.ts';
 import { openSocket, type SecureEndpoint } from '../socket.ts';
-
-export interface NodeStat {
-  /** Session that an ephemeral node belongs to; zeros for a persistent one. */
-  readonly ephemeralOwner: Buffer;
-  /** Transaction that created the node: the order in which nodes came. */
-  readonly czxid: Buffer;
-  readonly version: number;
-}
-
-export interface FullNodeStat extends NodeStat {
-  /** Creation time in milliseconds since the epoch. */
-  readonly ctime: Buffer;
-  readonly dataLength: number;
-  readonly numChildren: number;
-}
-
-/** What a watch that was set by `children` or `data` tells, once. */
-export type Watcher = (event: { readonly name: string; readonly path: string }) => void;
-
-interface Exception extends Error {
-  readonly name: string;
-}
-type Done<T extends unknown[]> = (error: Exception | null, ...results: T) => void;
-
-interface RawClient {
-  connect(): void;
-  close(): void;
-  once(event: 'connected' | 'disconnected' | 'expired', listener: () => void): void;
-  create(path: string, data: Buffer, mode: number, done: Done<[string]>): void;
-  remove(path: string, version: number, done: Done<[]>): void;
-  setData(path: string, data: Buffer, version: number, done: Done<[NodeStat]>): void;
-  getChildren(path: string, watcher: Watcher | undefined, done: Done<[string[]]>): void;
-  getData(path: string, watcher: Watcher | undefined, done: Done<[Buffer | undefined, NodeStat]>): void;
-  exists(path: string, done: Done<[FullNodeStat | null]>): void;
-  addAuthInfo(scheme: string, auth: Buffer): void;
-  readonly connectionManager: ConnectionManager;
-}
-
-interface ConnectionManager {
-  socket?: Socket;
-  connectTimeoutHandler?: NodeJS.Timeout;
-  connect(): void;
-  setState(state: number): void;
-  onSocketConnected(): void;
-  onSocketData(chunk: Buffer): void;
-  onSocketDrain(): void;
-  onSocketClosed(): void;
-}
+import {
+  type Done,
+  loadClientFactory,
+  type RawClient,
+  type RawError,
+  type RawStat,
+  type RawWatch,
+} from './connector/node-zookeeper-client.ts';
+import { modeFlags } from './connector/protocol.ts';
 
 const connectingState = 1;
-const clientOptions = { sessionTimeout: 10_000, spinDelay: 50, retries: 0 };
-
-async function loadModule(): Promise<RawModule> {
-  return ((await import('node-zookeeper-client' as string)) as { default: RawModule }).default;
-}
-
-interface RawModule {
-  createClient(address: string, options: { sessionTimeout: number; spinDelay: number; retries: number }): RawClient;
-  readonly CreateMode: { readonly PERSISTENT: number; readonly EPHEMERAL: number };
-}
+const sessionTimeout = 10_000;
 
 /** One session. Every operation rejects after `limit` ms without an answer. */
 export class ZooKeeperSession {
   readonly #client: RawClient;
-  readonly #module: RawModule;
   readonly #limit: number;
   /** Why the connection of {@link openOnce} ended. */
   #failure: Error | undefined;
 
-  private constructor(module: RawModule, client: RawClient, limit: number) {
-    this.#module = module;
+  private constructor(client: RawClient, limit: number) {
     this.#client = client;
     this.#limit = limit;
   }
 
   /** Connects within `limit` ms, or ends all it has begun and throws. */
   static async open(endpoint: Endpoint, limit = 4000): Promise<ZooKeeperSession> {
-    const module = await loadModule();
-    const host = endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host;
-    const client = module.createClient(`${host}:${endpoint.port}`, clientOptions);
-    const session = new ZooKeeperSession(module, client, limit);
+    const createClient = await loadClientFactory();
+    const client = createClient(hostAndPort(endpoint), sessionTimeout);
+    const session = new ZooKeeperSession(client, limit);
     const connected = new Promise<void>((resolve) => client.once('connected', resolve));
     client.connect();
-    try {
-      await within(limit, connected, () => new NoAnswer('no session'));
-      return session;
-    } catch (error) {
-      session.#destroy();
-      throw error;
-    }
+    await closeOnError(
+      within(limit, connected, () => new NoAnswer('no session')),
+      () => session.#destroy(),
+    );
+    return session;
   }
 
   /**
@@ -104,9 +50,9 @@ export class ZooKeeperSession {
    * @throws the socket's error
    */
   static async openOnce(endpoint: SecureEndpoint, limit = 4000): Promise<ZooKeeperSession> {
-    const module = await loadModule();
-    const client = module.createClient(`unused${endpoint.database ?? ''}`, clientOptions);
-    const session = new ZooKeeperSession(module, client, limit);
+    const createClient = await loadClientFactory();
+    const client = createClient(`unused${endpoint.database ?? ''}`, sessionTimeout);
+    const session = new ZooKeeperSession(client, limit);
     if (endpoint.user) client.addAuthInfo('digest', Buffer.from(`${endpoint.user}:${endpoint.password ?? ''}`));
     const { promise: connected, resolve, reject } = Promise.withResolvers<void>();
     client.once('connected', resolve);
@@ -132,18 +78,13 @@ export class ZooKeeperSession {
       reject(session.#failure);
       manager.onSocketClosed();
     });
-    try {
-      await within(limit, connected, () => new NoAnswer());
-      return session;
-    } catch (error) {
-      session.#destroy();
-      throw error;
-    }
+    await closeOnError(within(limit, connected), () => session.#destroy());
+    return session;
   }
 
   /** Null when the node does not exist. */
-  stat(path: string): Promise<FullNodeStat | null> {
-    return this.#ask((done: Done<[FullNodeStat | null]>) => this.#client.exists(path, done));
+  stat(path: string): Promise<RawStat | null> {
+    return this.#ask((done: Done<[RawStat | null]>) => this.#client.exists(path, undefined, done));
   }
 
   /** Calls the listener once when the connection breaks, whether or not the session lives on. */
@@ -152,13 +93,11 @@ export class ZooKeeperSession {
   }
 
   create(path: string, data: string, kind: 'persistent' | 'ephemeral'): Promise<string> {
-    const { EPHEMERAL, PERSISTENT } = this.#module.CreateMode;
-    const mode = kind === 'ephemeral' ? EPHEMERAL : PERSISTENT;
-    return this.#ask((done: Done<[string]>) => this.#client.create(path, Buffer.from(data), mode, done));
+    return this.#ask((done: Done<[string]>) => this.#client.create(path, Buffer.from(data), modeFlags[kind], done));
   }
 
   async set(path: string, data: string): Promise<void> {
-    await this.#ask((done: Done<[NodeStat]>) => this.#client.setData(path, Buffer.from(data), -1, done));
+    await this.#ask((done: Done<[RawStat]>) => this.#client.setData(path, Buffer.from(data), -1, done));
   }
 
   remove(path: string, version = -1): Promise<void> {
@@ -166,16 +105,16 @@ export class ZooKeeperSession {
   }
 
   /** @throws an error named 'NO_NODE' where there is none, as does `data` */
-  children(path: string, watcher?: Watcher): Promise<string[]> {
+  children(path: string, watcher?: RawWatch): Promise<string[]> {
     return this.#ask((done: Done<[string[]]>) => this.#client.getChildren(path, watcher, done));
   }
 
-  async data(path: string, watcher?: Watcher): Promise<{ readonly data: string; readonly stat: NodeStat }> {
-    const { promise, resolve, reject } = Promise.withResolvers<{ data: string; stat: NodeStat }>();
+  async data(path: string, watcher?: RawWatch): Promise<{ readonly data: string; readonly stat: RawStat }> {
+    const { promise, resolve, reject } = Promise.withResolvers<{ data: string; stat: RawStat }>();
     this.#client.getData(path, watcher, (error, data, stat) =>
       error ? reject(error) : resolve({ data: data?.toString('utf8') ?? '', stat }),
     );
-    return within(this.#limit, promise, () => new NoAnswer());
+    return within(this.#limit, promise);
   }
 
   /** Ends the session at the server, within 500 ms; whatever happens, nothing of it remains here. */
@@ -183,7 +122,7 @@ export class ZooKeeperSession {
     if (this.#failure) return;
     const closed = new Promise<void>((resolve) => this.#client.once('disconnected', resolve));
     this.#client.close();
-    await within(500, closed, () => new NoAnswer()).catch(() => {});
+    await within(500, closed).catch(() => {});
     this.#destroy();
   }
 
@@ -195,7 +134,7 @@ export class ZooKeeperSession {
     manager.socket?.destroy();
   }
 
-  #ask<T>(call: (done: (error: Exception | null, result?: T) => void) => void): Promise<T> {
+  #ask<T>(call: (done: (error: RawError | null, result?: T) => void) => void): Promise<T> {
     if (this.#failure) return Promise.reject(this.#failure);
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     call((error, result) => (error ? reject(error) : resolve(result as T)));

@@ -1,10 +1,13 @@
 /** What a ZooKeeper says of its nodes, by watches. Source: ZooKeeper Programmer's Guide, "ZooKeeper Watches". */
 
-import { observeLastingly } from '../lasting-observation.ts';
-import type { ConnectionListener, Endpoint, Observation, Seen } from '../service.ts';
-import { observeStanding, standingKey, together } from '../standing.ts';
-import type { Watcher } from './client.ts';
-import { errorName, ZooKeeperSession } from './client.ts';
+import { closeOnError } from '../../platform/close-resource.ts';
+import { serialQueue } from '../../platform/serial-queue.ts';
+import { reconnecting } from '../lasting-observation.ts';
+import type { Endpoint, Observation, Observe, Seen } from '../service.ts';
+import { withClusterRole } from '../standing.ts';
+import { ZooKeeperSession } from './client.ts';
+import type { RawWatch } from './connector/node-zookeeper-client.ts';
+import { ignoring } from './content.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { firstInLine, type Znode } from './queue.ts';
 import { connectionsOf, type IsConnected, sessionOf } from './sessions.ts';
@@ -12,23 +15,19 @@ import { standingOf } from './standing.ts';
 
 /** A server that serves says so within this, ms. */
 const serveLimit = 3000;
-/** Between two questions about its standing, ms. */
-const askEvery = 50;
 
 /** A node that is watched. The same functions serve again and again, so that no watch is set twice. */
 interface Watched extends Znode {
   children: Set<string>;
-  readonly onData: Watcher;
-  readonly onChildren: Watcher;
+  readonly onData: RawWatch;
+  readonly onChildren: RawWatch;
   /** A node that ephemeral nodes have stood below is a queue from then on, whatever its own data are. */
   isQueue: boolean;
   /** What was reported of it last. */
   told: Pick<Seen, 'value' | 'session'> | undefined;
 }
 
-function ignoreNoNode(error: unknown): undefined {
-  if (errorName(error) !== 'NO_NODE') throw error;
-}
+const ignoreNoNode = ignoring('NO_NODE', undefined);
 
 class ZooKeeperObserver implements Observation {
   readonly #session: ZooKeeperSession;
@@ -39,7 +38,7 @@ class ZooKeeperObserver implements Observation {
   readonly #watched = new Map<string, Watched>();
   /** Nodes that are yet to be told as gone, in the order in which they went. */
   readonly #deleted = new Set<Watched>();
-  #work: Promise<void> = Promise.resolve();
+  readonly #queue = serialQueue();
   #closed = false;
 
   constructor(
@@ -68,7 +67,7 @@ class ZooKeeperObserver implements Observation {
         this.#report(path, node, 'seen');
       }
     });
-    await this.#work;
+    await this.#queue(() => {});
   }
 
   async close(): Promise<void> {
@@ -78,15 +77,13 @@ class ZooKeeperObserver implements Observation {
 
   /** One thing at a time, in the order in which the events came. */
   #serially(task: () => Promise<void>): Promise<void> {
-    const done = this.#work.then(async () => {
+    return this.#queue(async () => {
       try {
         if (!this.#closed) await task();
       } catch (error) {
         if (!this.#closed) throw error;
       }
     });
-    this.#work = done.catch(() => {});
-    return done;
   }
 
   #soon(task: () => Promise<void>): void {
@@ -146,7 +143,7 @@ class ZooKeeperObserver implements Observation {
     this.#report(path, node, 'setData');
   }
 
-  async #read(path: string, node: Watched, watcher?: Watcher): Promise<void> {
+  async #read(path: string, node: Watched, watcher?: RawWatch): Promise<void> {
     if (!this.#matches(path)) return;
     const read = await this.#session.data(path, watcher).catch(ignoreNoNode);
     node.data = read?.data;
@@ -244,25 +241,13 @@ class ZooKeeperObserver implements Observation {
  * is the path of the one that was made first, with that one's session; null while nobody stands in it. A persistent node
  * without data that nothing has stood below is null, too.
  *
- * It goes on when the server has hung up, as a member of an ensemble does at each election. Where {@link standingKey} is
+ * It goes on when the server has hung up, as a member of an ensemble does at each election. Where 'standing' is
  * among the prefixes, the server's place in its ensemble is told, too, also while it serves nobody.
  */
-export async function observeZooKeeper(
-  endpoint: Endpoint,
-  prefixes: readonly string[],
-  saw: (seen: Seen) => void,
-  onConnection?: ConnectionListener,
-): Promise<Observation> {
-  const nodes = await observeLastingly((told, onBroken) => observeSession(endpoint, prefixes, told, onBroken), saw, {
-    onConnection,
-    removalOf: (last) => ({ ...last, value: null, left: null, cause: 'delete' }),
-  });
-  if (!prefixes.includes(standingKey)) return nodes;
-  return together(
-    nodes,
-    observeStanding(() => standingOf(endpoint, serveLimit), askEvery, saw),
-  );
-}
+export const observeZooKeeper: Observe = withClusterRole(
+  reconnecting(observeSession, { removalOf: (last) => ({ ...last, value: null, left: null, cause: 'delete' }) }),
+  (endpoint) => standingOf(endpoint, serveLimit),
+);
 
 async function observeSession(
   endpoint: Endpoint,
@@ -276,12 +261,7 @@ async function observeSession(
   const isConnected = await connectionsOf(endpoint);
   const session = await ZooKeeperSession.open(endpoint);
   const observer = new ZooKeeperObserver(session, prefixes, isConnected, saw);
-  try {
-    await observer.start();
-    session.onBroken(onBroken);
-    return observer;
-  } catch (error) {
-    await observer.close();
-    throw error;
-  }
+  await closeOnError(observer.start(), () => observer.close());
+  session.onBroken(onBroken);
+  return observer;
 }

@@ -1,9 +1,11 @@
-import { access, mkdir, realpath, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, realpath, writeFile } from 'node:fs/promises';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { freePort } from '../../runtimes/ports.ts';
 import { expand, firstExecutable, inHomebrew, notInstalled, onPath, outputOf } from '../find.ts';
 import type { Origin } from '../install.ts';
-import { java, quickStart } from '../java.ts';
+import { quickStart } from '../java.ts';
+import { java } from '../jdk.ts';
 import type { Peers, Program } from '../program.ts';
 
 /**
@@ -51,13 +53,6 @@ const quiet: readonly string[] = [
   '-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.ServerCnxn=off',
 ];
 
-async function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
-}
-
 const origin: Origin = {
   packages: { apt: 'zookeeper default-jre-headless', brew: 'zookeeper' },
   home: 'https://zookeeper.apache.org/releases.html',
@@ -83,7 +78,7 @@ async function jars(): Promise<string[]> {
     }
   }
   const packaged = '/usr/share/java/zookeeper.jar';
-  if (await exists(packaged)) return [packaged, '/usr/share/java/slf4j-simple.jar'];
+  if (existsSync(packaged)) return [packaged, '/usr/share/java/slf4j-simple.jar'];
   throw notInstalled('ZooKeeper', origin);
 }
 
@@ -133,7 +128,6 @@ const configuration = './zoo.cfg';
 
 /** ZooKeeper on Java, from its jars: its own scripts would fork in between. */
 export const zooKeeperProgram: Program = {
-  kind: 'zookeeper',
   origin,
 
   async find() {

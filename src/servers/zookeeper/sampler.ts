@@ -4,7 +4,8 @@ import { text } from '../../protocol/text.ts';
 import type { SampledZnode, ZooKeeperSample } from '../sample.ts';
 import { inBatches, type Limitation, type Sampler, type SamplerOptions } from '../sampler.ts';
 import type { SecureEndpoint } from '../socket.ts';
-import { errorName, type FullNodeStat, ZooKeeperSession } from './client.ts';
+import { errorName, ZooKeeperSession } from './client.ts';
+import type { RawStat } from './connector/node-zookeeper-client.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { sessionOf } from './sessions.ts';
 
@@ -16,7 +17,7 @@ const maxDataBytes = 1024;
 
 interface Node {
   readonly path: string;
-  readonly stat: FullNodeStat;
+  readonly stat: RawStat;
 }
 
 /** The first path that a pass had to skip, for each reason. */

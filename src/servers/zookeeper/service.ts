@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { withResource } from '../../platform/close-resource.ts';
 import { untilAnswered } from '../limit.ts';
 import type { Endpoint, OwnService } from '../service.ts';
 import { claimZooKeeper } from './claim.ts';
@@ -8,13 +9,8 @@ import { fourLetterWord } from './four-letter-word.ts';
 import { observeZooKeeper } from './observer.ts';
 import { standingOf } from './standing.ts';
 
-async function withSession<T>(endpoint: Endpoint, use: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
-  const session = await ZooKeeperSession.open(endpoint);
-  try {
-    return await use(session);
-  } finally {
-    await session.close();
-  }
+function withSession<T>(endpoint: Endpoint, use: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
+  return withResource(ZooKeeperSession.open(endpoint), (session) => session.close(), use);
 }
 
 async function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {

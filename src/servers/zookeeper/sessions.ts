@@ -1,14 +1,14 @@
 /** Sessions, as a ZooKeeper tells of them. Source: ZooKeeper Administrator's Guide, "The Four Letter Words". */
 
 import type { Endpoint } from '../service.ts';
-import type { NodeStat } from './client.ts';
+import type { RawStat } from './connector/node-zookeeper-client.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 
 /** A busy server may take so long to answer, ms. */
 const patience = 3000;
 
 /** Session of an ephemeral node, as ZooKeeper writes it in its log and in `cons`; undefined for a persistent node. */
-export function sessionOf({ ephemeralOwner }: NodeStat): string | undefined {
+export function sessionOf({ ephemeralOwner }: RawStat): string | undefined {
   const id = ephemeralOwner.readBigUInt64BE();
   return id === 0n ? undefined : `0x${id.toString(16)}`;
 }

@@ -1,5 +1,5 @@
 /** What is asked of a library that speaks ZooKeeper's protocol: one session, and nothing decided. */
-import type { NodeMode, NodeStat, Watch } from '../../../clients/api.ts';
+import type { NodeStat, ZooKeeper } from '../../../clients/api.ts';
 
 /** What a library tells of its session. */
 export interface DriverEvents {
@@ -12,18 +12,11 @@ export interface DriverEvents {
 }
 
 /** Requests reject with a ZooKeeperError. A library may leave one without an end, and is not believed about its state. */
-export interface Driver {
-  /** As ZooKeeper writes it: '0x100…'. */
-  readonly session: string;
+export interface Driver extends Pick<ZooKeeper, 'session' | 'create' | 'exists' | 'get' | 'children' | 'sync'> {
   /** Agreed with the server, ms. */
   readonly timeout: number;
-  create(path: string, data: string, mode: NodeMode): Promise<string>;
   delete(path: string, version: number): Promise<void>;
-  exists(path: string, watch?: Watch): Promise<NodeStat | undefined>;
-  get(path: string, watch?: Watch): Promise<{ readonly data: string; readonly stat: NodeStat }>;
   set(path: string, data: string, version: number): Promise<NodeStat>;
-  children(path: string, watch?: Watch): Promise<string[]>;
-  sync(path: string): Promise<void>;
   /** Gives the connection up for dead and makes another, for the same session. */
   reconnect(): void;
   /** Asks the server to end the session; resolves when it has, or after `limit` ms. Nothing of it remains here. */

@@ -3,70 +3,26 @@
  * Source: node-zookeeper-client 1.1.3. It has no types; it takes a connection for good until it breaks; it tries to connect
  * for ever; and what is left of a reply when a connection breaks it reads into the next connection's.
  */
-import type { Socket } from 'node:net';
 import type { NodeMode, NodeStat, Watch } from '../../../clients/api.ts';
+import { within } from '../../limit.ts';
 import type { Driver, DriverEvents, Library } from './driver.ts';
 import { ZooKeeperError, zooKeeperError } from './failure.ts';
+import {
+  loadClientFactory,
+  type RawClient,
+  type RawError,
+  type RawRequest,
+  type RawStat,
+  type RawWatch,
+} from './node-zookeeper-client.ts';
 import { modeFlags, requestTypes, tell } from './protocol.ts';
-
-interface RawStat {
-  readonly czxid: Buffer;
-  readonly mzxid: Buffer;
-  readonly version: number;
-  readonly ephemeralOwner: Buffer;
-  readonly dataLength: number;
-  readonly numChildren: number;
-}
-type RawWatch = ((event: { readonly type: number; readonly path: string }) => void) | undefined;
-interface RawError {
-  readonly code: number;
-}
-type Done<T extends unknown[]> = (error: RawError | null, ...results: T) => void;
-
-/** Numbered, and made to bytes, when it is sent. */
-interface RawRequest {
-  readonly header: { readonly type: number; xid: number };
-  toBuffer(): Buffer;
-}
-
-interface RawClient {
-  connect(): void;
-  close(): void;
-  on(event: 'connected' | 'disconnected' | 'expired', listener: () => void): void;
-  once(event: 'disconnected', listener: () => void): void;
-  removeAllListeners(event: 'connected' | 'disconnected' | 'expired'): void;
-  getSessionId(): Buffer;
-  getSessionTimeout(): number;
-  create(path: string, data: Buffer, mode: number, done: Done<[string]>): void;
-  remove(path: string, version: number, done: Done<[]>): void;
-  exists(path: string, watch: RawWatch, done: Done<[RawStat | null]>): void;
-  getData(path: string, watch: RawWatch, done: Done<[Buffer | undefined, RawStat]>): void;
-  setData(path: string, data: Buffer, version: number, done: Done<[RawStat]>): void;
-  getChildren(path: string, watch: RawWatch, done: Done<[string[]]>): void;
-  readonly connectionManager: {
-    socket?: Socket;
-    pendingBuffer: Buffer | null;
-    connectTimeoutHandler?: NodeJS.Timeout;
-    connect(): void;
-    queue(request: RawRequest, done: Done<[unknown]>): void;
-    onSocketConnected(): void;
-  };
-}
-
-interface RawModule {
-  createClient(address: string, options: { sessionTimeout: number; spinDelay: number; retries: number }): RawClient;
-}
 
 /** Loads the library. */
 export async function javascriptLibrary(): Promise<Library> {
-  // Without types, so not by a name that the compiler resolves.
-  const module = ((await import('node-zookeeper-client' as string)) as { default: RawModule }).default;
+  const createClient = await loadClientFactory();
   return {
     name: 'node-zookeeper-client',
-    open: (address, sessionTimeout, events) => {
-      const client = module.createClient(address, { sessionTimeout, spinDelay: 50, retries: 0 });
-      return new JavaScriptDriver(client, events);
-    },
+    open: (address, sessionTimeout, events) => new JavaScriptDriver(createClient(address, sessionTimeout), events),
   };
 }
 
@@ -147,11 +103,9 @@ class JavaScriptDriver implements Driver {
     manager.onSocketConnected = () => manager.socket?.destroy();
     if (this.#connected) {
       const { promise: ended, resolve } = Promise.withResolvers<void>();
-      const timer = setTimeout(resolve, limit);
       this.#client.once('disconnected', resolve);
       this.#client.close();
-      await ended;
-      clearTimeout(timer);
+      await within(limit, ended).catch(() => {});
     }
     clearTimeout(manager.connectTimeoutHandler);
     manager.socket?.destroy();
@@ -189,7 +143,7 @@ function syncRequest(path: string): RawRequest {
   };
 }
 
-function rawWatch(watch: Watch | undefined): RawWatch {
+function rawWatch(watch: Watch | undefined): RawWatch | undefined {
   return watch && (({ type, path }) => tell(watch, type, path));
 }
 

@@ -16,10 +16,6 @@ export class LastHeard {
     this.#sent = sent;
   }
 
-  get timeout(): number {
-    return this.#timeout;
-  }
-
   /** Until when no server can have ended the session. */
   get validUntil(): number {
     return this.#sent + this.#timeout;

@@ -13,14 +13,11 @@ import type { Driver, DriverEvents, Library } from './driver.ts';
 import { zooKeeperError } from './failure.ts';
 import { modeFlags, tell } from './protocol.ts';
 
-interface RawStat {
+interface RawStat extends Pick<NodeStat, 'version' | 'dataLength' | 'numChildren'> {
   readonly czxid: number;
   readonly mzxid: number;
-  readonly version: number;
   /** Hexadecimal. */
   readonly ephemeralOwner: string;
-  readonly dataLength: number;
-  readonly numChildren: number;
 }
 type RawWatch = (type: number, state: number, path: string) => void;
 type Done<T> = (code: number, error: string, reply: T) => void;

@@ -1,5 +1,7 @@
 /** Which of the two libraries speaks to ZooKeeper, and the first session by it. */
 import type { ZooKeeper } from '../../../clients/api.ts';
+import { closeOnError } from '../../../platform/close-resource.ts';
+import { within } from '../../limit.ts';
 import { ZooKeeperClient } from './client.ts';
 import type { Library } from './driver.ts';
 import { ZooKeeperError } from './failure.ts';
@@ -19,19 +21,11 @@ export async function openZooKeeper(address: string, sessionTimeout: number, lib
     address,
     sessionTimeout,
   );
-  const { promise: connected, resolve, reject } = Promise.withResolvers<void>();
+  const { promise: connected, resolve } = Promise.withResolvers<void>();
   const end = client.onState((state) => {
     if (state === 'connected') resolve();
   });
-  const timer = setTimeout(() => reject(new ZooKeeperError('ConnectionLoss', address)), 2 * sessionTimeout);
-  try {
-    await connected;
-    return client;
-  } catch (error) {
-    await client.close();
-    throw error;
-  } finally {
-    end();
-    clearTimeout(timer);
-  }
+  const inTime = within(2 * sessionTimeout, connected, () => new ZooKeeperError('ConnectionLoss', address));
+  await closeOnError(inTime, () => client.close()).finally(end);
+  return client;
 }

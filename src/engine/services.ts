@@ -1,26 +1,29 @@
 /** A set of servers on one runtime. They start in parallel and keep running until the set is closed. */
 
 import type { ServiceKind } from '../protocol/servers.ts';
-import type { ServiceStatus } from '../protocol/view.ts';
 import type { Progress, Runtime, ServerNode } from '../runtimes/runtime.ts';
 import { serviceOf } from '../servers/servers.ts';
 import type { Service } from '../servers/service.ts';
 import type { LabService, RunningService } from './servers/server-spec.ts';
 
+interface Status extends Pick<ServerNode, 'id' | 'kind' | 'version'> {
+  readonly state: 'stopped' | 'starting' | 'ready' | 'failed';
+  readonly runtime: string;
+  readonly address: string;
+}
+
 export interface ServicesOptions {
   /** Replaces the built-in server definitions. */
   serviceOf?(kind: ServiceKind): Service;
   /** Called at each change with the state of all. */
-  changed?(status: ServiceStatus[]): void;
+  changed?(status: Status[]): void;
   log(line: string): void;
 }
-
-type Wanted = Pick<LabService, 'id' | 'kind'>;
 
 export class Services {
   readonly #options: ServicesOptions;
   readonly #running = new Map<string, RunningService>();
-  readonly #status = new Map<string, ServiceStatus>();
+  readonly #status = new Map<string, Status>();
   #runtime: Runtime | undefined;
 
   constructor(options: ServicesOptions) {
@@ -32,11 +35,11 @@ export class Services {
   }
 
   /** Whether all of these are ready. Two plans may use one ID for servers of different kinds. */
-  has(wanted: readonly Wanted[]): boolean {
+  has(wanted: readonly LabService[]): boolean {
     return wanted.every((service) => this.#isReady(service));
   }
 
-  #isReady({ id, kind }: Wanted): boolean {
+  #isReady({ id, kind }: LabService): boolean {
     const status = this.#status.get(id);
     return status?.state === 'ready' && status.kind === kind;
   }
@@ -96,7 +99,7 @@ export class Services {
   }
 
   /** Clears earlier failures, and releases the external servers that the next plan does not use, since it may need their addresses. */
-  async prepareFor(wanted: readonly Wanted[]): Promise<void> {
+  async prepareFor(wanted: readonly LabService[]): Promise<void> {
     for (const status of [...this.#status.values()]) {
       const isWanted = wanted.some(({ id, kind }) => id === status.id && kind === status.kind);
       const isSpare = status.state === 'ready' && status.runtime === 'external' && !isWanted;
@@ -133,13 +136,13 @@ export class Services {
     this.#set({ ...describe(id, running.node, this.#runtime), state: 'stopped', address: '' });
   }
 
-  #set(status: ServiceStatus): void {
+  #set(status: Status): void {
     this.#status.set(status.id, status);
     this.#options.changed?.([...this.#status.values()]);
   }
 }
 
-function describe(id: string, node: ServerNode, runtime: Runtime | undefined): ServiceStatus {
+function describe(id: string, node: ServerNode, runtime: Runtime | undefined): Status {
   const { host, port } = node.endpoint;
   return {
     id,

@@ -6,7 +6,7 @@ import type { Service } from '../../servers/service.ts';
 export interface LabService extends Pick<StartOptions, 'purpose' | 'password'> {
   readonly id: string;
   readonly kind: ServiceKind;
-  /** The minimum version, if it is higher than the oldest supported one. */
+  /** The minimum version, if it is higher than the oldest supported one. The caller checks it. */
   readonly version?: string;
   /** Servers with the same group form a cluster, in the listed order, on a network that can be partitioned. */
   readonly group?: string;

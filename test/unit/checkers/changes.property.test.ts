@@ -4,7 +4,7 @@ import { changesOf, lastStates } from '../../../src/checkers/changes.ts';
 import { leftOpen } from '../../../src/checkers/judge-unfinished.ts';
 import { text } from '../../../src/protocol/text.ts';
 import { ServicesScript } from './services-script.ts';
-import { loadTwin } from './twin.ts';
+import { assertDetected, loadTwin } from './twin.ts';
 
 type Changes = typeof import('../../../src/checkers/changes.ts');
 type Unfinished = typeof import('../../../src/checkers/judge-unfinished.ts');
@@ -107,11 +107,11 @@ describe('the servers’ words, against the oracle', () => {
   for (const [name, original, bug] of bugs) {
     it(`would notice a reader that ${name}`, async () => {
       const mutant = await loadTwin<Changes>(import.meta.resolve('../../../src/checkers/changes.ts'), original, bug);
-      assert.ok(
+      assertDetected(
         fc.check(
           fc.property(plan, (words) => agrees(mutant, words)),
           runs,
-        ).failed,
+        ),
       );
     });
   }
@@ -128,11 +128,11 @@ describe('the servers’ words, against the oracle', () => {
         original,
         bug,
       );
-      assert.ok(
+      assertDetected(
         fc.check(
           fc.property(plan, (words) => finds(mutant, words)),
           runs,
-        ).failed,
+        ),
       );
     });
   }

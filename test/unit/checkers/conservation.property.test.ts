@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { checkConservation } from '../../../src/checkers/judge-conservation.ts';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { ServicesScript } from './services-script.ts';
-import { loadTwin } from './twin.ts';
+import { assertDetected, loadTwin } from './twin.ts';
 
 type Checker = typeof import('../../../src/checkers/judge-conservation.ts');
 
@@ -109,7 +109,7 @@ describe('the conservation of money, against the oracle', () => {
 
   const bugs: [string, string, string][] = [
     ['keeps the money of a row that is gone', '(state.value === null && before === undefined)', 'state.value === null'],
-    ['mixes up services in a transaction', 'last?.service === service && ', ''],
+    ['mixes up services in a transaction', 'last?.service === service', 'last'],
     ['looks into the middle of a transaction', 'groups.at(-1)?.push(change)', 'groups.push([change])'],
     ['takes changes without a number for one transaction', 'transaction !== undefined && ', ''],
     ['blames the last change', '.find(({ total }) => total === points', '.findLast(({ total }) => total === points'],
@@ -120,11 +120,11 @@ describe('the conservation of money, against the oracle', () => {
   for (const [name, original, bug] of bugs) {
     it(`would notice a checker that ${name}`, async () => {
       const mutant = await loadTwin<Checker>(file, original, bug);
-      assert.ok(
+      assertDetected(
         fc.check(
           fc.property(plan, (one) => agrees(mutant, one)),
           runs,
-        ).failed,
+        ),
       );
     });
   }

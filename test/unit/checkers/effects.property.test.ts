@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { Found, Wanted } from '../../../src/checkers/effects.ts';
 import { findMiscount } from '../../../src/checkers/judge-exactly-once.ts';
 import { ServicesScript } from './services-script.ts';
-import { loadTwin } from './twin.ts';
+import { assertDetected, loadTwin } from './twin.ts';
 
 type Once = typeof import('../../../src/checkers/judge-exactly-once.ts');
 
@@ -79,7 +79,7 @@ describe('effects, against the oracle', () => {
 
   const catches = (name: string, check: () => Promise<(one: Plan) => boolean>): void => {
     it(`would notice a checker that ${name}`, async () => {
-      assert.ok(fc.check(fc.property(plan, await check()), runs).failed);
+      assertDetected(fc.check(fc.property(plan, await check()), runs));
     });
   };
   const once = (original: string, bug: string) => async () => {

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { Transactions } from '../../../src/checkers/judge-atomicity.ts';
 import { fatesOf, judgeAtomicity } from '../../../src/checkers/judge-atomicity.ts';
 import { ServicesScript } from './services-script.ts';
-import { loadTwin } from './twin.ts';
+import { assertDetected, loadTwin } from './twin.ts';
 
 type Checker = typeof import('../../../src/checkers/judge-atomicity.ts');
 
@@ -144,11 +144,11 @@ describe('the fates of transactions, against the oracle', () => {
         original,
         bug,
       );
-      assert.ok(
+      assertDetected(
         fc.check(
           fc.property(plan, (moves) => agrees(mutant, moves)),
           runs,
-        ).failed,
+        ),
       );
     });
   }

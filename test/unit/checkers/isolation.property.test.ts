@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { Isolation } from '../../../src/checkers/judge-isolation.ts';
 import { anomaliesOf } from '../../../src/checkers/judge-isolation.ts';
 import { ServicesScript } from './services-script.ts';
-import { loadTwin } from './twin.ts';
+import { assertDetected, loadTwin } from './twin.ts';
 
 type Checker = typeof import('../../../src/checkers/judge-isolation.ts');
 
@@ -117,11 +117,11 @@ describe('anomalies of sagas, against the oracle', () => {
   for (const [name, original, bug] of bugs) {
     it(`would notice a checker that ${name}`, async () => {
       const mutant = await loadTwin<Checker>(file, original, bug);
-      assert.ok(
+      assertDetected(
         fc.check(
           fc.property(plan, (writes) => agrees(mutant, writes)),
           runs,
-        ).failed,
+        ),
       );
     });
   }

@@ -5,7 +5,7 @@ import { checkMutualExclusion } from '../../../src/checkers/mutual-exclusion.ts'
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { judgeSlowly } from './oracle.ts';
 import { key, smallHistory } from './small-histories.ts';
-import { loadTwin } from './twin.ts';
+import { assertDetected, loadTwin } from './twin.ts';
 
 type Checker = typeof checkMutualExclusion;
 
@@ -76,7 +76,7 @@ describe('mutual exclusion, against the oracle', () => {
         fc.property(smallHistory, (events) => agrees(mutant.checkMutualExclusion, events)),
         runs,
       );
-      assert.ok(result.failed, 'no history told the mutant from the original');
+      assertDetected(result);
     });
   }
 });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { findStale, takenBy } from '../../../src/checkers/store-writes.ts';
 import type { Turn } from '../../../src/checkers/turns.ts';
 import type { HistoryEvent, Unrecorded } from '../../../src/protocol/history.ts';
-import { loadTwin } from './twin.ts';
+import { assertDetected, loadTwin } from './twin.ts';
 
 type Checker = typeof import('../../../src/checkers/store-writes.ts');
 
@@ -125,7 +125,7 @@ describe('the order of writes, against the oracle', () => {
         fc.property(plan, (one) => agrees(mutant, one)),
         runs,
       );
-      assert.ok(result.failed, 'no history told the mutant from the original');
+      assertDetected(result);
     });
   }
 });

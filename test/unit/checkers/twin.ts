@@ -1,4 +1,5 @@
 /** A mutant is a copy of a module with a deliberate bug. A test proves its worth by failing on the mutant. */
+import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,4 +23,10 @@ export async function loadTwin<M>(url: string, original: string, bug: string): P
   } finally {
     await rm(folder, { recursive: true });
   }
+}
+
+/** A mutant that crashes on an outdated identifier also fails the property, but proves nothing. */
+export function assertDetected({ failed, errorInstance }: { failed: boolean; errorInstance: unknown }): void {
+  assert.ok(failed, 'no input distinguished the mutant from the original');
+  if (errorInstance instanceof TypeError || errorInstance instanceof ReferenceError) throw errorInstance;
 }

@@ -2,7 +2,8 @@
 
 import { resolve } from 'node:path';
 import { hardestFirst, isToBeSolved, type Lab, type Scene } from '../engine/lab.ts';
-import type { Laboratory, SearchLimits } from '../engine/laboratory.ts';
+import type { Laboratory } from '../engine/laboratory.ts';
+import type { SearchLimits } from '../course/session/break-my-code.ts';
 import type { Judged } from '../engine/player.ts';
 import { labsFolder } from '../paths.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';

@@ -1,9 +1,9 @@
 /** Proves a lab: that each of the things it says of itself is so, on real servers. */
 
 import { resolve } from 'node:path';
+import type { SearchLimits } from '../course/session/break-my-code.ts';
 import { hardestFirst, isToBeSolved, type Lab, type Scene } from '../engine/lab.ts';
 import type { Laboratory } from '../engine/laboratory.ts';
-import type { SearchLimits } from '../course/session/break-my-code.ts';
 import type { Judged } from '../engine/player.ts';
 import { labsFolder } from '../paths.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';

@@ -10,6 +10,7 @@ import { tallyOf } from '../../src/protocol/places.ts';
 import { type SearchResult, searchSummary } from '../../src/protocol/search.ts';
 import { publishedResults } from '../fixtures/library-results.ts';
 import { retryInfrastructureFailures } from './infrastructure-retry.ts';
+import { periodicProgress } from './search-runs.ts';
 import { withLab } from './with-labs.ts';
 
 export interface LibraryRuns {
@@ -35,7 +36,12 @@ export function runLibrary(
       log(`${scene}: ${runs.map(({ verdict }) => verdict.outcome).join(', ')}`);
       scenes.set(scene, runs);
     }
-    const search = await laboratory.search(code, { seconds, seed: 1, extent: 'whole' }, signal, () => {});
+    const search = await laboratory.search(
+      code,
+      { seconds, seed: 1, extent: 'whole' },
+      signal,
+      periodicProgress(library.id),
+    );
     log(`search: ${searchSummary(search).en}`);
     return { scenes, search };
   });

@@ -3,9 +3,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { asFile } from '../../src/authoring/answers.ts';
 import type { Bench } from '../../src/cli/laboratory.ts';
+import type { SearchLimits } from '../../src/course/session/break-my-code.ts';
 import type { Lab } from '../../src/engine/lab.ts';
 import type { Whose } from '../../src/engine/laboratory.ts';
-import type { SearchLimits } from '../../src/course/session/break-my-code.ts';
 import type { Evidence } from '../../src/engine/run/plan-runner.ts';
 import { isBroken } from '../../src/engine/search/tries.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
@@ -26,12 +26,22 @@ interface SearchReport {
   readonly lines: readonly string[];
 }
 
+/** Prints the progress of a long search about once a minute. */
+export function periodicProgress(label: string): (message: Text) => void {
+  let printedAt = performance.now();
+  return ({ en }) => {
+    if (performance.now() - printedAt < 60_000) return;
+    printedAt = performance.now();
+    console.log(`      ${label} · ${en}`);
+  };
+}
+
 export async function runSearch(
   { laboratory, signal }: OpenLab,
   lab: Lab,
   { id, file }: SearchCase,
   limits: SearchLimits,
-  progress: (message: Text) => void = () => {},
+  progress: (message: Text) => void = periodicProgress(id),
 ): Promise<SearchReport> {
   const inconclusive: Verdict[] = [];
   const lines: string[] = [];

@@ -1,5 +1,6 @@
 /** Formats the result of a fault search. */
-import { placeWords, type TriedPlace, trialWords, wayWords } from '../protocol/places.ts';
+import { placeWords, type TriedPlace, wayWords } from '../protocol/places.ts';
+import { trialWords } from '../protocol/published-faults.ts';
 import { isComplete, type SearchResult, searchSummary } from '../protocol/search.ts';
 import { type Text, text } from '../protocol/text.ts';
 import { indented, type Line, verbatim } from './output.ts';

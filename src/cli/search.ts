@@ -1,5 +1,7 @@
 /** The fault search of `break` and `run --places`. */
-import type { SearchLimits, Whose } from '../engine/laboratory.ts';
+
+import type { SearchLimits } from '../course/session/break-my-code.ts';
+import type { Whose } from '../engine/laboratory.ts';
 import { newSeed } from '../engine/search/random.ts';
 import type { SearchResult } from '../protocol/search.ts';
 import { text } from '../protocol/text.ts';

@@ -1,7 +1,8 @@
 /** The map of a search over the learner's code: what was tried at each line that sends a command, and what came of it. */
 import * as vscode from 'vscode';
 import type { SourceLine } from '../protocol/history.ts';
-import { placeWords, type TrialName, type TriedPlace, trialWords, wayWords } from '../protocol/places.ts';
+import { placeWords, type TriedPlace, wayWords } from '../protocol/places.ts';
+import { type TrialName, trialWords } from '../protocol/published-faults.ts';
 import { lineAfter } from './edits.ts';
 import { commands } from './ids.ts';
 import { say } from './messages.ts';

@@ -7,9 +7,10 @@ import { appendFile, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/cache.ts';
+import { recordProcess, temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
 import type { ServiceKind } from '../../src/protocol/servers.ts';
 import { commonKinds } from '../../src/protocol/servers.ts';
-import { leftovers, recordProcess, releaseAll, sweep, temporaryFolder } from '../../src/runtimes/leftovers.ts';
+import { leftovers, releaseAll, sweep } from '../../src/runtimes/leftovers.ts';
 import { boot, identify, isAlive, machine } from '../../src/runtimes/owner.ts';
 import { silentEngine } from '../contract/support/fake-engine.ts';
 import { containersOf, docker, foldersOf, networksOf, pidListeningOn } from '../contract/support/machine.ts';

@@ -5,8 +5,9 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
 import { signal } from '../../src/runtimes/end-process.ts';
-import { releaseAll, temporaryFolder } from '../../src/runtimes/leftovers.ts';
+import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import { processes, type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import { itInProof } from '../support/proving.ts';
 

@@ -1,7 +1,7 @@
 /** Transactions of real processes over real servers, judged by what the servers tell of them. */
 import assert from 'node:assert/strict';
 import { allOf } from '../../src/checkers/all-of.ts';
-import type { Transactions } from '../../src/checkers/fates.ts';
+import type { Transactions } from '../../src/checkers/judge-atomicity.ts';
 import { judgeAtomicity } from '../../src/checkers/judge-atomicity.ts';
 import { judgeConservation } from '../../src/checkers/judge-conservation.ts';
 import { judgeUnfinished } from '../../src/checkers/judge-unfinished.ts';

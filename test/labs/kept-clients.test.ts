@@ -9,7 +9,7 @@ import { labs } from '../../src/labs/index.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { clientEntry, labsFolder } from '../../src/paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
-import type { TrialName } from '../../src/protocol/places.ts';
+import type { TrialName } from '../../src/protocol/published-faults.ts';
 import { testLaboratory } from '../support/laboratory.ts';
 import { narrowed, onlyAt } from '../support/narrowed.ts';
 import { treeOf } from '../support/processes.ts';

@@ -1,9 +1,9 @@
 /** A search for what breaks services: a process dies between two of its commands and comes back, a link between two of them fails. */
 import assert from 'node:assert/strict';
 import type { Judgement } from '../../src/checkers/judgement.ts';
+import { scheduledScene } from '../../src/course/lab-plan.ts';
 import type { Laboratory } from '../../src/engine/laboratory.ts';
 import type { FaultRange } from '../../src/engine/search/schedule.ts';
-import { scheduledScene } from '../../src/course/lab-plan.ts';
 import type { Workload } from '../../src/engine/search/workload.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { text } from '../../src/protocol/text.ts';

@@ -4,7 +4,8 @@ import { execFile } from 'node:child_process';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/cache.ts';
-import { releaseAll, temporaryFolder } from '../../src/runtimes/leftovers.ts';
+import { temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
+import { releaseAll } from '../../src/runtimes/leftovers.ts';
 import { ProcessRuntime } from '../../src/runtimes/processes.ts';
 import { startOptions, uniqueId } from '../contract/support/places.ts';
 

@@ -1,6 +1,7 @@
 /** Builds long histories from recorded runs, for measuring how the checkers scale. */
+
+import { scheduledScene } from '../../src/course/lab-plan.ts';
 import type { Lab, Scene } from '../../src/engine/lab.ts';
-import { scheduledScene } from '../../src/engine/search/scheduled-scene.ts';
 import type { History, HistoryEvent } from '../../src/protocol/history.ts';
 import { recorded, recordedNames } from './recorded.ts';
 

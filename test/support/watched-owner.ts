@@ -1,6 +1,7 @@
 /** Creates a folder and a marked child under a cleanup watcher. Any input releases them, and the end of input exits. */
 import { spawn } from 'node:child_process';
-import { cleanUpWhenKilled, ownerEnvironment, releaseAll, temporaryFolder } from '../../src/runtimes/leftovers.ts';
+import { ownerEnvironment, temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
+import { cleanUpWhenKilled, releaseAll } from '../../src/runtimes/leftovers.ts';
 
 cleanUpWhenKilled();
 await temporaryFolder('watched');

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { formatSearch } from '../../src/cli/search-result.ts';
 import { language } from '../../src/cli/usage.ts';
-import { isTriedEverywhere, type TriedPlace, trialNames } from '../../src/protocol/places.ts';
+import { isTriedEverywhere, type TriedPlace } from '../../src/protocol/places.ts';
+import { trialNames } from '../../src/protocol/published-faults.ts';
 import { type SearchResult, searchSummary } from '../../src/protocol/search.ts';
 import { text } from '../../src/protocol/text.ts';
 

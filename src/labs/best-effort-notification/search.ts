@@ -11,12 +11,12 @@ import type { Stage } from '../../engine/stage.ts';
 import { isStuck } from '../../engine/stuck.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
 import { Attendance, linkTargets, outage, over, selfTargets, trialsOn } from '../service-search.ts';
 import { Desk, link, receiver, sender, telling } from './desk.ts';
 import { failedQuery, judge } from './judge.ts';
 import type { Payment } from './naive.ts';
 import { payment } from './payments.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
 
 /** As many boundaries between commands as a sender passes with three notices, or a receiver that takes them in. */
 const boundaries = 30;

@@ -1,9 +1,9 @@
 /** A process that starts servers and is then killed by a test. Run with the runtime and kinds; tells its parent what it has. */
 
 import { spawn } from 'node:child_process';
+import { recordProcess } from '../../../src/platform/processes/owned-resources.ts';
 import type { ServiceKind } from '../../../src/protocol/servers.ts';
 import { ContainerRuntime } from '../../../src/runtimes/containers.ts';
-import { recordProcess } from '../../../src/runtimes/leftovers.ts';
 import { ProcessRuntime } from '../../../src/runtimes/processes.ts';
 import { settingsFor, startOptions, uniqueId } from './places.ts';
 

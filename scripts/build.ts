@@ -9,19 +9,19 @@ import { basename, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import type { BuildOptions, BuildResult, Metafile, Plugin } from 'esbuild';
 import * as esbuild from 'esbuild';
-import { preloadBundle } from '../src/hooks/node/bundle.ts';
-import { writeLibrary } from './library.ts';
-import { noticesFile, noticesFor } from './notices.ts';
+import { preloadBundle } from '../src/hooks/node/bundle-options.ts';
+import { typePackageManifests, writeTypes } from './generate/learner-types.ts';
+import { noticesFile, noticesFor } from './generate/license-notices.ts';
+import { writeLibrary } from './generate/npm-library.ts';
 import { fingerprint } from './setup/fingerprint.ts';
-import { root } from './setup/places.ts';
-import { typePackageManifests, writeTypes } from './types.ts';
+import { root } from './setup/project-paths.ts';
 
 const dist = join(root, 'dist');
 const production = process.argv.includes('--production');
 const watching = process.argv.includes('--watch');
 
 /** The oldest Node that `dlab` runs on; `engines` of package.json and bin/dlab.mjs say it, too. */
-const oldestNode: BuildOptions = { target: 'node20.16', inject: ['src/older-node-globals.ts'] };
+const oldestNode: BuildOptions = { target: 'node20.16', inject: ['src/platform/node/install-polyfills.ts'] };
 
 const common: BuildOptions = {
   absWorkingDir: root,
@@ -168,9 +168,9 @@ const programs: BuildOptions = {
     'lab-process': 'src/lab-process/main.ts',
     'inspector-process': 'src/inspector-process/main.ts',
     dlab: 'src/cli/main.ts',
-    cleanup: 'src/runtimes/cleanup-main.ts',
+    cleanup: 'src/runtimes/cleanup/cleanup-main.ts',
     'client-watchdog': 'src/clients/watchdog.ts',
-    'client-typescript': 'src/clients/typescript-hooks.ts',
+    'client-typescript': 'src/clients/typescript/compile-hooks.ts',
   },
   plugins: [lightContainers, lightRedis, lightMySql, keepTestcontainersLazy],
   outdir: 'dist',
@@ -197,8 +197,8 @@ const client: BuildOptions = {
   minifySyntax: true,
   minifyWhitespace: true,
   entryPoints: {
-    client: 'src/clients/packaged.ts',
-    'client-code': 'src/clients/client.ts',
+    client: 'src/clients/bundled-main.ts',
+    'client-code': 'src/clients/client-process.ts',
     'client-mysql': 'node_modules/mysql2/promise.js',
   },
   plugins: [lightRedis, lightMySql, mySqlApart],
@@ -221,7 +221,7 @@ const webview: BuildOptions = {
   ...common,
   entryPoints: {
     panel: 'webview/main.ts',
-    shared: 'webview/shared/main.ts',
+    shared: 'webview/shared-page/main.ts',
     inspector: 'webview/inspector/main.ts',
     'inspector-shared': 'webview/inspector/shared-main.ts',
   },
@@ -251,8 +251,8 @@ async function copySources(): Promise<void> {
 async function writeCatalogue(): Promise<void> {
   const run = promisify(execFile);
   await Promise.all([
-    run(process.execPath, ['scripts/catalogue.ts', join(dist, 'catalogue.json')], { cwd: root }),
-    run(process.execPath, ['scripts/lab-schema.ts', dist], { cwd: root }),
+    run(process.execPath, ['scripts/generate/catalogue.ts', join(dist, 'catalogue.json')], { cwd: root }),
+    run(process.execPath, ['scripts/generate/lab-schema.ts', dist], { cwd: root }),
   ]);
 }
 
@@ -302,7 +302,7 @@ async function keepBuilding(): Promise<void> {
   }
   let pending: NodeJS.Timeout | undefined;
   watch(join(root, 'src'), { recursive: true }, (_event, file) => {
-    if (!file || !/^(labs|patterns|engine|authoring)$/.test(file.split(sep)[0] ?? '')) return;
+    if (!file || !/^(labs|patterns|engine|course|workloads|workspace-labs)$/.test(file.split(sep)[0] ?? '')) return;
     clearTimeout(pending);
     pending = setTimeout(() => {
       Promise.all([copySources(), writeCatalogue()]).catch((error: Error) => console.error(error.message));

@@ -1,15 +1,15 @@
 /** `npm run golden`: writes the golden files anew, with the words that verdicts have now, and the manual's tables. Read the diff before you commit it. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { root } from './setup/places.ts';
+import { root } from './setup/project-paths.ts';
 
 const mocha = join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
 const files = [
-  'test/unit/recorded.test.ts',
+  'test/unit/recorded-verdicts.test.ts',
   'test/unit/schema-tables.test.ts',
-  'test/unit/checkers/*.test.ts',
+  'test/unit/checkers/**/*.test.ts',
   '--ignore',
-  'test/unit/checkers/*.property.test.ts',
+  'test/unit/checkers/**/*.property.test.ts',
 ];
 const { status } = spawnSync(process.execPath, [mocha, ...files], {
   cwd: root,

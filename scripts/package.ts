@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createVSIX } from '@vscode/vsce';
-import { root, vsixFile } from './setup/places.ts';
+import { root, vsixFile } from './setup/project-paths.ts';
 
 const build = spawnSync(process.execPath, ['scripts/build.ts', '--production'], { cwd: root, stdio: 'inherit' });
 // The build has said what is wrong.

@@ -5,10 +5,10 @@
  */
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { asFile } from '../src/authoring/answers.ts';
-import type { Bench } from '../src/cli/laboratory.ts';
-import type { Lab } from '../src/engine/lab.ts';
-import { isBroken } from '../src/engine/search/tries.ts';
+import type { SessionContext } from '../src/cli/labs/with-lab-session.ts';
+import type { Lab } from '../src/course/lab.ts';
+import { withAnswerFile } from '../src/course/verification/sample-answers.ts';
+import { isFailure } from '../src/engine/search/schedule-runner.ts';
 import { labs as all } from '../src/labs/index.ts';
 import { mine } from '../src/protocol/catalogue.ts';
 import { retryInfrastructureFailures } from '../test/support/infrastructure-retry.ts';
@@ -24,7 +24,7 @@ const failures: string[] = [];
 let runCount = 0;
 
 /** Records a client or an answer until its first unexpected verdict. Returns the runs whose recordings are to be kept. */
-async function recordCode(bench: Bench, lab: Lab, code: Code): Promise<Run[]> {
+async function recordCode(bench: SessionContext, lab: Lab, code: Code): Promise<Run[]> {
   for (let run = firstStaleRun(lab, code); run; run = firstStaleRun(lab, code)) {
     if (!(await record(bench, lab, run))) return runsOf(lab, code);
   }
@@ -39,16 +39,16 @@ function firstStaleRun(lab: Lab, code: Code): Run | undefined {
 }
 
 /** Returns whether the verdict was the expected one. Only then is the recording saved. */
-async function record({ laboratory, signal }: Bench, lab: Lab, run: Run): Promise<boolean> {
+async function record({ laboratory, signal }: SessionContext, lab: Lab, run: Run): Promise<boolean> {
   const { code, scene } = run;
   const client = code.kind === 'client' ? code.id : mine;
-  const { verdict, file, duration } = await asFile(lab, code.file, (own) =>
-    retryInfrastructureFailures(() => laboratory.runAside({ scene: scene.id, client, mine: own }, signal)),
+  const { verdict, file, duration } = await withAnswerFile(lab, code.file, (own) =>
+    retryInfrastructureFailures(() => laboratory.runInBackground({ scene: scene.id, client, mine: own }, signal)),
   );
   const { outcome, reason = '', name = reason, sentence } = verdict;
   // An abort detects a wrong answer only if the code was called and caused the abort.
   const wasCalled = readFileSync(file, 'utf8').includes('"type":"invoke"');
-  const isExpected = wasCalled && isAsClaimed(run, outcome) && (outcome !== 'aborted' || isBroken(verdict));
+  const isExpected = wasCalled && isAsClaimed(run, outcome) && (outcome !== 'aborted' || isFailure(verdict));
   const line = `${lab.id} · ${scene.id} · ${code.id} · ${outcome} ${name} · ${(duration / 1000).toFixed(1)} s`;
   if (isExpected) keep(lab, run, file);
   else failures.push(`${line}\n    ${sentence.en}\n    History: ${file}`);

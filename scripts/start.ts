@@ -1,21 +1,21 @@
 /** What `npm start` does once the dependencies are there. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { cacheFolder } from '../src/cache.ts';
-import { checkLocale } from '../src/cli/locale.ts';
+import { checkLocale } from '../src/cli/arguments/locale.ts';
+import { cacheFolder } from '../src/platform/files/cache-folder.ts';
 import { text } from '../src/protocol/text.ts';
 import { install, mayInstall, unlockSudo } from './setup/apt.ts';
-import { installChinese } from './setup/chinese.ts';
-import { installCodeServer, installExtension, serve, speak } from './setup/code-server.ts';
+import { installChinese } from './setup/chinese-language-pack.ts';
+import { end, endOnSignals, interrupted } from './setup/cleanup-on-exit.ts';
+import { installCodeServer, installExtension, serve, setLocale } from './setup/code-server.ts';
 import { provideConsul } from './setup/consul.ts';
-import { hasDesktop, openInDesktop } from './setup/desktop.ts';
-import { end, endOnSignals, interrupted } from './setup/ending.ts';
+import { hasDesktop, openInDesktop } from './setup/desktop-vscode.ts';
 import { locale, say } from './setup/language.ts';
-import { vsixFile } from './setup/places.ts';
-import { type Equipment, equipment, packagesOf } from './setup/servers.ts';
-import { step, tell } from './setup/step.ts';
+import { printMessage, step } from './setup/progress.ts';
+import { vsixFile } from './setup/project-paths.ts';
+import { sampleWorkspace } from './setup/sample-workspace.ts';
+import { type InstalledRuntimes, installedRuntimes, packagesOf } from './setup/servers.ts';
 import { provideExtension } from './setup/vsix.ts';
-import { sampleWorkspace } from './setup/workspace.ts';
 
 const next = text(
   'In VS Code press F1, type "Distributed Lab: Start a Lab…" and choose a lab.',
@@ -24,7 +24,7 @@ const next = text(
 
 /** Labs need a container engine or servers: where there is neither, servers are the smaller thing to install. */
 async function provideRuntime(): Promise<void> {
-  const found = await equipment();
+  const found = await installedRuntimes();
   if (found.containers) return;
   if (found.missing.length > 0) await provideServers(found);
   try {
@@ -32,11 +32,11 @@ async function provideRuntime(): Promise<void> {
   } catch (error) {
     interrupted.throwIfAborted();
     // One lab needs it, and says so.
-    tell(error instanceof Error ? error.message : String(error));
+    printMessage(error instanceof Error ? error.message : String(error));
   }
 }
 
-async function provideServers(found: Equipment): Promise<void> {
+async function provideServers(found: InstalledRuntimes): Promise<void> {
   if (await mayInstall()) {
     const title = text('Installing the servers that labs need', '安装实验所需的服务器');
     try {
@@ -45,14 +45,16 @@ async function provideServers(found: Equipment): Promise<void> {
     } catch (error) {
       interrupted.throwIfAborted();
       // VS Code and a part of the labs are still of use.
-      tell(error instanceof Error ? error.message : String(error));
+      printMessage(error instanceof Error ? error.message : String(error));
     }
   }
   const why = text(
     'There is no container engine, and these servers are missing. Install them (or Docker or Podman) to run every lab:',
     '没有找到容器引擎，并且缺少以下服务器。请安装它们（或者 Docker、Podman），才能运行全部实验：',
   );
-  tell([say(why), ...found.missing.map((finding) => `  ${say(finding.text)}  ${finding.mend ?? ''}`)].join('\n'));
+  printMessage(
+    [say(why), ...found.missing.map((finding) => `  ${say(finding.text)}  ${finding.mend ?? ''}`)].join('\n'),
+  );
 }
 
 /** Opens the person's own VS Code; false where it cannot run the extension. */
@@ -84,7 +86,7 @@ async function openInBrowser(workspace: string, id: string): Promise<void> {
   const password = randomBytes(12).toString('base64url');
   const served = await step(text('Starting VS Code for the browser', '启动浏览器版 VS Code'), async () => {
     await installExtension(vsixFile, id, home);
-    await speak(home);
+    await setLocale(home);
     return serve(workspace, home, password);
   });
   console.log(`
@@ -105,7 +107,7 @@ async function provideBrowserVsCode(): Promise<void> {
     installCodeServer(),
     installChinese().catch((error: unknown) => {
       interrupted.throwIfAborted();
-      tell(error instanceof Error ? error.message : String(error));
+      printMessage(error instanceof Error ? error.message : String(error));
     }),
   ]);
 }

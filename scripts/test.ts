@@ -3,28 +3,28 @@
  * that is there, several side by side, and adds up.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { thisMachine } from '../src/engine/pace.ts';
-import { end, endOnSignals, interrupted } from './setup/ending.ts';
+import { thisMachine } from '../src/engine/scheduling/concurrency-limit.ts';
+import { end, endOnSignals, interrupted } from './setup/cleanup-on-exit.ts';
 import { sweepWhenInterrupted } from './tests/interruption.ts';
-import { provide } from './tests/provide.ts';
-import type { Lane } from './tests/side-by-side.ts';
-import { lanes, turns } from './tests/side-by-side.ts';
+import type { Lane } from './tests/parallel.ts';
+import { lanes, outputQueue } from './tests/parallel.ts';
+import { installPrerequisites } from './tests/prerequisites.ts';
 import type { Stage } from './tests/stages.ts';
-import { stagesOf } from './tests/stages.ts';
+import { selectStages } from './tests/stages.ts';
 import type { Tally, Time } from './tests/tally.ts';
-import { add, failuresAgain, heading, isEmpty, lastLine, none, oneFailed, timesOf } from './tests/tally.ts';
+import { add, failureSummary, heading, isEmpty, none, oneFailed, timingSummary, totalsLine } from './tests/tally.ts';
 
-const stages = stagesOf(process.argv.slice(2));
+const stages = selectStages(process.argv.slice(2));
 if (typeof stages === 'string') {
   console.error(stages);
   process.exit(2);
 }
 let total: Tally = none;
-endOnSignals(() => lastLine(add(total, oneFailed('the run', 'was interrupted'))));
+endOnSignals(() => totalsLine(add(total, oneFailed('the run', 'was interrupted'))));
 sweepWhenInterrupted();
 
 const times: Time[] = [];
-const takeTurn = turns((text) => process.stdout.write(text));
+const takeTurn = outputQueue((text) => process.stdout.write(text));
 // A test file keeps about half a processor busy.
 const laneOf = lanes(Math.min(2 * thisMachine.processors, 6), {
   count: 3,
@@ -64,15 +64,15 @@ async function runStage({ name, needs, run, after, exclusive }: Stage, rank: num
   if (interrupted.aborted) return;
   total = add(total, tally);
   if (from !== undefined) times.push({ name, from, to: performance.now() });
-  turn.write(`\n${name}: ${lastLine(tally)}\n`);
+  turn.write(`\n${name}: ${totalsLine(tally)}\n`);
   turn.end();
 }
 
-const provided = provide(new Set(stages.flatMap(({ needs }) => needs)));
+const provided = installPrerequisites(new Set(stages.flatMap(({ needs }) => needs)));
 const settingUp = setUp(provided);
 for (const [rank, stage] of stages.entries()) ends.set(stage.name, runStage(stage, rank));
 await Promise.all([settingUp, ...ends.values()]);
 if (isEmpty(total)) total = oneFailed('the selection', `no test matches: ${process.argv.slice(2).join(' ')}`);
-console.log(failuresAgain(total));
-console.log(timesOf(times));
-await end(total.failures.length > 0 ? 1 : 0, lastLine(total));
+console.log(failureSummary(total));
+console.log(timingSummary(times));
+await end(total.failures.length > 0 ? 1 : 0, totalsLine(total));

@@ -5,34 +5,34 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import type { Host } from './host/actions/host.ts';
-import { openLesson } from './host/actions.ts';
-import { readCatalogue } from './host/catalogue.ts';
-import { Code } from './host/code.ts';
-import { registerCommands } from './host/commands.ts';
-import { Diagnostics } from './host/diagnostics.ts';
-import { Exercises } from './host/exercise.ts';
-import { FaultMap } from './host/fault-map.ts';
-import { followWithContexts, followWithStatusBar } from './host/follow.ts';
-import { panelType, startPrefix, views } from './host/ids.ts';
-import { LazyInspector } from './host/inspector/lazy.ts';
-import { KeptResults } from './host/kept-results.ts';
-import { LabProcess } from './host/lab-process.ts';
-import { labProcessOptions } from './host/lab-process-options.ts';
-import { onLanguageChange } from './host/language.ts';
-import { Learning } from './host/learning.ts';
-import { registerLenses } from './host/lenses.ts';
-import { createLog } from './host/log.ts';
-import { showError, showingErrors } from './host/messages.ts';
-import { Opening } from './host/opening.ts';
-import { Panel } from './host/panel.ts';
-import { handlePanelMessage } from './host/panel-messages.ts';
-import { PastRuns } from './host/past-runs.ts';
-import { ServicesTree } from './host/services-tree.ts';
-import { Session } from './host/session.ts';
-import { provideTerminalCommand } from './host/terminal-command.ts';
-import { registerTests } from './host/test-controller.ts';
-import { LabsTree } from './host/trees.ts';
-import { WorkspaceLabs } from './host/workspace-labs.ts';
+import { openLesson } from './host/actions/lab-actions.ts';
+import { handlePanelMessage } from './host/actions/panel-message-handler.ts';
+import { registerCommands } from './host/actions/register-commands.ts';
+import { DocumentViewer } from './host/editor/document-viewer.ts';
+import { Diagnostics } from './host/editor/verdict-diagnostics.ts';
+import { registerLenses } from './host/exercises/code-lenses.ts';
+import { ExerciseFiles } from './host/exercises/exercise-files.ts';
+import { ProgressTracker } from './host/exercises/progress-tracker.ts';
+import { LazyInspector } from './host/inspector/activation.ts';
+import { readCatalogue } from './host/labs/catalogue.ts';
+import { LabStarter } from './host/labs/lab-starter.ts';
+import { SavedResults } from './host/labs/saved-results.ts';
+import { WindowSession } from './host/labs/window-session.ts';
+import { WorkspaceLabs } from './host/labs/workspace-labs.ts';
+import { panelType, startPrefix, views } from './host/manifest-ids.ts';
+import { LabPanel } from './host/panel/lab-panel.ts';
+import { PastRuns } from './host/panel/past-runs.ts';
+import { forkOptions } from './host/processes/fork-options.ts';
+import { LabProcess } from './host/processes/lab-process.ts';
+import { SearchDecorations } from './host/search/gutter-decorations.ts';
+import { registerTests } from './host/test-explorer/test-controller.ts';
+import { onLanguageChange } from './host/ui/display-language.ts';
+import { showError, showingErrors } from './host/ui/notifications.ts';
+import { createLog } from './host/ui/output-channel.ts';
+import { addCliToTerminalPath } from './host/ui/terminal-path.ts';
+import { LabsTree } from './host/views/labs-tree.ts';
+import { ServicesTree } from './host/views/services-tree.ts';
+import { registerStatusBar, syncContextKeys } from './host/views/status-bar-and-context-keys.ts';
 import type { LabInfo } from './protocol/catalogue.ts';
 
 let labProcess: LabProcess | undefined;
@@ -42,20 +42,23 @@ export function activate(context: vscode.ExtensionContext): void {
   const dist = join(context.extensionPath, 'dist');
   const log = createLog();
   const { workspaceFile, workspaceFolders } = vscode.workspace;
-  const kept = new KeptResults(
+  const kept = new SavedResults(
     context.globalStorageUri.fsPath,
     (workspaceFile ?? workspaceFolders?.[0]?.uri)?.path ?? '',
   );
-  const session = new Session(kept.read(), (results) => void kept.write(results).catch((error) => log.error(error)));
-  const panel = new Panel(context.extensionUri);
-  const code = new Code(dist);
+  const session = new WindowSession(
+    kept.read(),
+    (results) => void kept.write(results).catch((error) => log.error(error)),
+  );
+  const panel = new LabPanel(context.extensionUri);
+  const code = new DocumentViewer(dist);
   labProcess = new LabProcess(forkFrom(dist), {
     view: (message) => {
       panel.update(session.receive(message));
     },
     log: (level, line) => log[level](line),
     // The page still shows what the process before it knew.
-    up: (process) => void process.ask({ method: 'snapshot' }).catch(() => undefined),
+    up: (process) => void process.request({ method: 'snapshot' }).catch(() => undefined),
     down: (error) => {
       session.closed();
       panel.update(session.snapshot());
@@ -68,23 +71,23 @@ export function activate(context: vscode.ExtensionContext): void {
     labs ??= readCatalogue(join(dist, 'catalogue.json'));
     return [...(await labs), ...(await workspace.all()).labs];
   };
-  const opening = new Opening(session, labProcess, workspace);
-  const exercises = new Exercises(dist);
-  const faultMap = new FaultMap();
+  const opening = new LabStarter(session, labProcess, workspace);
+  const exercises = new ExerciseFiles(dist);
+  const faultMap = new SearchDecorations();
   const host: Host = {
     catalogue,
     session,
     process: labProcess,
-    opening,
+    starter: opening,
     panel,
-    code,
+    viewer: code,
     exercises,
-    learning: new Learning(exercises, session, panel, log),
+    progress: new ProgressTracker(exercises, session, panel, log),
     pastRuns: new PastRuns(session, panel, log),
     faultMap,
     log,
     dist,
-    memory: context.workspaceState,
+    workspaceState: context.workspaceState,
   };
   inspector = new LazyInspector({ context, log, code, dist, openLesson: (lesson) => openLesson(host, lesson) });
   context.subscriptions.push(
@@ -94,15 +97,15 @@ export function activate(context: vscode.ExtensionContext): void {
     opening,
     panel.onMessage((message) => showingErrors(log, () => handlePanelMessage(host, message))),
     registerCommands(host, inspector, labCommands(context)),
-    provideTerminalCommand(context),
-    followWithStatusBar(session),
-    followWithContexts(session),
+    addCliToTerminalPath(context),
+    registerStatusBar(session),
+    syncContextKeys(session),
     new Diagnostics(session),
     faultMap,
     registerTests(host, workspace.onDidChange),
-    host.learning.follow(),
+    host.progress.follow(),
     host.pastRuns.follow(),
-    onLanguageChange(() => panel.speak()),
+    onLanguageChange(() => panel.sendLanguage()),
     registerLenses(exercises, catalogue),
     vscode.window.registerTreeDataProvider(views.labs, new LabsTree(catalogue, session, workspace)),
     vscode.window.registerTreeDataProvider(views.services, new ServicesTree(session, inspector)),
@@ -119,7 +122,7 @@ export async function deactivate(): Promise<void> {
 
 function forkFrom(dist: string): () => ReturnType<typeof fork> {
   const window = randomUUID();
-  return () => fork(join(dist, 'lab-process.mjs'), [], labProcessOptions(dist, window));
+  return () => fork(join(dist, 'lab-process.mjs'), [], forkOptions(dist, window));
 }
 
 function labCommands(context: vscode.ExtensionContext): string[] {

@@ -1,19 +1,19 @@
 /** The panel as a whole: draws at most once a frame, and only when something changed or moves. */
 import { render, type TemplateResult } from 'lit';
 import type { SourceLine, Verdict } from '../src/protocol/history.ts';
-import type { FromPanel, ToPanel } from '../src/protocol/panel.ts';
-import { Fit } from './fit.ts';
-import type { Folds } from './folds.ts';
-import type { Actions, Frame, Hover } from './frame.ts';
-import type { RunModel } from './model.ts';
-import { besideOf } from './parts/beside.ts';
-import { Playback, stepFrom } from './playback.ts';
-import { momentOf } from './reveal.ts';
-import { Store } from './store.ts';
+import type { FromPanel, ToPanel } from '../src/protocol/panel-messages.ts';
+import type { RunModel } from './model/run-model.ts';
+import { comparedRun } from './parts/run-comparison.ts';
+import type { Folds } from './state/collapsed-cards.ts';
+import { Fit } from './state/fit-to-window.ts';
+import type { Actions, Frame, Hover } from './state/frame.ts';
+import { Playback, stepFrom } from './state/playback.ts';
+import { Store } from './state/store.ts';
 import { storyOf } from './story/story.ts';
-import { stringsOf } from './strings.ts';
-import { fold as lanesFold } from './timeline/more-lanes.ts';
+import { stringsOf } from './strings/strings.ts';
+import { fold as lanesFold } from './timeline/hidden-lanes.ts';
 import { fittingEnd } from './timeline/scale.ts';
+import { timeOfSourceLine } from './timeline/seek-to-source-line.ts';
 
 /** How fast the axis follows when it has to fit more, ms: it covers most of the way in this time. */
 const easing = 90;
@@ -109,7 +109,7 @@ export class App {
   #reveal(line: SourceLine): void {
     const { model, live } = this.#store;
     const now = this.#store.now(performance.now());
-    const moment = model && !live ? momentOf(model, line, this.#playback.at(now)) : undefined;
+    const moment = model && !live ? timeOfSourceLine(model, line, this.#playback.at(now)) : undefined;
     if (moment !== undefined) this.#playback.seek(moment);
   }
 
@@ -180,7 +180,7 @@ export class App {
     this.#playback.advance(elapsed * 1e6, now);
     const folds = { isOpen: (card: string) => this.#folds.isOpen(view.lab?.id ?? '', card) };
     const others = live ? [] : store.others;
-    const beside = besideOf(others, folds);
+    const beside = comparedRun(others, folds);
     this.#easeAxis(elapsed, goalOf({ now, live, beside }));
     return {
       t: stringsOf(language),

@@ -1,15 +1,15 @@
 /** The panel's entry: messages in and out, both checked. */
 
 import * as v from 'valibot';
-import { type FromPanel, fromPanel, toPanel } from '../src/protocol/panel.ts';
+import { type FromPanel, fromPanel, toPanel } from '../src/protocol/panel-messages.ts';
 import { App } from './app.ts';
-import { Folds, type Memory } from './folds.ts';
 import { page } from './page.ts';
-import { rehearse } from './rehearsal.ts';
+import { Folds, type StateStorage } from './state/collapsed-cards.ts';
+import { warmUp } from './warm-up.ts';
 import './panel.css';
 import { registerToolkit } from './toolkit.ts';
 
-declare function acquireVsCodeApi(): Memory & { postMessage(message: unknown): void };
+declare function acquireVsCodeApi(): StateStorage & { postMessage(message: unknown): void };
 
 registerToolkit();
 const vscode = acquireVsCodeApi();
@@ -22,7 +22,7 @@ window.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
   const message = v.safeParse(toPanel, data);
   if (!message.success) return;
   app.receive(message.output);
-  rehearse(app.view);
+  warmUp(app.view);
 });
 app.schedule();
 post({ type: 'ready' });

@@ -1,21 +1,21 @@
 /** What stands where in the panel, from top to bottom. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
-import { firstDifference } from './difference.ts';
-import type { Frame } from './frame.ts';
-import type { RunModel } from './model.ts';
-import { besideCard } from './parts/beside.ts';
+import { firstDifference } from './model/run-difference.ts';
+import type { RunModel } from './model/run-model.ts';
 import { drawCard } from './parts/card.ts';
-import { emptyPage, failureNote } from './parts/empty.ts';
+import { currentStateCard } from './parts/current-state.ts';
+import { emptyPage, failureNote } from './parts/empty-state.ts';
 import { exerciseCard } from './parts/exercise.ts';
-import { factsLine, head } from './parts/head.ts';
-import { momentCard } from './parts/moment.ts';
-import { readOut } from './parts/read-out.ts';
+import { panelHeader, statusLine } from './parts/header.ts';
+import { playbackBar } from './parts/playback-bar.ts';
+import { comparisonCard } from './parts/run-comparison.ts';
 import { sceneCard } from './parts/scene.ts';
 import { storyCard } from './parts/story.ts';
 import { tooltip } from './parts/tooltip.ts';
 import { verdictCard } from './parts/verdict.ts';
-import { lookOf, moreLanes } from './timeline/more-lanes.ts';
+import type { Frame } from './state/frame.ts';
+import { lookOf, moreLanes } from './timeline/hidden-lanes.ts';
 import { emptyTimeline, timeline } from './timeline/timeline.ts';
 import { cardsOf } from './views/views.ts';
 
@@ -33,8 +33,8 @@ export function page(frame: Frame): TemplateResult {
   const words = guard([...shownBy, frame.folds.isOpen('scene')], () => sceneCard(frame, lab, scene, hasRun));
   const exercise = guard(shownBy, () => exerciseCard(frame, lab));
   // Whoever has run their own code looks at what it did first, and at the task again afterwards.
-  const facts = factsLine(frame, lab, shown);
-  return html`${head(frame, lab)} ${hasRun ? nothing : facts} ${words} ${hasRun ? nothing : exercise} ${failureNote(frame)}
+  const facts = statusLine(frame, lab, shown);
+  return html`${panelHeader(frame, lab)} ${hasRun ? nothing : facts} ${words} ${hasRun ? nothing : exercise} ${failureNote(frame)}
     ${shown ? run(frame, shown, hasRun ? exercise : nothing) : html`<section class="card picture">${emptyTimeline(inCard(frame), lab, scene)}</section>`}
     ${hasRun ? facts : nothing} ${tooltip(frame)}`;
 }
@@ -44,8 +44,12 @@ export function run(frame: Frame, model: RunModel, between: unknown): TemplateRe
   const verdict = html`<div role="status" aria-live="polite">${verdictCard(frame, model.verdict)}</div> ${storyCard(frame, model)}`;
   const difference = frame.beside && firstDifference(model, frame.beside);
   const picture = html`<section class="card picture">
-    <div class="lanes">${timeline(inCard(frame), model, difference?.here?.time)} ${moreLanes(frame, model)}</div> ${readOut(frame, model)}</section>`;
-  const cards = [...besideCard(frame, inCard(frame), model), ...cardsOf(frame, model), momentCard(frame, model)];
+    <div class="lanes">${timeline(inCard(frame), model, difference?.here?.time)} ${moreLanes(frame, model)}</div> ${playbackBar(frame, model)}</section>`;
+  const cards = [
+    ...comparisonCard(frame, inCard(frame), model),
+    ...cardsOf(frame, model),
+    currentStateCard(frame, model),
+  ];
   const isLive = model.verdict === undefined;
   const asked = isLive || !lookOf(frame, model) ? cards.find(({ isAsked }) => isAsked) : undefined;
   const others = cards.filter((card) => card !== asked);

@@ -6,7 +6,7 @@
  */
 import { CodeServer } from '../../test/support/code-server.ts';
 import { launchChromium, Window } from '../../test/support/vscode.ts';
-import { median } from './locks/figures.ts';
+import { median } from './statistics.ts';
 
 const times = Number(process.argv[2] ?? 5);
 const server = await CodeServer.start();

@@ -3,10 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Lab } from '../../src/engine/lab.ts';
+import type { Lab } from '../../src/course/lab.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { type CheckerCase, checkerCases, repeated } from '../../test/support/repeated-history.ts';
-import { root } from '../setup/places.ts';
+import { root } from '../setup/project-paths.ts';
 
 /** With fewer events, startup takes most of the time and hides the growth. */
 const smallSize = 50_000;

@@ -2,12 +2,12 @@
  * `npm run bench:checker -- [lab…]` times the mutual-exclusion checker on synthetic histories, then `dlab check` on
  * repeated recordings of each lab. An operation is an invoke and its completion.
  */
-import { checkMutualExclusion } from '../../src/checkers/mutual-exclusion.ts';
+import { analyzeHolds } from '../../src/checkers/locks/model/hold-intervals.ts';
 import { labs } from '../../src/labs/index.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { measureScaling } from './check-scaling.ts';
-import { median } from './locks/figures.ts';
+import { median } from './statistics.ts';
 
 const names = process.argv.slice(2);
 const unknown = names.find((name) => !labs.some(({ id }) => id === name));
@@ -43,7 +43,7 @@ for (const operations of [40_000, 1_000_000]) {
     const times: number[] = [];
     for (let round = 0; round < 5; round++) {
       const began = process.hrtime.bigint();
-      const { violation } = checkMutualExclusion(events, key);
+      const { violation } = analyzeHolds(events, key);
       times.push(Number(process.hrtime.bigint() - began));
       if ((violation !== undefined) !== broken) throw new Error('the checker is wrong about this history');
     }

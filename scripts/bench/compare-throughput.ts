@@ -1,5 +1,5 @@
 /** Compares the throughput of several variants in short alternating batches, so that changes in machine load affect all alike. */
-import { digits, median, printTable, quantile, timed } from './locks/figures.ts';
+import { digits, median, printTable, quantile, timed } from './statistics.ts';
 
 export const batchSize = 500;
 

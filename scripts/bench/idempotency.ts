@@ -20,10 +20,10 @@ import {
   type Session,
 } from '../../src/patterns/idempotency-key.ts';
 import { RedisIdempotencyKeys } from '../../src/patterns/idempotency-key-redis.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes.ts';
+import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
 import { TestDatabase } from '../../test/support/databases.ts';
 import { batchSize, compareThroughput, printThroughput } from './compare-throughput.ts';
-import { digits, printTable } from './locks/figures.ts';
+import { digits, printTable } from './statistics.ts';
 
 interface Payment {
   readonly customer: number;

@@ -1,5 +1,5 @@
 /** Event-to-screen latency, from the paints that the panel's test page records. */
-import { quantile } from './locks/figures.ts';
+import { quantile } from './statistics.ts';
 
 export interface Painted {
   /** The number of events drawn by each paint, and its time in epoch milliseconds. */

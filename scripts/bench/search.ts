@@ -1,12 +1,12 @@
 /**
  * Counts how many runs a search plays in a minute, and what one costs: `npm run bench:search [seconds] [lab…]`. The same is
- * measured of the commit before runs went side by side, in turn with it, so that both have the same machine. Then `growth.ts`.
+ * measured of the commit before runs went side by side, in turn with it, so that both have the same machine. Then `search-scaling.ts`.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { root } from '../setup/places.ts';
+import { root } from '../setup/project-paths.ts';
 
 const before = '70e1d91';
 const usual = ['redis-lock', 'saga', 'zk-sequential-lock'];
@@ -71,7 +71,7 @@ try {
     console.log(`${lab.padEnd(20)} ${whose.padEnd(10)} ${before} ${told(then)}   now ${told(now)}   ${gain} × as many`);
   }
   const env = { ...process.env, DISTRIBUTED_LAB_CLIENTS: 'built' };
-  execFileSync(process.execPath, [join(import.meta.dirname, 'growth.ts')], { env, stdio: 'inherit' });
+  execFileSync(process.execPath, [join(import.meta.dirname, 'search-scaling.ts')], { env, stdio: 'inherit' });
 } finally {
   execFileSync('git', ['worktree', 'remove', '--force', old], { cwd: root });
   rmSync(old, { recursive: true, force: true });

@@ -7,6 +7,7 @@
  * statement with values is prepared once in each session, also for the plain commits.
  */
 import { parseArgs } from 'node:util';
+import { Bank } from './transactions/bank.ts';
 import type { Contender } from './transactions/contender.ts';
 import { measure } from './transactions/measure.ts';
 import { messageTable } from './transactions/message-table.ts';
@@ -15,7 +16,6 @@ import { measureRelay } from './transactions/relay.ts';
 import { longerSaga, saga } from './transactions/saga.ts';
 import { tcc } from './transactions/tcc.ts';
 import { twoPhaseCommit } from './transactions/two-phase-commit.ts';
-import { World } from './transactions/world.ts';
 
 const patterns: Readonly<Record<string, Contender>> = {
   'two-phase-commit': twoPhaseCommit,
@@ -45,8 +45,8 @@ if (!counts || wanted.some((name) => !names.includes(name))) {
   process.exit(2);
 }
 /** In servers of its own. */
-async function inWorld(use: (world: World) => Promise<void>): Promise<void> {
-  const world = new World();
+async function inWorld(use: (world: Bank) => Promise<void>): Promise<void> {
+  const world = new Bank();
   try {
     await world.start();
     await use(world);

@@ -1,8 +1,8 @@
 /** Packages of Debian and Ubuntu. */
 import { existsSync } from 'node:fs';
 import { isDebianLike, osRelease } from './os-release.ts';
-import { run, succeeds } from './run.ts';
-import { type Detail, withoutSteps } from './step.ts';
+import { type Detail, withoutSteps } from './progress.ts';
+import { run, succeeds } from './run-command.ts';
 
 /**
  * Installs packages and starts nothing. Packages of servers start them at once and at each boot, on their usual ports

@@ -3,16 +3,16 @@ import { spawn } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { cacheFolder } from '../../src/cache.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
+import { descendants, killTree, signal } from '../../src/platform/processes/process-tree.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { text } from '../../src/protocol/text.ts';
-import { descendants, killTree, signal } from '../../src/runtimes/end-process.ts';
-import { provideChinese } from './chinese.ts';
-import { atEnd } from './ending.ts';
+import { provideChinese } from './chinese-language-pack.ts';
+import { onExit } from './cleanup-on-exit.ts';
 import { language, locale } from './language.ts';
 import { makeFolder, npm } from './npm-packages.ts';
-import { run } from './run.ts';
-import { type Detail, step } from './step.ts';
+import { type Detail, step } from './progress.ts';
+import { run } from './run-command.ts';
 
 const version = '4.139.1';
 
@@ -89,7 +89,7 @@ export async function installExtension(vsix: string, vsixId: string, home: strin
  * @param machine the language of the machine, or the one that was asked for
  * @param named what was asked for, if anything was
  */
-export async function speak(home: string, machine: Language = language, named = locale): Promise<void> {
+export async function setLocale(home: string, machine: Language = language, named = locale): Promise<void> {
   await provideChinese(join(home, 'data'));
   const chosen = join(home, 'data', 'User', 'argv.json');
   if (named === undefined && (machine === 'en' || existsSync(chosen))) return;
@@ -132,7 +132,7 @@ export async function serve(workspace: string, home: string, password: string): 
     detached: process.platform !== 'win32',
   });
   const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
-  atEnd(() => endGently(child.pid, ended));
+  onExit(() => endGently(child.pid, ended));
   const port = await new Promise<string>((resolve, reject) => {
     let output = '';
     const fail = (why: string): void => reject(new Error(`code-server ${why}:\n${output}`));

@@ -2,12 +2,12 @@
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/cache.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
 import { text } from '../../src/protocol/text.ts';
-import { consulProgram } from '../../src/servers/consul/program.ts';
+import { consulExecutable } from '../../src/servers/consul/executable.ts';
 import { install, mayInstall, missing } from './apt.ts';
-import { run } from './run.ts';
-import { type Detail, step } from './step.ts';
+import { type Detail, step } from './progress.ts';
+import { run } from './run-command.ts';
 
 /** The last release of Debian that has a package of it, with all that the program needs inside. */
 const source =
@@ -15,7 +15,7 @@ const source =
 
 /** Has this machine have it; nothing happens where it is there. @throws CommandFailed with apt's last lines; Error where there is no apt */
 export async function provideConsul(): Promise<void> {
-  const isThere = await consulProgram.find().then(
+  const isThere = await consulExecutable.find().then(
     () => true,
     () => false,
   );

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
-import { root } from './places.ts';
+import { root } from './project-paths.ts';
 
 /** A digest of the contents of all files that match; equal as long as no file is changed, added or removed. */
 export function fingerprint(patterns: readonly string[], folder: string = root): string {

@@ -5,14 +5,14 @@
 
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/cache.ts';
-import { allKinds, factsOf, type ServiceKind } from '../../src/protocol/servers.ts';
-import { consulProgram } from '../../src/servers/consul/program.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
+import { allKinds, type ServerKind, serverKindInfo } from '../../src/protocol/server-kinds.ts';
+import { consulExecutable } from '../../src/servers/consul/executable.ts';
 import { standInImages } from '../../test/support/images.ts';
 import { asRoot, mayInstall } from './apt.ts';
 import { fingerprint } from './fingerprint.ts';
-import { run, succeeds } from './run.ts';
-import type { Detail } from './step.ts';
+import type { Detail } from './progress.ts';
+import { run, succeeds } from './run-command.ts';
 
 /** One root file system for all, so that it is made, kept and stored once. */
 const base = 'distributed-lab-standin-base';
@@ -39,18 +39,18 @@ async function labelOf(image: string): Promise<string | undefined> {
 const version = (): string => `${recipe}-${fingerprint(['**'], folder)}`;
 
 /** Whether the engine has all of them as they would be made now. */
-export async function imagesAreMade(): Promise<boolean> {
+export async function imagesAreBuilt(): Promise<boolean> {
   const labels = await Promise.all(allKinds.map((kind) => labelOf(standInImages[kind])));
   return labels.every((found) => found === version());
 }
 
 /** Makes the images. The root file system stays in the cache. */
-export async function makeImages(detail: Detail): Promise<void> {
+export async function buildImages(detail: Detail): Promise<void> {
   const debian = (await mayInstall()) !== undefined;
   const baseImage = `${base}:${recipe}`;
   if (debian && !(await succeeds('docker', ['image', 'inspect', baseImage]))) await importBase(baseImage, detail);
-  const build = (kind: ServiceKind): Promise<string> => {
-    const from = debian ? baseImage : factsOf[kind].image;
+  const build = (kind: ServerKind): Promise<string> => {
+    const from = debian ? baseImage : serverKindInfo[kind].image;
     const steps = debian && existsSync(join(folder, kind)) ? kind : 'official';
     const args = ['--build-arg', `BASE=${from}`, '--label', `${label}=${version()}`, '--tag', standInImages[kind]];
     return run('docker', ['build', ...args, join(folder, steps)], {
@@ -72,7 +72,7 @@ async function importBase(image: string, detail: Detail): Promise<void> {
     mkdirSync(cache, { recursive: true });
     // Complete or not there; the suffix tells mmdebstrap what to make.
     const part = file.replace(/\.tar$/, `.${process.pid}.tar`);
-    const consul = (await consulProgram.find()).path;
+    const consul = (await consulExecutable.find()).path;
     const args = [
       // Unpacked and not installed: that takes a third of the time.
       ...['--variant=extract', `--include=${packages.join(',')}`],

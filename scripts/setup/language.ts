@@ -1,4 +1,4 @@
-import { takeLocale } from '../../src/cli/locale.ts';
+import { takeLocale } from '../../src/cli/arguments/locale.ts';
 import type { Language, Text } from '../../src/protocol/text.ts';
 import { languageOf } from '../../src/protocol/text.ts';
 

@@ -1,6 +1,6 @@
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from './places.ts';
+import { root } from './project-paths.ts';
 
 /**
  * The environment in which npm compiles addons for the Node that runs this: the package `node` brings the headers of its own

@@ -1,15 +1,15 @@
 /** Packages of npm in a folder of the cache. */
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { atEnd } from './ending.ts';
-import { run } from './run.ts';
-import type { Detail } from './step.ts';
+import { onExit } from './cleanup-on-exit.ts';
+import type { Detail } from './progress.ts';
+import { run } from './run-command.ts';
 
 /** Has `fill` fill a folder beside its place, which is then moved there, so that what is there is whole. */
 export async function makeFolder(folder: string, fill: (place: string) => Promise<void>): Promise<void> {
   mkdirSync(join(folder, '..'), { recursive: true });
   const place = mkdtempSync(`${folder}-`);
-  const forget = atEnd(() => rmSync(place, { recursive: true, force: true }));
+  const forget = onExit(() => rmSync(place, { recursive: true, force: true }));
   writeFileSync(join(place, 'package.json'), '{ "private": true }\n');
   await fill(place);
   if (!existsSync(folder)) renameSync(place, folder);

@@ -1,11 +1,11 @@
 /** The oldest VS Code that `engines.vscode` allows, as code-server on the Node version of that release. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/cache.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
 import { text } from '../../src/protocol/text.ts';
 import { codeServerEntry, installCodeServerIn } from './code-server.ts';
 import { makeFolder, npm } from './npm-packages.ts';
-import { step } from './step.ts';
+import { step } from './progress.ts';
 
 export const oldestEditor = { codeServer: '4.104.0', node: '22.18.0' } as const;
 

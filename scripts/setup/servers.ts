@@ -1,5 +1,5 @@
 /** What labs run on: a container engine, or servers installed on this machine. */
-import type { Finding } from '../../src/protocol/host.ts';
+import type { DoctorFinding } from '../../src/protocol/lab-process-messages.ts';
 import { parseSettings } from '../../src/protocol/settings.ts';
 
 /** An engine or a registry that takes longer to answer is none, ms. */
@@ -14,15 +14,15 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   mariadb: ['mariadb-server-core', 'mariadb-client-core'],
 };
 
-export interface Equipment {
+export interface InstalledRuntimes {
   /** An engine answers, and has the images or can get them. */
   readonly containers: boolean;
   /** What the doctor says of each server that is not installed. */
-  readonly missing: readonly Finding[];
+  readonly missing: readonly DoctorFinding[];
 }
 
 /** What of it this machine has. Takes a few seconds where something is silent. */
-export async function equipment(): Promise<Equipment> {
+export async function installedRuntimes(): Promise<InstalledRuntimes> {
   // Loaded here, so that a fault in the code under test does not keep the tests from starting.
   const { diagnose } = await import('../../src/runtimes/doctor.ts');
   const settings = parseSettings({});
@@ -34,8 +34,8 @@ export async function equipment(): Promise<Equipment> {
 }
 
 async function canRunContainers(images: readonly string[]): Promise<boolean> {
-  const { findEngine } = await import('../../src/runtimes/engine.ts');
-  const { canPull, hasImage } = await import('../../src/runtimes/image.ts');
+  const { findContainerEngine: findEngine } = await import('../../src/runtimes/containers/docker-api.ts');
+  const { canPull, hasImage } = await import('../../src/runtimes/containers/pull-image.ts');
   try {
     const engine = await findEngine(patience);
     const there = await Promise.all(
@@ -48,6 +48,6 @@ async function canRunContainers(images: readonly string[]): Promise<boolean> {
 }
 
 /** Debian's packages of the servers that are missing. */
-export function packagesOf({ missing }: Equipment): string[] {
+export function packagesOf({ missing }: InstalledRuntimes): string[] {
   return missing.flatMap(({ id }) => packages[id] ?? []);
 }

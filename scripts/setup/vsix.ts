@@ -2,9 +2,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from '../../src/protocol/text.ts';
 import { fingerprint } from './fingerprint.ts';
-import { root, vsixFile } from './places.ts';
-import { run } from './run.ts';
-import { step } from './step.ts';
+import { step } from './progress.ts';
+import { root, vsixFile } from './project-paths.ts';
+import { run } from './run-command.ts';
 
 const sources = [
   '{bin,src,webview,media,l10n}/**',
@@ -13,7 +13,8 @@ const sources = [
   '.vscodeignore',
   '{README,CHANGELOG}*.md',
   'LICENSE',
-  'scripts/{build,package,catalogue,listings,notices,types}.ts',
+  'scripts/{build,package}.ts',
+  'scripts/generate/*',
 ];
 
 /** Names the sources that the package was made of. */

@@ -2,12 +2,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { addonFolder, addonPackage, addonVersion } from '../../src/platform/node/zookeeper-addon.ts';
 import { text } from '../../src/protocol/text.ts';
-import { addonFolder, addonPackage, addonVersion } from '../../src/zookeeper-addon.ts';
 import { install, mayInstall, missing } from './apt.ts';
 import { nodeHeaders } from './node-headers.ts';
 import { makeFolder, npm } from './npm-packages.ts';
-import { type Detail, step } from './step.ts';
+import { type Detail, step } from './progress.ts';
 
 /** The packages of Debian that it is compiled with. */
 export const addonIsMadeWith = ['g++', 'make', 'python3'];

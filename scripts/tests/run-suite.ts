@@ -3,10 +3,10 @@ import { globSync, mkdtempSync, readFileSync, rmSync, unwatchFile, watchFile, wr
 import { tmpdir } from 'node:os';
 import { join, matchesGlob } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { killTree } from '../../src/runtimes/end-process.ts';
-import { atEnd } from '../setup/ending.ts';
-import { root } from '../setup/places.ts';
-import type { Lane, Write } from './side-by-side.ts';
+import { killTree } from '../../src/platform/processes/process-tree.ts';
+import { onExit } from '../setup/cleanup-on-exit.ts';
+import { root } from '../setup/project-paths.ts';
+import type { Lane, Write } from './parallel.ts';
 import { defaultLimit, type Suite } from './suites.ts';
 import type { Tally } from './tally.ts';
 import { add, isEmpty, none, oneFailed, readResults } from './tally.ts';
@@ -121,7 +121,7 @@ function runMocha(
       killing = killTree(child.pid);
     };
     // The script does not exit before the last process of the suite is gone.
-    const forget = atEnd(async () => {
+    const forget = onExit(async () => {
       kill('interrupted');
       await killing;
     });

@@ -1,10 +1,10 @@
 /** What a test run consists of: checks of the code, and the suites. */
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { root } from '../setup/places.ts';
-import { CommandFailed, run } from '../setup/run.ts';
+import { root } from '../setup/project-paths.ts';
+import { CommandFailed, run } from '../setup/run-command.ts';
+import type { Lane, Write } from './parallel.ts';
 import { runSuite } from './run-suite.ts';
-import type { Lane, Write } from './side-by-side.ts';
 import type { Suite } from './suites.ts';
 import { suites } from './suites.ts';
 import type { Tally } from './tally.ts';
@@ -48,7 +48,7 @@ export const titlePattern = (labs: readonly string[]): string => `(?<![\\w-])(${
  * Selects the named stages, or all by default. Lab IDs restrict the suites to tests whose titles name one of those labs.
  * Returns an error message for an unknown name.
  */
-export function stagesOf(names: readonly string[]): readonly Stage[] | string {
+export function selectStages(names: readonly string[]): readonly Stage[] | string {
   // The labs are not imported, so that an error in one of them cannot prevent the runner from starting.
   const labIds = globSync('*/lab.ts', { cwd: join(root, 'src', 'labs') }).map(dirname);
   const stageNames = [...checks, ...suites].map(({ name }) => name);

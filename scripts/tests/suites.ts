@@ -1,13 +1,13 @@
 /** The suites of tests: which files, and what must be on the machine for them. */
-import { proving } from '../../test/support/proving.ts';
+import { isFullSuite } from '../../test/support/full-suite.ts';
 
-export type Need = 'servers' | 'addon' | 'engine' | 'browser' | 'vscode' | 'oldest-vscode' | 'package' | 'pip';
+export type Prerequisite = 'servers' | 'addon' | 'engine' | 'browser' | 'vscode' | 'oldest-vscode' | 'package' | 'pip';
 
 export interface Suite {
   readonly name: string;
   /** Paths from the root of the project, in the order in which they begin. */
   readonly files: readonly string[];
-  readonly needs: readonly Need[];
+  readonly needs: readonly Prerequisite[];
   /** The default time limit of a test, in ms; one minute if absent. */
   readonly timeout?: number;
   /** The time limit of each Mocha process, in ms; {@link defaultLimit} if absent. */
@@ -25,7 +25,7 @@ export interface Suite {
 }
 
 const minute = 60_000;
-export const defaultLimit: number = (proving ? 240 : 60) * minute;
+export const defaultLimit: number = (isFullSuite ? 240 : 60) * minute;
 
 const libraries: Suite = {
   name: 'libraries',
@@ -44,7 +44,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'e2e',
     files: ['test/e2e/**/*.test.ts'],
-    needs: ['servers', 'browser', 'vscode', 'package', ...(proving ? (['engine'] as const) : [])],
+    needs: ['servers', 'browser', 'vscode', 'package', ...(isFullSuite ? (['engine'] as const) : [])],
     timeout: 120_000,
     // An editor and a browser.
     wide: '**',
@@ -66,7 +66,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'oldest-editor',
-    files: [proving ? 'test/e2e/{first-lab,exercise,break,inspector}.test.ts' : 'test/e2e/first-lab.test.ts'],
+    files: [isFullSuite ? 'test/e2e/{first-lab,exercise,break,inspector}.test.ts' : 'test/e2e/first-lab.test.ts'],
     needs: ['servers', 'browser', 'oldest-vscode', 'package'],
     env: { DISTRIBUTED_LAB_EDITOR: 'oldest' },
     timeout: 120_000,
@@ -84,7 +84,7 @@ export const suites: readonly Suite[] = [
     name: 'labs',
     files: [
       'test/labs/{hostile,languages,services}.test.ts',
-      'test/labs/{break,locks,programs,search,situations,transactions,verify,workspace-lab}.test.ts',
+      'test/labs/{break,locks,programs,search,search-scenarios,transactions,verify,workspace-lab}.test.ts',
       'test/labs/**/*.test.ts',
     ],
     needs: ['servers', 'addon', 'package'],
@@ -92,7 +92,7 @@ export const suites: readonly Suite[] = [
     // Up to eight servers, five of them JVMs, whose talk all goes through the process of the test.
     wide: '**/services.test.ts',
   },
-  ...(proving ? [libraries] : []),
+  ...(isFullSuite ? [libraries] : []),
   {
     name: 'search',
     files: ['test/search/**/*.test.ts'],

@@ -40,7 +40,7 @@ export function readResults(lines: string): { readonly tally: Tally; readonly en
 }
 
 /** The last line of every test run. */
-export function lastLine({ passed, failures }: Tally): string {
+export function totalsLine({ passed, failures }: Tally): string {
   return `${passed} passed, ${failures.length} failed`;
 }
 
@@ -50,7 +50,7 @@ export function heading(name: string): string {
 }
 
 /** Every failure once more, for the end of a long output: whoever reads only that sees what to do. Empty without one. */
-export function failuresAgain({ failures }: Tally): string {
+export function failureSummary({ failures }: Tally): string {
   if (failures.length === 0) return '';
   const shown = failures.map(({ title, why }) => `  ✘ ${title}\n${why.replace(/^/gm, '      ')}\n`);
   return `${heading('failed')}${shown.join('\n')}`;
@@ -64,7 +64,7 @@ export interface Time {
 }
 
 /** A line for each stage, in the order in which they began: '  0:05 –  2:10   125 s  labs'. */
-export function timesOf(times: readonly Time[]): string {
+export function timingSummary(times: readonly Time[]): string {
   const clock = (ms: number): string => {
     const seconds = Math.round(ms / 1000);
     return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`.padStart(6);

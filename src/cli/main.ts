@@ -1,25 +1,25 @@
 #!/usr/bin/env node
 /** The entry point of `dlab`. */
 import { readFile } from 'node:fs/promises';
-import { hasFlag, parse, type Request, requestOf } from './arguments.ts';
-import { type Arguments, type CommandName, commandNames } from './commands.ts';
-import { failureOf } from './failure.ts';
-import { helpJson, helpLines } from './help.ts';
-import { openOutput, printFailure, printResult, progress } from './output.ts';
-import { language } from './usage.ts';
+import { type Arguments, type CommandName, commandNames } from './arguments/command-definitions.ts';
+import { helpJson, helpLines } from './arguments/help.ts';
+import { language } from './arguments/language-and-usage-error.ts';
+import { hasFlag, parse, type Request, requestOf } from './arguments/parse.ts';
+import { failureOf } from './output/errors-and-exit-codes.ts';
+import { openOutput, printFailure, printResult, progress } from './output/output.ts';
 
 /** Handlers resolve with the exit code. They load on demand, which keeps help and usage errors fast. */
 const handlers: { [Name in CommandName]: () => Promise<(args: Arguments<Name>) => Promise<number>> } = {
-  list: async () => (await import('./list.ts')).list,
-  run: async () => (await import('./run.ts')).run,
-  break: async () => (await import('./break.ts')).breakIt,
-  verify: async () => (await import('./verify.ts')).verify,
-  check: async () => (await import('./check.ts')).check,
-  exercise: async () => (await import('./exercise.ts')).exercise,
-  questions: async () => (await import('./questions.ts')).questions,
-  up: async () => (await import('./up.ts')).up,
-  inspect: async () => (await import('./inspect.ts')).inspect,
-  doctor: async () => (await import('./doctor.ts')).doctor,
+  list: async () => (await import('./commands/list.ts')).list,
+  run: async () => (await import('./commands/run.ts')).run,
+  break: async () => (await import('./commands/break.ts')).breakCommand,
+  verify: async () => (await import('./commands/verify.ts')).verify,
+  check: async () => (await import('./commands/check.ts')).check,
+  exercise: async () => (await import('./commands/exercise.ts')).exercise,
+  questions: async () => (await import('./commands/questions.ts')).questions,
+  up: async () => (await import('./commands/up.ts')).up,
+  inspect: async () => (await import('./commands/inspect.ts')).inspect,
+  doctor: async () => (await import('./commands/doctor.ts')).doctor,
 };
 
 async function execute<Name extends CommandName>(name: Name, args: readonly string[]): Promise<number> {

@@ -1,4 +1,4 @@
-/** Starts a client from source. The packaged client starts from src/clients/packaged.ts. */
-import { takePart } from './client.ts';
+/** Starts a client from source. The packaged client starts from src/clients/bundled-main.ts. */
+import { runClientProcess } from './client-process.ts';
 
-takePart({ importFile: (url) => import(url) });
+runClientProcess({ importFile: (url) => import(url) });

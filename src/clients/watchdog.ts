@@ -5,8 +5,8 @@
  */
 import { Socket } from 'node:net';
 import { workerData } from 'node:worker_threads';
-import { controlLine } from '../protocol/control.ts';
-import { step, Watch } from '../watch.ts';
+import { HealthCheck, sampleInterval } from '../platform/processes/health-check.ts';
+import { controlLine } from '../protocol/client-control-channel.ts';
 
 /** `shared[0]`: 1 while frozen. `shared[1]`: grows with each turn of the main thread. */
 const { shared, descriptor } = workerData as { shared: Int32Array; descriptor: number };
@@ -18,5 +18,5 @@ const end = (): boolean => process.kill(process.pid, 'SIGKILL');
 // The lab process is gone: nobody else could end a client whose main thread does not listen.
 for (const event of ['end', 'close', 'error']) channel.once(event, end);
 
-const watch = new Watch((line) => channel.write(`${line}\n`, line === controlLine.memory ? end : undefined));
-setInterval(() => watch.look(Atomics.load(shared, 1), Atomics.load(shared, 0) === 1, memoryUsage()), step);
+const watch = new HealthCheck((line) => channel.write(`${line}\n`, line === controlLine.memory ? end : undefined));
+setInterval(() => watch.sample(Atomics.load(shared, 1), Atomics.load(shared, 0) === 1, memoryUsage()), sampleInterval);

@@ -1,6 +1,7 @@
 /** Defines a built-in lab, whose files follow the naming conventions of `src/labs/<id>/`. */
-import type { Lab } from '../engine/lab.ts';
+
 import { type Text, text } from '../protocol/text.ts';
+import type { Lab } from './lab.ts';
 
 interface BuiltInClient {
   readonly id: string;

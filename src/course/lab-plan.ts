@@ -1,15 +1,15 @@
 /** Turns a built-in or workspace lab into test plans for the engine. */
 import { resolve, sep } from 'node:path';
-import { isExpected, type Lab, type Scene } from '../engine/lab.ts';
-import type { Code } from '../engine/lookup.ts';
 import { runCheckers, type TestPlan } from '../engine/plan.ts';
-import type { RunRequest } from '../engine/run.ts';
-import type { Schedule } from '../engine/search/schedule.ts';
+import type { RunRequest } from '../engine/run/run.ts';
+import type { Schedule } from '../engine/search/fault-schedule.ts';
 import { applySchedule, type SearchPlan } from '../engine/search/search-plan.ts';
-import type { Workload } from '../engine/search/workload.ts';
-import { labsFolder } from '../paths.ts';
+import { labsFolder } from '../platform/package-paths.ts';
 import { mine } from '../protocol/catalogue.ts';
-import { brokenScene } from '../protocol/search.ts';
+import { searchSceneId } from '../protocol/search-result.ts';
+import { isExpected, type Lab, type Scene } from './lab.ts';
+import type { LabSearch } from './lab-search.ts';
+import type { Code } from './lookup.ts';
 
 /** @param code runs in every process that has no file of its own */
 function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
@@ -41,16 +41,16 @@ export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boo
   };
 }
 
-export function searchPlanOf(lab: Lab, search: Workload, code: Code): SearchPlan {
+export function searchPlanOf(lab: Lab, search: LabSearch, code: Code): SearchPlan {
   return { ...planOf(lab, scheduledScene(search), code), workload: search.play, space: search };
 }
 
 /** One schedule of a lab's search as a scene, so that it can be replayed. Every client is expected to hold in it. */
-export function scheduledScene(search: Workload, schedule: Schedule = { seed: 0, faults: [] }): Scene {
+export function scheduledScene(search: LabSearch, schedule: Schedule = { seed: 0, faults: [] }): Scene {
   const { processes, sharing, watch, play, judge } = search;
   const parts = applySchedule({ workload: play, faults: [], checkers: [judge], space: search }, schedule);
   return {
-    id: brokenScene,
+    id: searchSceneId,
     processes,
     sharing,
     watch,

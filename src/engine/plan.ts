@@ -1,29 +1,29 @@
 /** A test plan: servers, processes, a workload, faults and checkers. Each part can be replaced without changing the others. */
-import type { Judgement } from '../checkers/judgement.ts';
+import type { CheckResult } from '../checkers/core/check-result.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import type { ProcessLayout } from './participants.ts';
-import type { LabService } from './servers/server-spec.ts';
-import type { Stage } from './stage.ts';
+import type { ProcessLayout } from './processes/process-spec.ts';
+import type { ServerSpec } from './servers/server-spec.ts';
+import type { Stage } from './stage/stage.ts';
 
 export interface TestPlan extends ProcessLayout {
-  readonly servers: readonly LabService[];
+  readonly servers: readonly ServerSpec[];
   /** Prefixes of the keys and tables whose changes are recorded. */
   readonly watch: readonly string[];
   /** Invokes operations on the processes. A script that needs an exact order may also inject faults through the stage. */
   workload(stage: Stage): Promise<void>;
   readonly faults: readonly FaultInjector[];
   /** The first checker always has a result. The others may return undefined if they have nothing to report. */
-  readonly checkers: readonly [Checker, ...Checker<Judgement | undefined>[]];
+  readonly checkers: readonly [Checker, ...Checker<CheckResult | undefined>[]];
 }
 
 /** Starts before the workload and is stopped after it, even if the workload throws. The run then heals all remaining faults. */
 export type FaultInjector = (stage: Stage) => Promise<{ stop(): Promise<void> }>;
 
 /** A pure function of a history whose events are sorted by time. */
-export type Checker<Result = Judgement> = (events: readonly HistoryEvent[]) => Result;
+export type Checker<Result = CheckResult> = (events: readonly HistoryEvent[]) => Result;
 
 /** Returns the first violation, otherwise the first unknown outcome, otherwise the first checker's result. */
-export function runCheckers([first, ...others]: TestPlan['checkers'], events: readonly HistoryEvent[]): Judgement {
+export function runCheckers([first, ...others]: TestPlan['checkers'], events: readonly HistoryEvent[]): CheckResult {
   let result = first(events);
   for (const checker of others) {
     if (result.outcome === 'violated') break;

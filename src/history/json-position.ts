@@ -1,24 +1,24 @@
 /** Finds places in JSON text, for error messages: V8 does not always tell where it stopped, and never where a value is. */
 
-import { maxNesting } from '../user-files.ts';
+import { maxNesting } from '../platform/files/size-limits.ts';
 
 export type JsonPath = readonly (string | number)[];
 
 /** The offset at which `json` stops being JSON: its length where it only ends too soon, undefined where nothing is wrong. */
-export function faultIn(json: string): number | undefined {
-  return new Scan(json).run();
+export function syntaxErrorOffset(json: string): number | undefined {
+  return new JsonScanner(json).run();
 }
 
 /** The offset of the value at `path`, or of the nearest value around it that is there. */
 export function offsetOf(json: string, path: JsonPath): number {
-  const scan = new Scan(json, path);
+  const scan = new JsonScanner(json, path);
   scan.run();
   return scan.nearest;
 }
 
-class Fault extends Error {}
+class ScanError extends Error {}
 
-class Scan {
+class JsonScanner {
   /** Where the last value on the way to the target begins. As in JSON.parse, the last of two equal keys counts. */
   nearest = 0;
   readonly #target: JsonPath;
@@ -36,14 +36,14 @@ class Scan {
       this.#blank();
       return this.#at < this.#json.length ? this.#at : undefined;
     } catch (error) {
-      if (error instanceof Fault) return this.#at;
+      if (error instanceof ScanError) return this.#at;
       throw error;
     }
   }
 
   #value(depth: number, onPath: boolean): void {
     this.#blank();
-    if (depth > maxNesting) throw new Fault();
+    if (depth > maxNesting) throw new ScanError();
     if (onPath && depth > 0) this.nearest = this.#at;
     const first = this.#json[this.#at] ?? '';
     if (first === '{') this.#object(depth, onPath);
@@ -92,7 +92,7 @@ class Scan {
     this.#word('"');
     for (;;) {
       const char = this.#json[this.#at];
-      if (char === undefined || char < ' ') throw new Fault();
+      if (char === undefined || char < ' ') throw new ScanError();
       this.#at++;
       if (char === '"') return;
       if (char === '\\') this.#escape();
@@ -126,13 +126,13 @@ class Scan {
 
   #word(word: string): void {
     for (const char of word) {
-      if (this.#json[this.#at] !== char) throw new Fault();
+      if (this.#json[this.#at] !== char) throw new ScanError();
       this.#at++;
     }
   }
 
   #one(allowed: RegExp): void {
-    if (!allowed.test(this.#json[this.#at] ?? '')) throw new Fault();
+    if (!allowed.test(this.#json[this.#at] ?? '')) throw new ScanError();
     this.#at++;
   }
 

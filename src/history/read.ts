@@ -1,14 +1,14 @@
 import { setImmediate } from 'node:timers/promises';
+import { maxBytes, mebibyte } from '../platform/files/size-limits.ts';
+import { encodingOf } from '../platform/files/text-encoding.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { History } from '../protocol/history.ts';
 import { sharedIds } from '../protocol/shared-run.ts';
 import { text } from '../protocol/text.ts';
-import { encodingOf } from '../saved-text.ts';
-import { maxBytes, mebibyte } from '../user-files.ts';
-import { DamagedHistory } from './damaged.ts';
-import { HistoryLines } from './lines.ts';
-import { type DataElement, dataElement, isInspectionPage } from './page.ts';
-import { savedContent } from './saved-file.ts';
+import { DamagedHistory } from './damaged-history.ts';
+import { streamHistoryOrPage } from './detect-format.ts';
+import { type DataElement, dataElement, isInspectionPage } from './html-embedding.ts';
+import { LineValidator } from './line-validator.ts';
 
 export interface ReadHistory {
   /** Events sorted by time. */
@@ -25,7 +25,7 @@ export interface ReadHistory {
 export async function readHistory(path: string): Promise<ReadHistory> {
   const reader = new Reader(path);
   try {
-    for await (const content of savedContent(path)) {
+    for await (const content of streamHistoryOrPage(path)) {
       if (typeof content === 'string') return await readPage(path, content);
       reader.push(content);
     }
@@ -92,7 +92,7 @@ export function parseHistory(content: string | Buffer, file = 'history.jsonl'): 
 
 class Reader {
   readonly #file: string;
-  readonly #lines: HistoryLines;
+  readonly #lines: LineValidator;
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
   /** The pieces of a line whose end has not come yet. */
   #rest: Buffer[] = [];
@@ -104,7 +104,7 @@ class Reader {
 
   constructor(file: string, linesBefore = 0) {
     this.#file = file;
-    this.#lines = new HistoryLines(file, linesBefore);
+    this.#lines = new LineValidator(file, linesBefore);
   }
 
   push(bytes: Buffer): void {

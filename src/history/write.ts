@@ -7,7 +7,7 @@ import { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import { text } from '../protocol/text.ts';
 import { SourcePaths } from '../redaction/source-paths.ts';
-import { HistoryBudget } from './budget.ts';
+import { HistoryBudget } from './size-budget.ts';
 
 /** So much may wait for the disk, in characters; with more, `append` itself waits for it. */
 const limit = 4_000_000;

@@ -1,7 +1,7 @@
 /** Hands events to a reader at the reader's pace, in bounded memory. A reader that falls behind restarts from the history. */
 import type { Inspector } from '../inspector/inspector.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import type { EventBatch } from '../protocol/inspector/process.ts';
+import type { EventBatch } from '../protocol/inspector/process-messages.ts';
 
 /** Approximate characters of JSON. A batch is small enough for the extension host to parse without a noticeable pause. */
 export const feedLimits = { batch: 400_000, backlog: 16e6 } as const;

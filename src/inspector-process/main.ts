@@ -2,11 +2,11 @@
 import type { AttachSession } from '../inspector/attach.ts';
 import type { StartedSandbox } from '../inspector/sandbox/sandbox.ts';
 import type { Session } from '../inspector/session.ts';
+import { type Handlers, sendToHost, serveRequests } from '../platform/processes/ipc-server.ts';
 import type { KeyPatterns } from '../protocol/inspector/controls.ts';
-import { type InspectorRequest, inspectorRequest } from '../protocol/inspector/process.ts';
+import { type InspectorRequest, inspectorRequest } from '../protocol/inspector/process-messages.ts';
 import { parseSettings } from '../protocol/settings.ts';
-import { cleanUpWhenKilled, releaseAll } from '../runtimes/leftovers.ts';
-import { type Handlers, sendToHost, serveRequests } from '../serve-requests.ts';
+import { cleanUpWhenKilled, releaseAll } from '../runtimes/cleanup/sweep.ts';
 import { EventFeed } from './event-feed.ts';
 
 let sandbox: Promise<StartedSandbox> | undefined;

@@ -1,14 +1,15 @@
 /** Read-only inspection of servers that the user already runs. */
+
+import { unlessAborted } from '../platform/timeouts.ts';
 import { HumanError } from '../protocol/errors.ts';
 import type { KeyPatterns } from '../protocol/inspector/controls.ts';
 import { parseServerUrl, type ServerUrl } from '../protocol/inspector/server-url.ts';
 import { text } from '../protocol/text.ts';
-import { unlessAborted } from '../servers/limit.ts';
 import { Inspector } from './inspector.ts';
-import { ServerMonitor } from './monitor.ts';
 import type { Target } from './sampling/connect.ts';
 import { unverifiedServer } from './sampling/limitations.ts';
 import { targetOf } from './sampling/target.ts';
+import { ServerMonitor } from './server-monitor.ts';
 import type { Session } from './session.ts';
 
 const maxServers = 32;

@@ -3,7 +3,7 @@ import type { Fault } from '../protocol/history.ts';
 import type { KeyPatterns } from '../protocol/inspector/controls.ts';
 import type { ClientRecord, InspectedKind, LockRecord, ServerRecord, Snapshot } from '../protocol/inspector/records.ts';
 import type { ChangeCause, Inspection, InspectionHeader } from '../protocol/inspector/state.ts';
-import type { Sample, SampleScope } from '../servers/sample.ts';
+import type { Sample, SampleScope } from '../servers/core/sample-types.ts';
 import { ClientList } from './client-list.ts';
 import { type EventListener, EventLog } from './event-log.ts';
 import { RedisTracker } from './redis/tracker.ts';

@@ -2,7 +2,7 @@
 import type { KeyPatterns } from '../protocol/inspector/controls.ts';
 import type { LockRecord, WarningRecord } from '../protocol/inspector/records.ts';
 import type { ChangeCause } from '../protocol/inspector/state.ts';
-import type { Sample, SampleScope } from '../servers/sample.ts';
+import type { Sample, SampleScope } from '../servers/core/sample-types.ts';
 import type { TrafficSink } from './traffic.ts';
 
 /** The server was read at some point between these times. Traffic after `from` may be newer than the sample. */

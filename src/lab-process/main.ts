@@ -1,7 +1,7 @@
 /** The lab process of a window: forked by the extension host, ended with it. */
-import { catalogueOf } from '../engine/catalogue.ts';
+import { catalogueOf } from '../course/catalogue.ts';
 import { labs } from '../labs/index.ts';
-import { cleanUpWhenKilled } from '../runtimes/leftovers.ts';
+import { cleanUpWhenKilled } from '../runtimes/cleanup/sweep.ts';
 import { serve } from './serve.ts';
 
 cleanUpWhenKilled();

@@ -1,30 +1,30 @@
 /** Serves a laboratory over Node's IPC channel until the channel closes, then ends everything that was started. */
 
 import { homedir } from 'node:os';
-import { findLabs, infosOf } from '../authoring/find.ts';
-import type { Lab } from '../engine/lab.ts';
-import { Laboratory } from '../engine/laboratory.ts';
-import { findById, idOf } from '../engine/lookup.ts';
+import { maskableWords } from '../course/check-stored-run.ts';
+import type { Lab } from '../course/lab.ts';
+import { findById, idOf } from '../course/lookup.ts';
+import { LabSession } from '../course/session/lab-session.ts';
 import { newSeed } from '../engine/search/random.ts';
-import { maskableWords } from '../engine/stored-run.ts';
-import { builtLibrary } from '../libraries/build.ts';
-import { programOf, withInterpreter } from '../libraries/own-program.ts';
-import type { PythonChoice } from '../libraries/python.ts';
+import { buildLibraryClient } from '../libraries/build.ts';
+import type { PythonChoice } from '../libraries/find-python.ts';
+import { prepareProgram, withInterpreter } from '../libraries/user-program.ts';
+import { bypassProxyForLoopback, setEditorProxy } from '../platform/downloads/http-proxy.ts';
+import { withResolvedPaths } from '../platform/files/user-path.ts';
+import { type Handlers, sendToHost, serveRequests } from '../platform/processes/ipc-server.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { errorOf } from '../protocol/errors.ts';
-import { type Answer, type Request, request, type WorkspaceLabs } from '../protocol/host.ts';
-import { libraries } from '../protocol/libraries.ts';
+import { type LabProcessMessage, type Request, request, type WorkspaceLabs } from '../protocol/lab-process-messages.ts';
+import { libraries } from '../protocol/library-list.ts';
 import { parseSettings, type Settings } from '../protocol/settings.ts';
-import { bypassProxyForLoopback, setEditorProxy } from '../proxy.ts';
-import { registerPasswordsIn } from '../redaction/secrets.ts';
-import { chooseRuntime } from '../runtimes/choose.ts';
+import { registerPasswordsIn } from '../redaction/process-secrets.ts';
+import { chooseRuntime } from '../runtimes/choose-runtime.ts';
+import { releaseAll, sweep } from '../runtimes/cleanup/sweep.ts';
 import { diagnose } from '../runtimes/doctor.ts';
-import { releaseAll, sweep } from '../runtimes/leftovers.ts';
 import type { Progress } from '../runtimes/runtime.ts';
-import { type Handlers, sendToHost, serveRequests } from '../serve-requests.ts';
-import { withResolvedPaths } from '../user-path.ts';
+import { findLabs, infosOf } from '../workspace-labs/find.ts';
 
-const send = sendToHost<Answer>;
+const send = sendToHost<LabProcessMessage>;
 
 export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[]): Promise<void> {
   bypassProxyForLoopback();
@@ -33,7 +33,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
   let settings: Settings = parseSettings({});
   let trustedFolder: string | undefined;
   let swept: Promise<unknown> | undefined;
-  const laboratory = new Laboratory({
+  const laboratory = new LabSession({
     labs,
     catalogue,
     chooseRuntime: async (chosen) => {
@@ -50,7 +50,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
   const readWorkspaceLabs = async (): Promise<WorkspaceLabs> => {
     const found = await findLabs(folders, labs.map(idOf));
     const infos = infosOf(found);
-    laboratory.offer([...labs, ...found.labs.map(({ lab }) => lab)], [...catalogue, ...infos]);
+    laboratory.setLabs([...labs, ...found.labs.map(({ lab }) => lab)], [...catalogue, ...infos]);
     return { labs: infos, broken: [...found.broken] };
   };
   /** A workspace lab is read again before each use. @throws HumanError 'broken-lab', 'bad-guide' */
@@ -80,14 +80,19 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       return readWorkspaceLabs();
     },
     compile: ({ id, mine, python }, signal) =>
-      programOf(mine, (words) => send({ type: 'progress', id, text: words }), signal, withSetting(python)),
+      prepareProgram(mine, (words) => send({ type: 'progress', id, text: words }), signal, withSetting(python)),
     build: ({ id, library: wanted, python }, signal) => {
       const library = findById('client', libraries, wanted);
-      return builtLibrary(library, (words) => send({ type: 'progress', id, text: words }), signal, withSetting(python));
+      return buildLibraryClient(
+        library,
+        (words) => send({ type: 'progress', id, text: words }),
+        signal,
+        withSetting(python),
+      );
     },
     run: async ({ id, debug, aside, ...choice }, signal) => {
       await refresh(laboratory.current);
-      if (aside) return laboratory.runAside(choice, signal);
+      if (aside) return laboratory.runInBackground(choice, signal);
       return laboratory.run(
         choice,
         signal,
@@ -102,7 +107,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
         send({ type: 'progress', id, text: words, fraction }),
       );
     },
-    take: ({ place, trial }) => laboratory.take(place, trial),
+    take: ({ place, trial }) => laboratory.selectFaultCase(place, trial),
     abort: () => laboratory.abort(),
     fault: ({ fault, target, on }) => laboratory.fault(fault, target, on),
     reset: () => laboratory.reset(),

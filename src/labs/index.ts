@@ -1,8 +1,8 @@
 /** All labs: each folder here is one. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Lab } from '../engine/lab.ts';
-import { labsFolder } from '../paths.ts';
+import type { Lab } from '../course/lab.ts';
+import { labsFolder } from '../platform/package-paths.ts';
 
 async function labIn(folder: string): Promise<Lab> {
   // The bundler takes in every file that this can name.

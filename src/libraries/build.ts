@@ -7,16 +7,16 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { cacheFolder } from '../cache.ts';
+import { downloadEnvironment } from '../platform/downloads/http-proxy.ts';
+import { cacheFolder } from '../platform/files/cache-folder.ts';
 import { HumanError } from '../protocol/errors.ts';
-import type { Library } from '../protocol/libraries.ts';
+import type { Library } from '../protocol/library-list.ts';
 import { type Text, text } from '../protocol/text.ts';
-import { downloadEnvironment } from '../proxy.ts';
-import { redactOutput } from '../redaction/secrets.ts';
+import { redactOutput } from '../redaction/process-secrets.ts';
 import { buildError } from './build-error.ts';
 import { type Build, builders, clientJdk, type Run } from './builders.ts';
-import { filesOf, versionOf } from './library.ts';
-import { findPythonWithPip, type PythonChoice } from './python.ts';
+import { findPythonWithPip, type PythonChoice } from './find-python.ts';
+import { filesOf, versionOf } from './library-files.ts';
 
 /** The file that says which one is the program. */
 const made = 'program.txt';
@@ -33,7 +33,7 @@ const sources: Readonly<Record<string, string>> = {
  * @param told what is done now
  * @throws HumanError 'no-builder', 'not-built', 'not-fetched'; the signal's reason
  */
-export async function builtLibrary(
+export async function buildLibraryClient(
   library: Library,
   told: (words: Text) => void,
   signal: AbortSignal,
@@ -43,7 +43,7 @@ export async function builtLibrary(
   let plan: Plan = { id, name: `${id} ${versionOf(library)}`, files: filesOf(library), build: builders[manifest] };
   if (manifest === 'jars.json') plan = { ...plan, tool: await clientJdk(plan.name) };
   if (manifest === 'requirements.txt') plan = { ...plan, tool: { path: await findPythonWithPip(python) } };
-  return builtOnce(plan, told, signal);
+  return buildCached(plan, told, signal);
 }
 
 interface Plan {
@@ -60,8 +60,8 @@ interface Plan {
   readonly build: Build;
 }
 
-/** The path of what these files make. @throws as {@link builtLibrary} */
-export async function builtOnce(
+/** The path of what these files make. @throws as {@link buildLibraryClient} */
+export async function buildCached(
   { id, name, files, tool, kept = 10, build }: Plan,
   told: (words: Text) => void,
   signal: AbortSignal,

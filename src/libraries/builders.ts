@@ -2,17 +2,17 @@
 
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join, resolve } from 'node:path';
-import { commandFile } from '../languages.ts';
-import { fetchJars, type Jars } from '../maven.ts';
+import { fetchJars, type Jars } from '../platform/downloads/maven.ts';
+import { findJdk, type Jdk } from '../platform/executables/find-java.ts';
+import { commandFile } from '../platform/programming-languages.ts';
 import { HumanError } from '../protocol/errors.ts';
-import type { Manifest } from '../protocol/libraries.ts';
+import type { Manifest } from '../protocol/library-list.ts';
 import { text } from '../protocol/text.ts';
-import { findJdk, type Jdk } from '../servers/jdk.ts';
 
 /** Runs a program in the folder. @throws HumanError when it is not there, or fails */
 export type Run = (program: string, ...args: readonly string[]) => Promise<void>;
 
-export interface Site {
+export interface BuildContext {
   readonly folder: string;
   /** Where the folder will be when all is built. */
   readonly home: string;
@@ -23,7 +23,7 @@ export interface Site {
 }
 
 /** Resolves with the name of the file that is the program. */
-export type Build = (site: Site) => Promise<string>;
+export type Build = (site: BuildContext) => Promise<string>;
 
 const isWindows = process.platform === 'win32';
 
@@ -68,7 +68,7 @@ export function clientJdk(name: string): Promise<Jdk> {
 
 /** @param jars absolute paths, or those of the site */
 export async function compileJava(
-  { folder, home, run, tool: java }: Site,
+  { folder, home, run, tool: java }: BuildContext,
   source: string,
   main: string,
   jars: readonly string[],

@@ -114,7 +114,7 @@ export class Link {
   }
 
   /** Lets through what waits because of a hold; what comes after it is held again. */
-  letThrough(direction: Direction): void {
+  releaseHeld(direction: Direction): void {
     this.flow(direction);
     this.hold(direction);
   }

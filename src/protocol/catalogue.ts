@@ -1,6 +1,6 @@
 /** What is known of the labs without running one: read by trees, palettes, the panel and the command line. */
 import * as v from 'valibot';
-import { meanings } from './meanings.ts';
+import { meanings } from './lab-data-annotations.ts';
 import type { Text } from './text.ts';
 import { text } from './text.ts';
 import { bilingual } from './text-schema.ts';
@@ -50,7 +50,7 @@ export const card = v.object({
     v.object({ question: bilingual, answer: bilingual, lab: v.string(), scene: v.string(), client: v.string() }),
   ),
 });
-export type Card = v.InferOutput<typeof card>;
+export type InterviewCard = v.InferOutput<typeof card>;
 
 /** The client whose code is the learner's. */
 export const mine = 'mine';

@@ -1,10 +1,10 @@
 /** The fault cases that a search can test at an injection point. Each workload chooses its cases, targets and durations. */
-import type { FaultKind, Victim } from './faults.ts';
+import type { FaultKind, TargetKind } from './faults.ts';
 import { type Text, text } from './text.ts';
 
 interface FaultCaseDefinition {
   /** The process at the injection point, the server that it calls there, or the link between the two. */
-  readonly on: Victim;
+  readonly on: TargetKind;
   /** The connection is severed when the fault ends, so the blocked traffic is lost. */
   readonly sever?: true;
   /** Injected once per process, for the whole run. */

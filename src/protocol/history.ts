@@ -145,7 +145,7 @@ export const passed = v.object({
   /** The operation that issues the command. */
   parent: index,
 });
-export type Passed = v.InferOutput<typeof passed>;
+export type CommandBoundary = v.InferOutput<typeof passed>;
 
 export const fault = v.object({
   type: v.literal('fault'),

@@ -19,13 +19,13 @@ export const publishedNames = {
   'cut:server': 'cut-off',
 } as const satisfies Record<FaultCaseId, string>;
 
-export type TrialName = (typeof publishedNames)[FaultCaseId];
-export const trialNames: readonly TrialName[] = Object.values(publishedNames);
+export type PublishedCaseName = (typeof publishedNames)[FaultCaseId];
+export const publishedCaseNames: readonly PublishedCaseName[] = Object.values(publishedNames);
 
 /** The label of each fault case, by its published name. */
-export const trialWords = Object.fromEntries(
+export const caseLabels = Object.fromEntries(
   faultCaseIds.map((id) => [publishedNames[id], faultCases[id].label]),
-) as Readonly<Record<TrialName, Text>>;
+) as Readonly<Record<PublishedCaseName, Text>>;
 
 /** Only the names that differ from the internal ones. */
 const triggerNames: Readonly<Record<string, string>> = { 'crash-point': 'stands', 'other-succeeds': 'others' };

@@ -2,8 +2,8 @@ import * as v from 'valibot';
 import { HumanError } from './errors.ts';
 import { keyPatterns } from './inspector/controls.ts';
 import { inspectedKinds } from './inspector/records.ts';
-import { searchSeconds } from './search.ts';
-import { allKinds, commonKinds, factsOf, type ServiceKind } from './servers.ts';
+import { searchSeconds } from './search-result.ts';
+import { allKinds, commonKinds, type ServerKind, serverKindInfo } from './server-kinds.ts';
 import { text } from './text.ts';
 
 export const runtimeChoice = v.picklist(['auto', 'containers', 'processes', 'external']);
@@ -15,8 +15,8 @@ const seconds = v.pipe(v.number(), v.minValue(1), v.maxValue(3600));
 
 /** By kind of server, the official one where nothing is said. */
 const images = Object.fromEntries(
-  allKinds.map((kind) => [kind, v.optional(v.string(), factsOf[kind].image)]),
-) as Record<ServiceKind, v.OptionalSchema<v.StringSchema<undefined>, string>>;
+  allKinds.map((kind) => [kind, v.optional(v.string(), serverKindInfo[kind].image)]),
+) as Record<ServerKind, v.OptionalSchema<v.StringSchema<undefined>, string>>;
 
 /** Everything a person can set, with its default. The keys are those of `distributedLab.*` in VS Code, nested at the dots. */
 export const settings = v.object({

@@ -1,41 +1,75 @@
 /** The exports of `distributed-lab/checkers`. A published name is never changed or removed. */
 
-export { allOf, inTurn } from '../checkers/all-of.ts';
-export { judgeBrokenOff } from '../checkers/broken-off.ts';
-export { type Change, changesOf, lastStates } from '../checkers/changes.ts';
-export { answered, committed, type Effect, type EffectIn, type Wanted, type WantedIn } from '../checkers/effects.ts';
-export { type BranchWord, judgeAtomicity, type Transactions } from '../checkers/judge-atomicity.ts';
-export { judgeBlocked } from '../checkers/judge-blocked.ts';
-export { judgeComeback } from '../checkers/judge-comeback.ts';
-export { judgeConservation, type Money } from '../checkers/judge-conservation.ts';
-export { type CostOptions, judgeCost } from '../checkers/judge-cost.ts';
-export { type ExactlyOnceOptions, judgeExactlyOnce } from '../checkers/judge-exactly-once.ts';
-export { judgeExclusion } from '../checkers/judge-exclusion.ts';
-export { type HerdOptions, judgeHerd } from '../checkers/judge-herd.ts';
-export { type Isolation, type IsolationOptions, judgeIsolation, type SagaStep } from '../checkers/judge-isolation.ts';
-export { judgeKept } from '../checkers/judge-kept.ts';
-export { judgeKeyOrder } from '../checkers/judge-key-order.ts';
-export { judgeLock } from '../checkers/judge-lock.ts';
-export { judgeLockUnderFaults, type Patience } from '../checkers/judge-lock-under-faults.ts';
-export { judgeOrder } from '../checkers/judge-order.ts';
-export { judgeOrphan } from '../checkers/judge-orphan.ts';
-export { judgePoison, type PoisonOptions } from '../checkers/judge-poison.ts';
-export { judgeQuorum, judgeQuorumUnderFaults } from '../checkers/judge-quorum.ts';
-export { judgeRecovery, type RecoveryOptions } from '../checkers/judge-recovery.ts';
-export { judgeRefusal } from '../checkers/judge-refusal.ts';
-export { judgeSelfWait } from '../checkers/judge-self-wait.ts';
-export { judgeSessionEnd, type SessionEndOptions } from '../checkers/judge-session-end.ts';
-export { judgeStopped } from '../checkers/judge-stopped.ts';
-export { judgeStranded } from '../checkers/judge-stranded.ts';
-export { judgeUnfinished, type Open, type OpenIn } from '../checkers/judge-unfinished.ts';
-export { judgeValidity } from '../checkers/judge-validity.ts';
-export { judgeVotes } from '../checkers/judge-votes.ts';
-export { judgeWrites, type WritesOptions } from '../checkers/judge-writes.ts';
-export type { Judgement } from '../checkers/judgement.ts';
-export { byLeader } from '../checkers/leader.ts';
-export { checkMutualExclusion, type Exclusion, type Hold, type Overlap } from '../checkers/mutual-exclusion.ts';
-export { type Operation, type Operations, operationsOf, statesOf } from '../checkers/operations.ts';
-export type { Store } from '../checkers/store-writes.ts';
-export { type Turn, type TurnsOf, turnsAtOneServer } from '../checkers/turns.ts';
+export type { CheckResult as Judgement } from '../checkers/core/check-result.ts';
+export { allOf, inSequence as inTurn } from '../checkers/core/combine-checks.ts';
+export { checkInterruptedRun as judgeBrokenOff } from '../checkers/core/interrupted-run.ts';
+export { byLeader } from '../checkers/core/leader-view.ts';
+export { type Operation, type Operations, operationsOf, statesOf } from '../checkers/core/operations.ts';
+export { type Change, changesOf, lastStates } from '../checkers/core/row-changes.ts';
+export { checkExclusion as judgeExclusion } from '../checkers/locks/exclusion/mutual-exclusion.ts';
+export { type Turn, type TurnsOf, turnsAtOneServer } from '../checkers/locks/fencing/lock-turns.ts';
+export { checkWrites as judgeWrites, type WritesOptions } from '../checkers/locks/fencing/stale-writes.ts';
+export type { Store } from '../checkers/locks/fencing/store-writes.ts';
+export { checkLock as judgeLock } from '../checkers/locks/granted-and-released.ts';
+export { checkCrashRecovery as judgeRecovery, type RecoveryOptions } from '../checkers/locks/leases/crash-recovery.ts';
+export { checkLeaseValidity as judgeValidity } from '../checkers/locks/leases/overstated-lease.ts';
+export {
+  checkLockUnderFaults as judgeLockUnderFaults,
+  type WaitLimits as Patience,
+} from '../checkers/locks/lock-under-faults.ts';
+export {
+  analyzeHolds as checkMutualExclusion,
+  type Exclusion,
+  type Hold,
+  type Overlap,
+} from '../checkers/locks/model/hold-intervals.ts';
+export { checkDelayedRestart as judgeComeback } from '../checkers/locks/quorum/delayed-restart.ts';
+export { checkFailFast as judgeRefusal } from '../checkers/locks/quorum/fail-fast.ts';
+export { checkLeftoverVotes as judgeVotes } from '../checkers/locks/quorum/leftover-votes.ts';
+export {
+  checkQuorum as judgeQuorum,
+  checkQuorumUnderFaults as judgeQuorumUnderFaults,
+} from '../checkers/locks/quorum/majority-granted.ts';
+export { checkKeptAfterReconnect as judgeKept } from '../checkers/locks/sessions/kept-after-reconnect.ts';
+export { checkOrphanNode as judgeOrphan } from '../checkers/locks/sessions/orphan-znode.ts';
+export {
+  checkSessionExpiry as judgeSessionEnd,
+  type SessionEndOptions,
+} from '../checkers/locks/sessions/released-on-expiry.ts';
+export { checkStoppedBeforeExpiry as judgeStopped } from '../checkers/locks/sessions/stopped-before-expiry.ts';
+export { checkFifoOrder as judgeOrder } from '../checkers/locks/waiting/fifo-order.ts';
+export { checkLiveness as judgeStranded } from '../checkers/locks/waiting/liveness.ts';
+export { type CostOptions, checkPollingCost as judgeCost } from '../checkers/locks/waiting/polling-cost.ts';
+export { checkThunderingHerd as judgeHerd, type HerdOptions } from '../checkers/locks/waiting/thundering-herd.ts';
+export { checkSelfWait as judgeSelfWait } from '../checkers/locks/waiting/waiting-for-own-lock.ts';
+export { checkExactlyOnce as judgeExactlyOnce, type ExactlyOnceOptions } from '../checkers/messaging/exactly-once.ts';
+export {
+  acknowledged as answered,
+  committed,
+  type Effect,
+  type EffectReader as EffectIn,
+  type ExpectationReader as WantedIn,
+  type ExpectedEffect as Wanted,
+} from '../checkers/messaging/message-effects.ts';
+export { checkKeyOrder as judgeKeyOrder } from '../checkers/messaging/per-key-order.ts';
+export { checkPoisonMessage as judgePoison, type PoisonOptions } from '../checkers/messaging/poison-message.ts';
+export {
+  type BranchState as BranchWord,
+  checkAtomicity as judgeAtomicity,
+  type Transactions,
+} from '../checkers/transactions/atomicity.ts';
+export { checkBlockedByPrepared as judgeBlocked } from '../checkers/transactions/blocked-by-prepared.ts';
+export { checkMoneyConserved as judgeConservation, type Money } from '../checkers/transactions/money-conservation.ts';
+export {
+  checkIsolation as judgeIsolation,
+  type Isolation,
+  type IsolationOptions,
+  type SagaStep,
+} from '../checkers/transactions/saga-isolation.ts';
+export {
+  checkUnfinished as judgeUnfinished,
+  type OpenItem as Open,
+  type OpenItemReader as OpenIn,
+} from '../checkers/transactions/unfinished-work.ts';
 // biome-ignore lint/performance/noReExportAll: that module is an explicit list too
 export * from './deprecated-checkers.ts';

@@ -1,8 +1,8 @@
 /** Redacts history events. Names, numbers and source locations stay, so the result can be checked and opened as before. */
 import type { HistoryEvent } from '../protocol/history.ts';
-import { mask } from './credentials.ts';
+import { mask } from './credential-patterns.ts';
+import { processRedactor } from './process-secrets.ts';
 import { mapStrings, type Redactor } from './redactor.ts';
-import { processRedactor } from './secrets.ts';
 
 /** The fields that can contain text from a program or a server. */
 const dataFields = ['key', 'value', 'token', 'queue', 'error', 'reason', 'sentence', 'cause'];

@@ -1,8 +1,8 @@
 /** Removes a set of passwords and folder paths from text and from JSON values. */
 import { unescape as percentDecoded } from 'node:querystring';
-import { credentialsOf, mask, passwordName, passwordsByPosition } from './credentials.ts';
+import { credentialsOf, mask, passwordName, passwordsByPosition } from './credential-patterns.ts';
 import { type Folder, folderShortener } from './folders.ts';
-import { PasswordMask } from './passwords.ts';
+import { PasswordMask } from './known-passwords.ts';
 
 /** More than the runs that execute in parallel use. */
 const maxTemporaryPasswords = 128;

@@ -1,22 +1,23 @@
 /** What this machine has, what it lacks, and the command that mends it. */
+
+import { dockerPackages as engineOrigin, installCommand, startCommand } from '../platform/executables/install-hints.ts';
+import { unwritableFolders } from '../platform/files/writable-folders.ts';
+import { addonPackage, addonVersion } from '../platform/node/zookeeper-addon.ts';
+import { within } from '../platform/timeouts.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { errorMessage, HumanError } from '../protocol/errors.ts';
-import type { Finding } from '../protocol/host.ts';
-import { allKinds, factsOf, isCommon, type ServiceKind } from '../protocol/servers.ts';
+import type { DoctorFinding } from '../protocol/lab-process-messages.ts';
+import { allKinds, isCommon, type ServerKind, serverKindInfo } from '../protocol/server-kinds.ts';
 import type { Settings } from '../protocol/settings.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
-import { engine as engineOrigin, installCommand, startCommand } from '../servers/install.ts';
-import { within } from '../servers/limit.ts';
-import { servers } from '../servers/servers.ts';
-import { isOlder } from '../servers/versions.ts';
-import { unwritableFolders } from '../writable-folders.ts';
-import { addonPackage, addonVersion } from '../zookeeper-addon.ts';
-import { chooseAutomatically } from './choose.ts';
-import type { Engine } from './engine.ts';
-import { engineName, findEngine } from './engine.ts';
-import { hasImage } from './image.ts';
-import { leftovers } from './leftovers.ts';
+import { isOlder } from '../servers/core/versions.ts';
+import { servers } from '../servers/registry.ts';
+import { chooseAutomatically } from './choose-runtime.ts';
+import { countStaleRecords } from './cleanup/sweep.ts';
+import type { DockerApi } from './containers/docker-api.ts';
+import { engineName, findContainerEngine } from './containers/docker-api.ts';
+import { hasImage } from './containers/pull-image.ts';
 
 /** The longest that one examination may take, ms; they run side by side, and a busy machine is slow to start a JVM. */
 const examinationLimit = 20_000;
@@ -25,13 +26,13 @@ const examinationLimit = 20_000;
  * @param labs those that are to run here, for what the installed servers are too old for
  * Findings have the ids 'node', 'engine', 'image', those of the kinds of servers, 'zookeeper-client', 'chosen', 'folder', 'leftovers'.
  */
-export async function diagnose(settings: Settings, labs: readonly LabInfo[] = []): Promise<Finding[]> {
-  const examinations: [id: string, examine: () => Promise<Finding[]>][] = [
+export async function diagnose(settings: Settings, labs: readonly LabInfo[] = []): Promise<DoctorFinding[]> {
+  const examinations: [id: string, examine: () => Promise<DoctorFinding[]>][] = [
     // Whether one can start comes first; all else is what would add to it.
     ['chosen', () => readiness(settings)],
     ['node', () => Promise.resolve([node()])],
     ['engine', () => engineAndImages(settings)],
-    ...allKinds.map((kind): [string, () => Promise<Finding[]>] => [kind, async () => [await server(kind, labs)]]),
+    ...allKinds.map((kind): [string, () => Promise<DoctorFinding[]>] => [kind, async () => [await server(kind, labs)]]),
     ['zookeeper-client', () => Promise.resolve([zooKeeperClient()])],
     ['leftovers', async () => [await left()]],
   ];
@@ -47,7 +48,7 @@ export async function diagnose(settings: Settings, labs: readonly LabInfo[] = []
   return found.flat();
 }
 
-function broken(id: string, error: unknown): Finding {
+function broken(id: string, error: unknown): DoctorFinding {
   if (error instanceof HumanError)
     return { id, status: 'broken', text: error.text, ...(error.next && { mend: error.next.en }) };
   const message = errorMessage(error);
@@ -58,14 +59,14 @@ function broken(id: string, error: unknown): Finding {
   };
 }
 
-function node(): Finding {
+function node(): DoctorFinding {
   return { id: 'node', status: 'ok', text: text(`Node ${process.versions.node}`, `Node ${process.versions.node}`) };
 }
 
-async function engineAndImages(settings: Settings): Promise<Finding[]> {
-  let engine: Engine;
+async function engineAndImages(settings: Settings): Promise<DoctorFinding[]> {
+  let engine: DockerApi;
   try {
-    engine = await findEngine();
+    engine = await findContainerEngine();
   } catch (error) {
     if (!(error instanceof HumanError)) throw error;
     const status = error.code === 'no-engine' ? 'missing' : 'broken';
@@ -83,7 +84,7 @@ async function engineAndImages(settings: Settings): Promise<Finding[]> {
   ];
 }
 
-async function image(engine: Engine, name: string): Promise<Finding> {
+async function image(engine: DockerApi, name: string): Promise<DoctorFinding> {
   if (await hasImage(engine, name)) return { id: 'image', status: 'ok', text: text(`Image ${name}`, `镜像 ${name}`) };
   return {
     id: 'image',
@@ -96,11 +97,11 @@ async function image(engine: Engine, name: string): Promise<Finding> {
   };
 }
 
-async function server(kind: ServiceKind, labs: readonly LabInfo[]): Promise<Finding> {
+async function server(kind: ServerKind, labs: readonly LabInfo[]): Promise<DoctorFinding> {
   try {
-    const { path, version: ask, toFetch } = await servers[kind].program.find();
+    const { path, version: ask, toFetch } = await servers[kind].executable.find();
     const version = await ask();
-    const full = `${factsOf[kind].name} ${version}`.trim();
+    const full = `${serverKindInfo[kind].name} ${version}`.trim();
     if (toFetch) {
       const words = text(
         `${full} is fetched when its lab first starts (${toFetch} MB).`,
@@ -114,7 +115,7 @@ async function server(kind: ServiceKind, labs: readonly LabInfo[]): Promise<Find
     return { id: kind, status: old.status, text: text(`${en}. ${old.text.en}`, `${zh}。${old.text['zh-cn']}`) };
   } catch (error) {
     if (!(error instanceof HumanError) || error.code !== 'no-server-binary') throw error;
-    const mend = installCommand(servers[kind].program.origin);
+    const mend = installCommand(servers[kind].executable.origin);
     // Nothing is broken without one that a single lab is about.
     const status = isCommon(kind) ? 'missing' : 'info';
     return { id: kind, status, text: error.text, ...(mend && { mend }) };
@@ -123,10 +124,10 @@ async function server(kind: ServiceKind, labs: readonly LabInfo[]): Promise<Find
 
 /** What an installed server is too old for; undefined: for no lab. */
 export function tooOldFor(
-  kind: ServiceKind,
+  kind: ServerKind,
   version: string,
   labs: readonly LabInfo[],
-): Pick<Finding, 'status' | 'text'> | undefined {
+): Pick<DoctorFinding, 'status' | 'text'> | undefined {
   const users = labs.flatMap(({ title, services }) => {
     const service = services.find((each) => each.kind === kind);
     return service ? [{ title, needed: service.version ?? '' }] : [];
@@ -134,7 +135,7 @@ export function tooOldFor(
   const without = users.filter(({ needed }) => isOlder(version, needed));
   const [needed] = without.map((lab) => lab.needed).sort((a, b) => (isOlder(a, b) ? 1 : -1));
   if (needed === undefined) return undefined;
-  const { home } = servers[kind].program.origin;
+  const { home } = servers[kind].executable.origin;
   if (without.length === users.length) {
     const said = text(`Labs need ${needed} or later: ${home}`, `实验需要 ${needed} 或更新版本：${home}`);
     return { status: 'broken', text: said };
@@ -150,7 +151,7 @@ export function tooOldFor(
 }
 
 /** Clients run on this Node, so what is made for it is what they have. */
-function zooKeeperClient(): Finding {
+function zooKeeperClient(): DoctorFinding {
   if (addonPackage()) {
     const name = `zookeeper ${addonVersion}`;
     return {
@@ -185,7 +186,7 @@ const reasons: Record<'containers' | 'processes' | 'none', Text> = {
 };
 
 /** Whether labs can start, followed by each unwritable folder that prevents it. */
-async function readiness(settings: Settings): Promise<Finding[]> {
+async function readiness(settings: Settings): Promise<DoctorFinding[]> {
   const { runtime, ...finding } = await chosen(settings);
   const errors = await unwritableFolders(runtime === 'none' ? settings : { ...settings, runtime });
   if (errors.length === 0) return [finding];
@@ -193,7 +194,7 @@ async function readiness(settings: Settings): Promise<Finding[]> {
   return [
     { id: 'chosen', status: 'broken', text: summary },
     ...errors.map(
-      ({ text: cause, next }): Finding => ({
+      ({ text: cause, next }): DoctorFinding => ({
         id: 'folder',
         status: 'broken',
         text: next ? text(`${cause.en} ${next.en}`, `${cause['zh-cn']}${next['zh-cn']}`) : cause,
@@ -202,7 +203,7 @@ async function readiness(settings: Settings): Promise<Finding[]> {
   ];
 }
 
-async function chosen(settings: Settings): Promise<Finding & { runtime: Settings['runtime'] | 'none' }> {
+async function chosen(settings: Settings): Promise<DoctorFinding & { runtime: Settings['runtime'] | 'none' }> {
   if (settings.runtime !== 'auto') {
     const name = settings.runtime;
     return {
@@ -218,8 +219,8 @@ async function chosen(settings: Settings): Promise<Finding & { runtime: Settings
   return { runtime, id: 'chosen', status: runtime === 'none' ? 'broken' : 'ok', text: all };
 }
 
-async function left(): Promise<Finding> {
-  const count = await leftovers();
+async function left(): Promise<DoctorFinding> {
+  const count = await countStaleRecords();
   if (count === 0)
     return { id: 'leftovers', status: 'ok', text: text('Nothing is left of earlier windows.', '没有之前窗口的残留。') };
   return {

@@ -1,10 +1,10 @@
 /** A runtime starts servers: in containers, as processes of this machine, or it only knows where they are. */
 
-import type { ServiceKind } from '../protocol/servers.ts';
+import type { ServerKind } from '../protocol/server-kinds.ts';
 import type { RuntimeKind } from '../protocol/settings.ts';
 import type { Text } from '../protocol/text.ts';
-import type { Purpose } from '../servers/program.ts';
-import type { Endpoint } from '../servers/service.ts';
+import type { Endpoint } from '../servers/core/admin.ts';
+import type { Purpose } from '../servers/core/executable.ts';
 
 export interface Progress {
   readonly text: Text;
@@ -41,7 +41,7 @@ export interface PeerNetwork {
 export interface ServerNode {
   /** Unique within the lab: 'redis', 'redis-2'. */
   readonly id: string;
-  readonly kind: ServiceKind;
+  readonly kind: ServerKind;
   readonly version: string;
   /** Where it listens now; changes when it restarts. */
   readonly endpoint: Endpoint;
@@ -67,7 +67,7 @@ export interface Runtime {
    * ensemble answers when most of it is there.
    * @throws HumanError that names the cause and the next step ('no-engine', 'engine-silent', 'image-refused', 'image-stalled', 'no-server-binary', 'port-taken', 'not-ready', 'no-group', 'no-logins'…)
    */
-  start(id: string, kind: ServiceKind, options: StartOptions): Promise<ServerNode>;
+  start(id: string, kind: ServerKind, options: StartOptions): Promise<ServerNode>;
   /** Stops all servers it started and removes networks and folders. Safe to call twice. */
   close(): Promise<void>;
 }

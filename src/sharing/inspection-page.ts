@@ -1,15 +1,15 @@
 /** An inspection as one HTML file that opens offline. */
 import { join } from 'node:path';
-import { inspectionElement } from '../history/page.ts';
+import { inspectionElement } from '../history/html-embedding.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import type { SharedInspection } from '../protocol/inspector/shared.ts';
+import type { SharedInspection } from '../protocol/inspector/shared-page.ts';
 import type { Inspection } from '../protocol/inspector/state.ts';
 import { type Language, text } from '../protocol/text.ts';
-import { processRedactor } from '../redaction/secrets.ts';
-import { offlinePage } from './document.ts';
-import { mapInTurns } from './map-in-turns.ts';
+import { processRedactor } from '../redaction/process-secrets.ts';
+import { offlinePage } from './offline-page.ts';
 import { inspectionRedactor } from './redact-inspection.ts';
 import { ValueFilter } from './value-filter.ts';
+import { yieldingMap } from './yielding-map.ts';
 
 export interface InspectionSharing {
   readonly inspection: Inspection;
@@ -43,8 +43,8 @@ export async function sharedInspection({
   const values = new ValueFilter();
   const redacted = inspectionRedactor(folders, processRedactor());
   const events: HistoryEvent[] = [];
-  if (!includeValues) await mapInTurns(inspection.events, (event) => values.learn(event));
-  await mapInTurns(inspection.events, (event) => {
+  if (!includeValues) await yieldingMap(inspection.events, (event) => values.learn(event));
+  await yieldingMap(inspection.events, (event) => {
     const kept = includeValues ? event : values.filter(event);
     if (kept) events.push(redacted(kept));
   });

@@ -2,8 +2,8 @@
 import { win32 } from 'node:path';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { redactEvent } from '../redaction/events.ts';
+import { withRealPath } from '../redaction/process-secrets.ts';
 import { mapStrings, type Redactor } from '../redaction/redactor.ts';
-import { withRealPath } from '../redaction/secrets.ts';
 
 /** Fields with application data. In other fields, a word that equals a password may be a name or a state. */
 const dataFields = ['token', 'error', 'sql', 'detail'];

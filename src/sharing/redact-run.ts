@@ -2,12 +2,12 @@
 import { win32 } from 'node:path';
 import type { History, HistoryEvent } from '../protocol/history.ts';
 import type { SharedFile, SharedRun } from '../protocol/shared-run.ts';
-import { urlsWithPasswords } from '../redaction/credentials.ts';
+import { urlsWithPasswords } from '../redaction/credential-patterns.ts';
 import { redactEvent } from '../redaction/events.ts';
+import { processRedactor, withRealPath } from '../redaction/process-secrets.ts';
 import { mapStrings, type Redactor } from '../redaction/redactor.ts';
-import { processRedactor, withRealPath } from '../redaction/secrets.ts';
-import { mapData, wordMasker } from '../redaction/words.ts';
-import { mapInTurns } from './map-in-turns.ts';
+import { mapData, wordMasker } from '../redaction/word-like-passwords.ts';
+import { yieldingMap } from './yielding-map.ts';
 
 export interface WholeRun {
   readonly history: History;
@@ -27,7 +27,7 @@ const anyHome = /(?<![\w~.])(?:\/home\/|(?:[A-Za-z]:)?[\\/]{1,2}Users[\\/]{1,2})
 
 /** A password that appears in a URL may also appear alone. */
 async function learnPasswords(parts: readonly unknown[], redactor: Redactor): Promise<void> {
-  const urls = new Set((await mapInTurns(parts, (part) => urlsWithPasswords(JSON.stringify(part)))).flat());
+  const urls = new Set((await yieldingMap(parts, (part) => urlsWithPasswords(JSON.stringify(part)))).flat());
   let bytes = 0;
   for (const url of [...urls].slice(0, limits.urls)) {
     bytes += Buffer.byteLength(url);
@@ -53,14 +53,14 @@ async function withoutWords(
     return text;
   };
   // A word that occurs only in the verdict is part of its wording, where a mask would reveal the password.
-  await mapInTurns(
+  await yieldingMap(
     events.filter(({ type }) => type !== 'verdict'),
     (event) => mapData(event, collect),
   );
   if (found.size === 0) return events;
   // If the checker is unavailable, privacy comes first. The page still shows the recorded verdict.
   const mask = wordMasker(await maskable([...found]).catch(() => [...found]));
-  return mapInTurns(events, (event) => mapData(event, mask));
+  return yieldingMap(events, (event) => mapData(event, mask));
 }
 
 /** @param paths the files and folders of the run; absolute ones are reduced to their names */
@@ -76,7 +76,7 @@ export async function redactRun(
     own.flatMap((path) => withRealPath({ path, label: win32.basename(path) })),
   );
   await learnPasswords([...shared.files, ...history.events], redactor);
-  const redacted = await mapInTurns(history.events, (event) =>
+  const redacted = await yieldingMap(history.events, (event) =>
     mapStrings(redactEvent(event, redactor), withoutFolders),
   );
   const events = await withoutWords(redacted, redactor, maskable);

@@ -1,5 +1,5 @@
 /** Removes application values from an inspection. Only fields listed here are copied, so a new field is private by default. */
-import { isStatement } from '../protocol/commands.ts';
+import { isStatement } from '../protocol/command-classification.ts';
 import type { Completion, HistoryEvent, Invoke } from '../protocol/history.ts';
 import type {
   Holder,

@@ -6,21 +6,21 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HumanError } from '../../src/protocol/errors.ts';
-import type { Finding } from '../../src/protocol/host.ts';
-import { chooseRuntime } from '../../src/runtimes/choose.ts';
-import { ContainerRuntime } from '../../src/runtimes/containers.ts';
+import type { DoctorFinding } from '../../src/protocol/lab-process-messages.ts';
+import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { ContainerRuntime } from '../../src/runtimes/containers/container-runtime.ts';
 import { diagnose } from '../../src/runtimes/doctor.ts';
-import { type ExternalNode, ExternalRuntime } from '../../src/runtimes/external.ts';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes.ts';
+import { type ExternalNode, ExternalRuntime } from '../../src/runtimes/external/external-runtime.ts';
+import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
 import type { Progress } from '../../src/runtimes/runtime.ts';
-import { redisProgramIn } from '../../src/servers/redis/program.ts';
-import { serviceOf } from '../../src/servers/servers.ts';
+import { redisExecutableIn } from '../../src/servers/redis/executable.ts';
+import { adminOf } from '../../src/servers/registry.ts';
 import type { FakeEngine, Pull } from '../contract/support/fake-engine.ts';
 import { fakeEngine, line, silentEngine } from '../contract/support/fake-engine.ts';
-import { hands, redis } from '../contract/support/hands.ts';
-import { foldersOf } from '../contract/support/machine.ts';
-import { addressFor, processesPlace, settingsFor, startOptions, uniqueId } from '../contract/support/places.ts';
+import { addressFor, processesRuntime, settingsFor, startOptions, uniqueId } from '../contract/support/runtimes.ts';
+import { redis, serverOperations } from '../contract/support/server-operations.ts';
+import { foldersOf } from '../contract/support/system-probes.ts';
 
 const owner = { window: uniqueId('window') };
 const environment = { ...process.env };
@@ -178,7 +178,7 @@ describe('bad input', () => {
     it('say which command installs a server that is not there', async () => {
       const folder = await mkdtemp(join(tmpdir(), 'distributed-lab-empty-'));
       process.env.PATH = folder;
-      const runtime = new ProcessRuntime({ redis: redisProgramIn([folder]) });
+      const runtime = new ProcessRuntime({ redis: redisExecutableIn([folder]) });
       const id = uniqueId('redis');
       const error = await errorOf(runtime.start(id, 'redis', startOptions()));
       await rm(folder, { recursive: true });
@@ -200,7 +200,7 @@ describe('bad input', () => {
     });
 
     it('listen on the port they have to have, when it is free', async () => {
-      const place = processesPlace();
+      const place = processesRuntime();
       const first = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
       const { port } = first.endpoint;
       await first.stop();
@@ -225,7 +225,7 @@ describe('bad input', () => {
     });
 
     it('may not be written to', async () => {
-      const place = processesPlace();
+      const place = processesRuntime();
       const { endpoint } = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
       await redis(endpoint, (client) => client.replicaof('127.0.0.1', '1'));
       const error = await errorOf(start('redis', addressFor('redis', endpoint)));
@@ -270,23 +270,23 @@ describe('bad input', () => {
 
     for (const kind of ['redis', 'zookeeper', 'postgres'] as const) {
       it(`are not emptied when they hold somebody's data, nor shared: ${kind}`, async () => {
-        const place = processesPlace();
+        const place = processesRuntime();
         const { endpoint } = await place.runtime.start(uniqueId(kind), kind, startOptions());
         const address = addressFor(kind, endpoint);
-        await hands[kind].put(endpoint, 'precious');
+        await serverOperations[kind].put(endpoint, 'precious');
         const refused = await errorOf(start(kind, address));
         assert.equal(refused.code, 'not-empty');
-        assert.equal(await hands[kind].get(endpoint), 'precious');
-        await serviceOf(kind).reset(endpoint);
+        assert.equal(await serverOperations[kind].get(endpoint), 'precious');
+        await adminOf(kind).reset(endpoint);
         const first = (await start(kind, address, 'first')) as ExternalNode;
         const run = await first.beginRun();
-        await hands[kind].put({ ...first.endpoint, ...run.address }, 'ours');
+        await serverOperations[kind].put({ ...first.endpoint, ...run.address }, 'ours');
         await run.end();
         const shared = await errorOf(start(kind, address, 'second'));
         assert.equal(shared.code, 'in-use');
         assert.match(shared.text.en, /first/);
         await first.stop();
-        assert.equal(await hands[kind].get(endpoint), null);
+        assert.equal(await serverOperations[kind].get(endpoint), null);
         await ((await start(kind, address, 'second')) as { stop(): Promise<void> }).stop();
         await place.close();
       });
@@ -313,7 +313,7 @@ describe('bad input', () => {
     it('find what is there, what is missing and what mends it', async () => {
       useEngine('unix:///nowhere/docker.sock');
       const findings = await diagnose(settingsFor('auto'));
-      const of = (id: string): Finding => findings.find((finding) => finding.id === id) ?? assert.fail(id);
+      const of = (id: string): DoctorFinding => findings.find((finding) => finding.id === id) ?? assert.fail(id);
       assert.equal(of('engine').status, 'missing');
       assert.ok(of('engine').mend);
       for (const id of ['node', 'redis', 'zookeeper', 'postgres']) {

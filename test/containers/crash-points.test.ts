@@ -1,9 +1,9 @@
 /** A crash at every boundary between two commands: the process stands there, and the scene kills it, or lets it go. */
 import assert from 'node:assert/strict';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
-import type { Stage } from '../../src/engine/stage.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
+import type { Stage } from '../../src/engine/stage/stage.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
-import { proving } from '../support/proving.ts';
+import { isFullSuite } from '../support/full-suite.ts';
 import { banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
 
 const transfer = { id: 't-1', from: 'north', to: 'south', amount: 500 };
@@ -44,7 +44,7 @@ const inTheBank = sceneOf(
     assert.ok(await point.reached(moving));
     // What was moved is not committed, and the bank serves others.
     assert.equal((await stage.client('south').ask('balance', {}).ok()).value, 10_000);
-    point.letGo();
+    point.release();
     await moving.ok();
     assert.equal((await stage.client('south').ask('balance', {}).ok()).value, 10_500);
   },
@@ -58,7 +58,7 @@ const frozenThere = sceneOf(
     const moving = stage.client('mover').ask('transfer', transfer);
     assert.ok(await point.reached(moving));
     await stage.fault('freeze', 'mover');
-    point.letGo();
+    point.release();
     await stage.heal('freeze', 'mover');
     await moving.ok();
   },
@@ -89,10 +89,10 @@ function stopsIn(events: readonly HistoryEvent[]): string[] {
 }
 
 // To a process that stops, a runtime is an address.
-for (const runtime of proving ? ['processes', 'containers'] : ['processes']) {
+for (const runtime of isFullSuite ? ['processes', 'containers'] : ['processes']) {
   describe(`a process that stops between two commands, with servers as ${runtime}`, function () {
     this.timeout(120_000);
-    let laboratory: Laboratory;
+    let laboratory: LabSession;
     const scenes = [counted, ...killedAt, inTheBank, frozenThere, neverThere];
 
     before(async () => {
@@ -128,7 +128,7 @@ for (const runtime of proving ? ['processes', 'containers'] : ['processes']) {
 
 describe('a stop', function () {
   this.timeout(60_000);
-  let laboratory: Laboratory;
+  let laboratory: LabSession;
 
   before(async () => {
     laboratory = await openTransfers([inTheBank, frozenThere, neverThere], 'processes');

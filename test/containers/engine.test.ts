@@ -6,12 +6,12 @@ import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/cache.ts';
-import { Engine } from '../../src/runtimes/engine.ts';
-import { hostOf } from '../../src/runtimes/engine-host.ts';
-import { sweep } from '../../src/runtimes/leftovers.ts';
-import { containersOf, isLoopback, listening } from '../contract/support/machine.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
+import { sweep } from '../../src/runtimes/cleanup/sweep.ts';
+import { DockerApi } from '../../src/runtimes/containers/docker-api.ts';
+import { findPublishedHost } from '../../src/runtimes/containers/published-host.ts';
 import type { Having } from '../contract/support/owner.ts';
+import { containersOf, isLoopback, listening } from '../contract/support/system-probes.ts';
 import { untilNone } from '../support/processes.ts';
 
 describe('an engine over TCP', () => {
@@ -55,10 +55,14 @@ describe('an engine over TCP', () => {
   });
 
   it('on another machine has its ports reached at that machine', async () => {
-    const far = await hostOf(new Engine('tcp://engine.example:2375'));
+    const far = await findPublishedHost(new DockerApi('tcp://engine.example:2375'));
     assert.deepEqual(far, { host: 'engine.example', publishAt: undefined });
     for (const address of ['tcp://127.0.0.1:2375', 'tcp://localhost:2375', 'tcp://[::1]:2375']) {
-      assert.deepEqual(await hostOf(new Engine(address)), { host: '127.0.0.1', publishAt: '127.0.0.1' }, address);
+      assert.deepEqual(
+        await findPublishedHost(new DockerApi(address)),
+        { host: '127.0.0.1', publishAt: '127.0.0.1' },
+        address,
+      );
     }
   });
 });

@@ -1,3 +1,3 @@
-import { proveEnsemble } from '../contract/support/prove-ensemble.ts';
+import { ensembleContract } from '../contract/support/ensemble-contract.ts';
 
-proveEnsemble('consul');
+ensembleContract('consul');

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { HumanError } from '../../src/protocol/errors.ts';
-import { externalPlace } from '../contract/support/places.ts';
-import { proveEnsemble, startAll } from '../contract/support/prove-ensemble.ts';
+import { ensembleContract, startAll } from '../contract/support/ensemble-contract.ts';
+import { externalRuntime } from '../contract/support/runtimes.ts';
 
-proveEnsemble('zookeeper');
+ensembleContract('zookeeper');
 
 describe('an ensemble of servers that are not ours', () => {
   it('is refused', async () => {
-    const place = await externalPlace('zookeeper');
+    const place = await externalRuntime('zookeeper');
     try {
       const starts = startAll(place, 'zookeeper');
       const isRefused = (error: unknown): boolean => error instanceof HumanError && error.code === 'no-group';

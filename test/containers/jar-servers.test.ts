@@ -4,22 +4,22 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/cache.ts';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
-import { register } from '../../src/servers/eureka/rest.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import type { Endpoint } from '../../src/servers/core/admin.ts';
+import { register } from '../../src/servers/eureka/http-api.ts';
+import { adminOf, servers } from '../../src/servers/registry.ts';
 import { Remoting } from '../../src/servers/rocketmq/remoting.ts';
-import { end, prepare, producersOf } from '../../src/servers/rocketmq/topics.ts';
-import { servers, serviceOf } from '../../src/servers/servers.ts';
-import type { Endpoint } from '../../src/servers/service.ts';
-import { isLoopback, pidListeningOn, socketsListenedOnBy } from '../contract/support/machine.ts';
-import { containersPlace, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
+import { endTransaction, prepare, producersOf } from '../../src/servers/rocketmq/topics.ts';
 import { assertObserverReconnects } from '../contract/support/reconnects.ts';
+import { containersRuntime, processesRuntime, startOptions, uniqueId } from '../contract/support/runtimes.ts';
+import { isLoopback, pidListeningOn, socketsListenedOnBy } from '../contract/support/system-probes.ts';
+import { isFullSuite } from '../support/full-suite.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import { proving } from '../support/proving.ts';
 
 async function deliver(endpoint: Endpoint): Promise<void> {
   const broker = new Remoting(endpoint);
-  await end(broker, await prepare(broker, await producersOf(broker), '订单 42', '{}'), 'commit');
+  await endTransaction(broker, await prepare(broker, await producersOf(broker), '订单 42', '{}'), 'commit');
   broker.close();
 }
 
@@ -34,11 +34,14 @@ for (const [kind, put, key, value] of [
 ] as const) {
   describe(kind, function () {
     this.timeout(180_000);
-    const service = serviceOf(kind);
+    const service = adminOf(kind);
 
-    for (const [name, make] of Object.entries({ 'as a process': processesPlace, 'in a container': containersPlace })) {
+    for (const [name, make] of Object.entries({
+      'as a process': processesRuntime,
+      'in a container': containersRuntime,
+    })) {
       // Both are started in the same ways, and the lab of RocketMQ has it as a process.
-      if (!proving && make !== (kind === 'eureka' ? processesPlace : containersPlace)) continue;
+      if (!isFullSuite && make !== (kind === 'eureka' ? processesRuntime : containersRuntime)) continue;
       it(`${name} listens on loopback only, shows what it is given, is reset, and comes back after its death`, async () => {
         const place = await make();
         try {
@@ -74,7 +77,7 @@ describe('the first start of a server on Java', () => {
     process.env.DISTRIBUTED_LAB_CACHE = cache;
     try {
       const cancel = new AbortController();
-      const preparing = servers.rocketmq.program.prepare(cache, 1, '', cancel.signal);
+      const preparing = servers.rocketmq.executable.prepare(cache, 1, '', cancel.signal);
       let compilers: Running[] = [];
       await untilNone('no compiler is at work', 30_000, () => {
         compilers = treeOf(process.pid).filter(({ command }) => command.includes('javac.Main'));
@@ -84,7 +87,7 @@ describe('the first start of a server on Java', () => {
       await assert.rejects(preparing, /cancelled/);
       assert.deepEqual(stillRunning(compilers), compilers);
       // Whoever comes next is given what that compiler makes.
-      const { args } = await servers.rocketmq.program.prepare(cache, 1, '', new AbortController().signal);
+      const { args } = await servers.rocketmq.executable.prepare(cache, 1, '', new AbortController().signal);
       assert.ok(args.at(-2)?.startsWith(cache));
     } finally {
       if (before.DISTRIBUTED_LAB_CACHE === undefined) delete process.env.DISTRIBUTED_LAB_CACHE;

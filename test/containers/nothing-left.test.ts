@@ -4,10 +4,10 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { clientEntry } from '../../src/paths.ts';
+import { clientEntry } from '../../src/platform/package-paths.ts';
+import { isFullSuite } from '../support/full-suite.ts';
 import { standInImages } from '../support/images.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import { proving } from '../support/proving.ts';
 
 const run = promisify(execFile);
 const host = join(import.meta.dirname, '../support/hazards/host.ts');
@@ -83,7 +83,7 @@ describe('nothing is left behind', function () {
   });
 
   // What a sweep removes of containers and what it spares, its contract shows with less.
-  for (const runtime of proving ? (['processes', 'containers'] as const) : (['processes'] as const)) {
+  for (const runtime of isFullSuite ? (['processes', 'containers'] as const) : (['processes'] as const)) {
     it(`when the lab process is killed too: clients end by themselves, the next start sweeps the servers (${runtime})`, async () => {
       const dead = await tenClients(runtime);
       const living = await tenClients(runtime);

@@ -1,21 +1,27 @@
 /** What a primary of Redis and its replica promise, on processes and in containers. */
 import assert from 'node:assert/strict';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import { redisAdmin as service } from '../../src/servers/redis/admin.ts';
 import { type Replication, replicationKey, replicationOf } from '../../src/servers/redis/replication.ts';
-import { redisService as service } from '../../src/servers/redis/service.ts';
-import { hands, redis } from '../contract/support/hands.ts';
-import { containersPlace, type Place, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
-import { Sightings } from '../contract/support/seen.ts';
-import { each } from '../contract/support/side-by-side.ts';
+import { Observations } from '../contract/support/observations.ts';
+import { each } from '../contract/support/parallel.ts';
+import {
+  containersRuntime,
+  processesRuntime,
+  startOptions,
+  type TestRuntime,
+  uniqueId,
+} from '../contract/support/runtimes.ts';
+import { redis, serverOperations } from '../contract/support/server-operations.ts';
 
-const { put, get } = hands.redis;
+const { put, get } = serverOperations.redis;
 
 after(() => releaseAll());
 
 interface Pair {
   readonly name: string;
-  readonly place: Place;
+  readonly place: TestRuntime;
   readonly primary: ServerNode;
   readonly replica: ServerNode;
 }
@@ -77,7 +83,7 @@ const promises: Readonly<Record<string, (pair: Pair) => Promise<void>>> = {
     async (pair) => {
       const { primary, replica } = pair;
       await follows(pair);
-      const seen = new Sightings();
+      const seen = new Observations();
       const observation = await service.observe(replica.endpoint, [replicationKey], seen.saw);
       const told = (value: string | null): Replication => JSON.parse(value ?? 'null');
       const before = await seen.next(({ value }) => told(value)?.role === 'replica');
@@ -95,7 +101,7 @@ const promises: Readonly<Record<string, (pair: Pair) => Promise<void>>> = {
 };
 
 describe('a primary and its replica, on processes and in containers', () => {
-  const runtimes = { processes: processesPlace, containers: containersPlace };
+  const runtimes = { processes: processesRuntime, containers: containersRuntime };
   const places = Object.entries(runtimes).map(([name, make]) => ({ name, place: make() }));
   const pairs: Pair[] = [];
 

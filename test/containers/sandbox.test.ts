@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { inspectedKinds } from '../../src/protocol/inspector/records.ts';
-import { releaseAll, sweep } from '../../src/runtimes/leftovers.ts';
-import { containersOf } from '../contract/support/machine.ts';
-import { proving } from '../support/proving.ts';
+import { releaseAll, sweep } from '../../src/runtimes/cleanup/sweep.ts';
+import { containersOf } from '../contract/support/system-probes.ts';
+import { isFullSuite } from '../support/full-suite.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../support/sandbox.ts';
 import { query, sandboxContract } from '../support/sandbox-contract.ts';
 
 describe('a sandbox in containers', function () {
   this.timeout(240_000);
-  const kinds = proving ? inspectedKinds : (['redis', 'postgres'] as const);
+  const kinds = isFullSuite ? inspectedKinds : (['redis', 'postgres'] as const);
   let sandbox: TestSandbox;
 
   before(async () => {

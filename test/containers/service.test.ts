@@ -1,22 +1,34 @@
 /** What every service promises on every runtime. */
 import assert from 'node:assert/strict';
 import { HumanError } from '../../src/protocol/errors.ts';
-import type { ServiceKind } from '../../src/protocol/servers.ts';
-import { commonKinds, isCommon } from '../../src/protocol/servers.ts';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
+import type { ServerKind } from '../../src/protocol/server-kinds.ts';
+import { commonKinds, isCommon } from '../../src/protocol/server-kinds.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../src/servers/servers.ts';
-import { connect, hands } from '../contract/support/hands.ts';
-import { foldersOf, isLoopback, listening, pidListeningOn, socketsListenedOnBy } from '../contract/support/machine.ts';
-import type { Place } from '../contract/support/places.ts';
-import { containersPlace, externalPlace, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
-import { each } from '../contract/support/side-by-side.ts';
+import { adminOf } from '../../src/servers/registry.ts';
+import { each } from '../contract/support/parallel.ts';
+import type { TestRuntime } from '../contract/support/runtimes.ts';
+import {
+  containersRuntime,
+  externalRuntime,
+  processesRuntime,
+  startOptions,
+  uniqueId,
+} from '../contract/support/runtimes.ts';
+import { connect, serverOperations } from '../contract/support/server-operations.ts';
+import {
+  foldersOf,
+  isLoopback,
+  listening,
+  pidListeningOn,
+  socketsListenedOnBy,
+} from '../contract/support/system-probes.ts';
 import { untilNone } from '../support/processes.ts';
 
-const runtimes: Record<string, (kind: ServiceKind) => Place | Promise<Place>> = {
-  processes: processesPlace,
-  containers: containersPlace,
-  external: externalPlace,
+const runtimes: Record<string, (kind: ServerKind) => TestRuntime | Promise<TestRuntime>> = {
+  processes: processesRuntime,
+  containers: containersRuntime,
+  external: externalRuntime,
 };
 
 /** Resolves with the reason once the node is reported down; rejects after 5 s. */
@@ -35,7 +47,7 @@ after(() => releaseAll());
 /** A server under test, on one of the runtimes. */
 interface Tested {
   readonly name: string;
-  readonly place: Place;
+  readonly place: TestRuntime;
   readonly node: ServerNode;
   /** Its fingerprint when it had just started. */
   readonly empty: string;
@@ -43,11 +55,11 @@ interface Tested {
 
 // A Consul is never alone: `ensemble-consul.test.ts`.
 for (const kind of [...commonKinds, 'mariadb'] as const) {
-  const service = serviceOf(kind);
-  const { put, get, prefix } = hands[kind];
+  const service = adminOf(kind);
+  const { put, get, prefix } = serverOperations[kind];
 
   describe(`${kind} on processes, in containers and elsewhere`, () => {
-    const places: { readonly name: string; readonly place: Place }[] = [];
+    const places: { readonly name: string; readonly place: TestRuntime }[] = [];
     const all: Tested[] = [];
     const ours = (): Tested[] => all.filter(({ name }) => name !== 'external');
 

@@ -2,18 +2,18 @@
 import assert from 'node:assert/strict';
 import { readlinkSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { ServiceKind } from '../../src/protocol/servers.ts';
-import { commonKinds } from '../../src/protocol/servers.ts';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
+import type { ServerKind } from '../../src/protocol/server-kinds.ts';
+import { commonKinds } from '../../src/protocol/server-kinds.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../src/servers/servers.ts';
-import { foldersOf } from '../contract/support/machine.ts';
-import type { Place } from '../contract/support/places.ts';
-import { containersPlace, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
+import { adminOf } from '../../src/servers/registry.ts';
+import type { TestRuntime } from '../contract/support/runtimes.ts';
+import { containersRuntime, processesRuntime, startOptions, uniqueId } from '../contract/support/runtimes.ts';
+import { foldersOf } from '../contract/support/system-probes.ts';
+import { isFullSuite } from '../support/full-suite.ts';
 import { processes, untilNone } from '../support/processes.ts';
-import { proving } from '../support/proving.ts';
 
-const places: Record<string, () => Place> = { processes: processesPlace, containers: containersPlace };
+const places: Record<string, () => TestRuntime> = { processes: processesRuntime, containers: containersRuntime };
 const reason = new Error('the person has changed their mind');
 
 /** Processes of this test that name the id on their command line or work in its folder. */
@@ -38,7 +38,7 @@ after(() => releaseAll());
 for (const [name, make] of Object.entries(places)) {
   describe(`starting on ${name}`, function () {
     this.timeout(120_000);
-    let place: Place;
+    let place: TestRuntime;
     beforeEach(() => {
       place = make();
     });
@@ -51,7 +51,7 @@ for (const [name, make] of Object.entries(places)) {
       assert.equal(ports.size, 4);
       const passwords = new Set(nodes.flatMap(({ endpoint }) => endpoint.password ?? []));
       assert.equal(passwords.size, 3);
-      for (const node of nodes) await serviceOf(node.kind).ready(node.endpoint, AbortSignal.timeout(5000));
+      for (const node of nodes) await adminOf(node.kind).ready(node.endpoint, AbortSignal.timeout(5000));
       await place.close();
       assert.deepEqual(
         nodes.flatMap(({ id }) => foldersOf(id)),
@@ -61,7 +61,7 @@ for (const [name, make] of Object.entries(places)) {
     });
 
     // Containers of all kinds are given up in the same way; processes are not.
-    for (const kind of name === 'containers' && !proving ? (['postgres'] as const) : commonKinds) {
+    for (const kind of name === 'containers' && !isFullSuite ? (['postgres'] as const) : commonKinds) {
       it(`leaves nothing when it is given up at once: ${kind}`, async () => {
         const id = uniqueId(kind);
         const options = startOptions({ signal: AbortSignal.abort(reason) });
@@ -103,7 +103,7 @@ for (const [name, make] of Object.entries(places)) {
      */
     async function interrupted(
       id: string,
-      kind: ServiceKind,
+      kind: ServerKind,
       expected: Error | RegExp,
       interrupt: (abort: AbortController) => void | Promise<void>,
     ): Promise<void> {

@@ -6,16 +6,16 @@ import { existsSync } from 'node:fs';
 import { appendFile, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/cache.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
 import { recordProcess, temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
-import type { ServiceKind } from '../../src/protocol/servers.ts';
-import { commonKinds } from '../../src/protocol/servers.ts';
-import { leftovers, releaseAll, sweep } from '../../src/runtimes/leftovers.ts';
-import { boot, identify, isAlive, machine } from '../../src/runtimes/owner.ts';
+import { boot, identify, isAlive, machine } from '../../src/platform/processes/process-identity.ts';
+import type { ServerKind } from '../../src/protocol/server-kinds.ts';
+import { commonKinds } from '../../src/protocol/server-kinds.ts';
+import { countStaleRecords, releaseAll, sweep } from '../../src/runtimes/cleanup/sweep.ts';
 import { silentEngine } from '../contract/support/fake-engine.ts';
-import { containersOf, docker, foldersOf, networksOf, pidListeningOn } from '../contract/support/machine.ts';
 import type { Having } from '../contract/support/owner.ts';
-import { containersPlace, startOptions, uniqueId } from '../contract/support/places.ts';
+import { containersRuntime, startOptions, uniqueId } from '../contract/support/runtimes.ts';
+import { containersOf, docker, foldersOf, networksOf, pidListeningOn } from '../contract/support/system-probes.ts';
 import { standInImages } from '../support/images.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 
@@ -30,7 +30,7 @@ interface Owner {
 }
 
 /** Starts an owner and waits until it has what it wants. */
-async function startOwner(...args: ['processes' | 'containers', ...ServiceKind[]]): Promise<Owner> {
+async function startOwner(...args: ['processes' | 'containers', ...ServerKind[]]): Promise<Owner> {
   const owner = fork(join(import.meta.dirname, '../contract/support/owner.ts'), args);
   children.push(owner);
   const [having] = (await once(owner, 'message', { signal: AbortSignal.timeout(40_000) })) as [Having];
@@ -98,7 +98,7 @@ describe('leftovers', () => {
       const servers = dead.having.ports.map((port) => pidListeningOn(port) ?? assert.fail(`${port}`));
       const all = [...servers, ...dead.having.clients].flatMap(treeOf);
       await kill(dead.owner);
-      assert.equal(await leftovers(), 1);
+      assert.equal(await countStaleRecords(), 1);
       const swept = await sweep();
       assert.deepEqual(swept, { processes: swept.processes, folders: 3, containers: 0 });
       assert.ok(swept.processes >= 5);
@@ -106,7 +106,7 @@ describe('leftovers', () => {
       assert.deepEqual(dead.having.ids.flatMap(foldersOf), []);
       assert.equal(living.having.ports.filter((port) => pidListeningOn(port) !== undefined).length, 1);
       assert.equal(living.having.ids.flatMap(foldersOf).length, 1);
-      assert.equal(await leftovers(), 0);
+      assert.equal(await countStaleRecords(), 0);
       assert.equal((await readdir(join(cache, 'run'))).length, 1);
     });
 
@@ -144,7 +144,7 @@ describe('leftovers', () => {
       await docker('network', 'connect', network, await stranded({}));
       await kill(owner);
       const said: string[] = [];
-      const place = containersPlace();
+      const place = containersRuntime();
       try {
         await place.runtime.start(uniqueId('redis'), 'redis', startOptions({ log: (line) => said.push(line) }));
       } finally {

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync } from 'node:fs';
 import { readlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { signal } from '../../src/runtimes/end-process.ts';
+import { signal } from '../../src/platform/processes/process-tree.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
@@ -27,7 +27,7 @@ describe('the cleanup watcher', function () {
   async function startOwner(name: string, variables: NodeJS.ProcessEnv = {}): Promise<Owner> {
     const cwd = scratch.path(name);
     mkdirSync(cwd);
-    const child = spawn(process.execPath, [join(import.meta.dirname, '../support/watched-owner.ts')], {
+    const child = spawn(process.execPath, [join(import.meta.dirname, '../support/cleanup-watcher-fixture.ts')], {
       cwd,
       env: { ...process.env, DISTRIBUTED_LAB_CACHE: scratch.path('cache'), TMPDIR: cwd, ...variables },
       stdio: ['pipe', 'pipe', 'pipe', 'pipe'],

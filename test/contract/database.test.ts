@@ -1,17 +1,17 @@
 /** A service's own database as its code is handed it: sessions, transactions, and what becomes of them when a connection breaks. */
 import assert from 'node:assert/strict';
-import type { Database, Session } from '../../src/clients/api.ts';
-import { Tracer } from '../../src/clients/tracer.ts';
+import { Tracer } from '../../src/instrumentation/tracer.ts';
+import type { Database, Session } from '../../src/learner-api/api.ts';
 import { Link } from '../../src/network/link.ts';
-import type { FromClient } from '../../src/protocol/client.ts';
+import type { FromClient } from '../../src/protocol/client-messages.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { connectPostgresDatabase } from '../../src/servers/postgres/connector.ts';
-import { postgres } from './support/hands.ts';
-import { processesPlace, startOptions, uniqueId } from './support/places.ts';
+import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
+import { postgres } from './support/server-operations.ts';
 
 describe('a service’s database', function () {
   this.timeout(30_000);
-  const place = processesPlace();
+  const place = processesRuntime();
   let node: ServerNode;
   let link: Link;
   let tracer: Tracer;

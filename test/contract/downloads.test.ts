@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
-import { root } from '../../scripts/setup/places.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
 import { nodeExecutable, nodeVersions } from '../support/node-versions.ts';
 
 const run = promisify(execFile);
@@ -73,7 +73,7 @@ describe('downloads', function () {
     await build({
       absWorkingDir: root,
       entryPoints: ['test/support/download-driver.ts'],
-      inject: ['src/older-node-globals.ts'],
+      inject: ['src/platform/node/install-polyfills.ts'],
       banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);" },
       bundle: true,
       splitting: true,

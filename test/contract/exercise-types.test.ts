@@ -4,10 +4,10 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { root } from '../../scripts/setup/places.ts';
-import { writeTypes } from '../../scripts/types.ts';
-import { putExercise } from '../../src/exercises/put.ts';
-import { redisLockInfo as lab } from '../support/labs.ts';
+import { writeTypes } from '../../scripts/generate/learner-types.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
+import { ensureExercise } from '../../src/course/exercises/create-exercise.ts';
+import { redisLockInfo as lab } from '../support/panel-views.ts';
 
 const labs = join(root, 'src', 'labs');
 
@@ -16,7 +16,7 @@ describe('the types of an exercise', () => {
   let types: string;
   let workspace: string;
   const at = (...path: string[]): string => join(workspace, '.distributed-lab', ...path);
-  const put = (): ReturnType<typeof putExercise> => putExercise(workspace, lab, { labs, types, language: 'en' });
+  const put = (): ReturnType<typeof ensureExercise> => ensureExercise(workspace, lab, { labs, types, language: 'en' });
 
   before(async () => {
     base = mkdtempSync(join(tmpdir(), 'distributed-lab-exercise-'));
@@ -94,7 +94,7 @@ describe('an exercise in a repository', () => {
     const formatter = '"formatter": { "indentStyle": "space", "lineWidth": 80 }';
     const linter = '"linter": { "rules": { "nursery": "error", "style": "error" } }';
     writeFileSync(join(repository, 'biome.json'), `{\n  ${formatter},\n  ${linter}\n}\n`);
-    await putExercise(repository, lab, { labs, types, language: 'en' });
+    await ensureExercise(repository, lab, { labs, types, language: 'en' });
   });
 
   after(() => rmSync(repository, { recursive: true }));

@@ -1,19 +1,19 @@
 /** Observers of standalone servers reconnect. Consul, Eureka and RocketMQ have the same test in test/containers. */
 import assert from 'node:assert/strict';
-import { serviceOf } from '../../src/servers/servers.ts';
-import { hands, redis } from './support/hands.ts';
-import { processesPlace, startOptions, uniqueId } from './support/places.ts';
+import { adminOf } from '../../src/servers/registry.ts';
+import { Observations } from './support/observations.ts';
 import { assertObserverReconnects } from './support/reconnects.ts';
-import { Sightings } from './support/seen.ts';
+import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
+import { redis, serverOperations } from './support/server-operations.ts';
 
 describe('an observer that loses its connection', () => {
-  const place = processesPlace();
+  const place = processesRuntime();
   after(() => place.close());
 
   for (const kind of ['redis', 'postgres', 'mariadb', 'zookeeper'] as const) {
     it(`reconnects to ${kind} and reports the current state`, async () => {
       const node = await place.runtime.start(uniqueId(kind), kind, startOptions());
-      const { prefix, put } = hands[kind];
+      const { prefix, put } = serverOperations[kind];
       await assertObserverReconnects(node, prefix, 'packed', () => put(node.endpoint, 'packed'));
       await node.stop();
     });
@@ -22,10 +22,10 @@ describe('an observer that loses its connection', () => {
   for (const type of ['pubsub', 'normal']) {
     it(`reports deletions and later changes after Redis closes only its ${type} connection`, async () => {
       const { endpoint } = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
-      await hands.redis.put(endpoint, 'A');
-      const seen = new Sightings();
+      await serverOperations.redis.put(endpoint, 'A');
+      const seen = new Observations();
       const restored = Promise.withResolvers<void>();
-      const observation = await serviceOf('redis').observe(endpoint, ['lock:'], seen.saw, (state) => {
+      const observation = await adminOf('redis').observe(endpoint, ['lock:'], seen.saw, (state) => {
         if (state === 'restored') restored.resolve();
       });
       try {
@@ -34,7 +34,7 @@ describe('an observer that loses its connection', () => {
         );
         await restored.promise;
         assert.equal((await seen.next(({ value }) => value === null)).key, 'lock:order-42');
-        await hands.redis.put(endpoint, 'B');
+        await serverOperations.redis.put(endpoint, 'B');
         assert.equal((await seen.next(({ value }) => value === 'B')).cause, 'set');
       } finally {
         await observation.close();

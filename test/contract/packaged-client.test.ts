@@ -4,8 +4,8 @@ import { fork } from 'node:child_process';
 import { mkdtemp, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { root } from '../../scripts/setup/places.ts';
-import type { FromClient, ToClient } from '../../src/protocol/client.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
+import type { FromClient, ToClient } from '../../src/protocol/client-messages.ts';
 
 const entry = join(root, 'dist', 'client.cjs');
 

@@ -5,13 +5,13 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../src/servers/servers.ts';
-import { hands, postgres } from './support/hands.ts';
-import { foldersOf } from './support/machine.ts';
-import { startOptions, uniqueId } from './support/places.ts';
+import { adminOf } from '../../src/servers/registry.ts';
+import { startOptions, uniqueId } from './support/runtimes.ts';
+import { postgres, serverOperations } from './support/server-operations.ts';
+import { foldersOf } from './support/system-probes.ts';
 
 const run = promisify(execFile);
 
@@ -72,8 +72,8 @@ describe('the data of Postgres', () => {
 
   it('is put back as it was when a server has ended', async () => {
     const node = await start();
-    const empty = await serviceOf('postgres').fingerprint(node.endpoint);
-    await hands.postgres.put(node.endpoint, 'A secret of the learner');
+    const empty = await adminOf('postgres').fingerprint(node.endpoint);
+    await serverOperations.postgres.put(node.endpoint, 'A secret of the learner');
     await node.stop();
     const names = await spares();
     assert.ok(names.length >= 1 && names.length <= 3);
@@ -82,10 +82,10 @@ describe('the data of Postgres', () => {
 
     const again = await start();
     assert.equal((await spares()).length, names.length - 1);
-    assert.equal(await serviceOf('postgres').fingerprint(again.endpoint), empty);
+    assert.equal(await adminOf('postgres').fingerprint(again.endpoint), empty);
     await again.kill();
     await again.restart({ empty: true });
-    assert.equal(await serviceOf('postgres').fingerprint(again.endpoint), empty);
+    assert.equal(await adminOf('postgres').fingerprint(again.endpoint), empty);
     await again.stop();
   });
 
@@ -97,7 +97,7 @@ describe('the data of Postgres', () => {
 
   it('is not called empty where its password was changed, though a connection was kept', async () => {
     const node = await start();
-    const service = serviceOf('postgres');
+    const service = adminOf('postgres');
     await service.fill?.(node.endpoint, "ALTER ROLE lab PASSWORD 'another'");
     await assert.rejects(service.reset(node.endpoint), { code: '28P01' });
     await node.stop();
@@ -118,7 +118,7 @@ describe('the data of Postgres', () => {
     const node = await start();
     const digestAfter = async (statement: string): Promise<string> => {
       await postgres(node.endpoint, (client) => client.query(statement));
-      return serviceOf('postgres').fingerprint(node.endpoint);
+      return adminOf('postgres').fingerprint(node.endpoint);
     };
     const made = await digestAfter('CREATE SEQUENCE numbers');
     assert.notEqual(await digestAfter(`SELECT nextval('numbers')`), made);

@@ -3,18 +3,18 @@ import assert from 'node:assert/strict';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
-import { postgresProgram } from '../../src/servers/postgres/program.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { postgresExecutable } from '../../src/servers/postgres/executable.ts';
 import { withEnvironment } from '../support/with-environment.ts';
-import { postgres } from './support/hands.ts';
-import { processesPlace, startOptions, uniqueId } from './support/places.ts';
+import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
+import { postgres } from './support/server-operations.ts';
 
 describe('Postgres without a valid locale in the environment', () => {
   let folder: string;
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'dlab-locale-'));
     await chmod(folder, 0o755);
-    const installed = dirname((await postgresProgram.find()).path);
+    const installed = dirname((await postgresExecutable.find()).path);
     for (const name of ['postgres', 'initdb']) {
       const script = `#!/bin/sh\n[ "$1" = --version ] || [ "$LC_ALL" = C ] || exit 1\nexec "${join(installed, name)}" "$@"\n`;
       await writeFile(join(folder, name), script, { mode: 0o755 });
@@ -27,7 +27,7 @@ describe('Postgres without a valid locale in the environment', () => {
     return withEnvironment(
       { PATH, LANG: '', LC_ALL: 'zz_ZZ', DISTRIBUTED_LAB_CACHE: join(folder, 'cache') },
       async () => {
-        const place = processesPlace();
+        const place = processesRuntime();
         try {
           const { endpoint } = await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
           const { rows } = await postgres(endpoint, async (client) => {

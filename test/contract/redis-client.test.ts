@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
-import { Tracer } from '../../src/clients/tracer.ts';
+import { Tracer } from '../../src/instrumentation/tracer.ts';
 import { Link } from '../../src/network/link.ts';
-import type { FromClient } from '../../src/protocol/client.ts';
+import type { FromClient } from '../../src/protocol/client-messages.ts';
 import type { ServerNode } from '../../src/runtimes/runtime.ts';
 import { connectRedis } from '../../src/servers/redis/connector.ts';
-import { processesPlace, startOptions, uniqueId } from './support/places.ts';
+import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 
 /** Resolves when a connection has broken and is there again. */
 function comeback(connection: Redis): Promise<void> {
@@ -17,7 +17,7 @@ function comeback(connection: Redis): Promise<void> {
 
 describe('a client’s connection to Redis', function () {
   this.timeout(20_000);
-  const place = processesPlace();
+  const place = processesRuntime();
   let node: ServerNode;
   let link: Link;
   let tracer: Tracer;

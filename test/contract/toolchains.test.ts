@@ -5,16 +5,16 @@ import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { exerciseFile } from '../../src/exercises/places.ts';
-import { commandOf } from '../../src/languages.ts';
-import { builtOnce } from '../../src/libraries/build.ts';
+import { buildCached } from '../../src/libraries/build.ts';
 import { buildError } from '../../src/libraries/build-error.ts';
 import type { Build } from '../../src/libraries/builders.ts';
-import { programOf } from '../../src/libraries/own-program.ts';
-import { interpretersAt, interpretersOnPath, type PythonChoice } from '../../src/libraries/python.ts';
+import { interpretersAt, interpretersOnPath, type PythonChoice } from '../../src/libraries/find-python.ts';
+import { prepareProgram } from '../../src/libraries/user-program.ts';
+import { setEditorProxy } from '../../src/platform/downloads/http-proxy.ts';
+import { findJdk } from '../../src/platform/executables/find-java.ts';
+import { exerciseFile } from '../../src/platform/files/exercise-paths.ts';
+import { commandOf } from '../../src/platform/programming-languages.ts';
 import { pythonInstallAdvice } from '../../src/protocol/python-advice.ts';
-import { setEditorProxy } from '../../src/proxy.ts';
-import { findJdk } from '../../src/servers/jdk.ts';
 
 const run = promisify(execFile);
 const never = new AbortController().signal;
@@ -44,7 +44,7 @@ describe('toolchains', function () {
   }
 
   async function outputOf(file: string, python?: PythonChoice): Promise<string> {
-    const [program, ...args] = commandOf(await programOf(file, () => {}, never, { workspace, ...python }));
+    const [program, ...args] = commandOf(await prepareProgram(file, () => {}, never, { workspace, ...python }));
     return (await run(program, args)).stdout.trim();
   }
 
@@ -64,7 +64,7 @@ describe('toolchains', function () {
         const java = await save(`${home}/bin/java`, `#!/bin/sh\nexec "${path}" -Dhome=${home} "$@"\n`);
         process.env.JAVA_HOME = join(workspace, home);
         for (const file of files) assert.equal(await outputOf(file), home);
-        assert.equal(commandOf(await programOf(join(workspace, 'lock.JAR'), () => {}, never))[0], java);
+        assert.equal(commandOf(await prepareProgram(join(workspace, 'lock.JAR'), () => {}, never))[0], java);
       }
     });
 
@@ -159,7 +159,7 @@ describe('toolchains', function () {
     const progress: string[] = [];
     const build: Build = (site) =>
       site.run(process.execPath, '-p', 'process.exitCode = 1, process.env.HTTPS_PROXY').then(() => '');
-    const building = builtOnce(
+    const building = buildCached(
       { id: 'test', name: 'Mine', files: new Map(), build },
       ({ en }) => progress.push(en),
       never,

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setImmediate as afterwards, setTimeout as pause } from 'node:timers/promises';
-import type { WatchEvent, ZooKeeper, ZooKeeperFailure } from '../../src/clients/api.ts';
+import type { WatchEvent, ZooKeeper, ZooKeeperFailure } from '../../src/learner-api/api.ts';
 import { Link } from '../../src/network/link.ts';
 import type { Library } from '../../src/servers/zookeeper/connector/driver.ts';
-import { openZooKeeper } from '../../src/servers/zookeeper/connector/open.ts';
+import { openZooKeeper } from '../../src/servers/zookeeper/connector/open-session.ts';
 import { fourLetterWord } from '../../src/servers/zookeeper/four-letter-word.ts';
 import { Ensemble, libraries, soon, until } from './support/zookeeper.ts';
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import type { ZooKeeper } from '../../src/clients/api.ts';
-import { Tracer } from '../../src/clients/tracer.ts';
-import { type FromClient, fromClient } from '../../src/protocol/client.ts';
+import { Tracer } from '../../src/instrumentation/tracer.ts';
+import type { ZooKeeper } from '../../src/learner-api/api.ts';
+import { type FromClient, fromClient } from '../../src/protocol/client-messages.ts';
 import { connectZooKeeper } from '../../src/servers/zookeeper/connector.ts';
 import { Ensemble, until } from './support/zookeeper.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { catalogueOf } from '../../src/engine/catalogue.ts';
+import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { open, theServer } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
-import { itInProof } from '../support/proving.ts';
 import type { Window } from '../support/vscode.ts';
 
 /** Names, and what is written as in code, of the lab and of the window. */
@@ -79,7 +79,7 @@ describe('in Simplified Chinese, without a folder at first', function () {
     await window.screenshot('chinese-walkthrough');
   });
 
-  itInProof('speaks Chinese in the card of the exercise, lenses, hints and solution', async () => {
+  itInFullSuite('speaks Chinese in the card of the exercise, lenses, hints and solution', async () => {
     await window.close();
     window = await inChinese((await theServer()).folder('chinese'));
     await window.command('Distributed Lab: 开始实验…', 'Redis 锁');

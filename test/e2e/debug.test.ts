@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Frame } from 'playwright-core';
 import { begin, theServer } from '../support/editor.ts';
-import { lineWith, rightLock, wrongLock } from '../support/own-code.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
+import { lineWith, rightLock, wrongLock } from '../support/learner-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
-import { itInProof } from '../support/proving.ts';
 import type { Window } from '../support/vscode.ts';
 
 const file = '.distributed-lab/redis-lock.ts';
@@ -75,7 +75,7 @@ describe('a scene with a debugger', function () {
     assert.equal(server.clients().length, 0);
   });
 
-  itInProof('refuses the write of the client that stood at a breakpoint', async () => {
+  itInFullSuite('refuses the write of the client that stood at a breakpoint', async () => {
     const [window, panel, page] = await withBreakpoints(rightLock, 'let count', 'redis.eval');
     await debug(window, panel, 2, 'A');
     await stands(window);
@@ -103,7 +103,7 @@ describe('a scene with a debugger', function () {
     await toolbar(window).waitFor({ state: 'hidden' });
   });
 
-  itInProof('has its debug session end with a client that the scene kills', async () => {
+  itInFullSuite('has its debug session end with a client that the scene kills', async () => {
     const [window, panel] = await withBreakpoints(rightLock);
     await debug(window, panel, 3, 'A');
     await panel.verdict('It held');

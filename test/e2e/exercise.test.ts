@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exerciseFolder } from '../../src/exercises/places.ts';
-import { labsFolder } from '../../src/paths.ts';
+import { exerciseFolder } from '../../src/platform/files/exercise-paths.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
 import { withTypes } from '../support/code-server.ts';
 import { begin, theServer } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
-import { itInProof } from '../support/proving.ts';
 import type { Window } from '../support/vscode.ts';
 
 const solution = (): Promise<string> => readFile(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8');
@@ -104,7 +104,7 @@ describe('the exercise in a real VS Code', function () {
   });
 
   // That types reach the editor, `workspace-lab.test.ts` shows; that these are right, `contract/exercise-types.test.ts`.
-  itInProof('completes what the lab hands in, and goes to where that is defined', async () => {
+  itInFullSuite('completes what the lab hands in, and goes to where that is defined', async () => {
     const window = await begin(withTypes);
     await window.openExercise();
     await window.replaceText(

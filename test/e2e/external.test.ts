@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
-import { hands } from '../contract/support/hands.ts';
-import { addressFor } from '../contract/support/places.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { addressFor } from '../contract/support/runtimes.ts';
+import { serverOperations } from '../contract/support/server-operations.ts';
 import { open, theServer } from '../support/editor.ts';
 import { externalServers } from '../support/external-servers.ts';
 import { PanelPage } from '../support/panel-page.ts';
@@ -46,7 +46,7 @@ describe('external servers in the editor', function () {
     await failure.waitFor({ state: 'detached' });
     await redisRow.filter({ hasText: externalPort }).waitFor();
 
-    for (const kind of ['redis', 'postgres'] as const) await hands[kind].put(servers[kind], 'precious');
+    for (const kind of ['redis', 'postgres'] as const) await serverOperations[kind].put(servers[kind], 'precious');
     await writeFile(join(folder, '.vscode', 'settings.json'), settings('processes'));
     // VS Code gives no sign when it has read the changed file.
     await editor.insist(start, redisRow.filter({ hasNotText: externalPort }), 4000);
@@ -56,6 +56,7 @@ describe('external servers in the editor', function () {
     await panel.verdict('It broke');
     await editor.command('Distributed Lab: Stop Services');
     await redisRow.waitFor({ state: 'detached' });
-    for (const kind of ['redis', 'postgres'] as const) assert.equal(await hands[kind].get(servers[kind]), 'precious');
+    for (const kind of ['redis', 'postgres'] as const)
+      assert.equal(await serverOperations[kind].get(servers[kind]), 'precious');
   });
 });

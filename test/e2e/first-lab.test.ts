@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { labs } from '../../src/labs/index.ts';
 import { begin } from '../support/editor.ts';
+import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
-import { itInProof, proving } from '../support/proving.ts';
 
 describe('the first lab in a real VS Code', function () {
   this.timeout(300_000);
@@ -51,7 +51,7 @@ describe('the first lab in a real VS Code', function () {
   });
 
   // That one is fetched and holds, `labs/libraries.test.ts` shows; that the panel asks for it, `panel/controls.test.ts`.
-  itInProof('plays the lock of a library, beside its code', async () => {
+  itInFullSuite('plays the lock of a library, beside its code', async () => {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
@@ -71,7 +71,7 @@ describe('the first lab in a real VS Code', function () {
     await window.command('Distributed Lab: Start Redis Lock');
     const frame = await window.panel();
     for (const [theme, kind] of [
-      ...(proving ? [['Dark High Contrast', 'vscode-high-contrast'] as const] : []),
+      ...(isFullSuite ? [['Dark High Contrast', 'vscode-high-contrast'] as const] : []),
       ['Dark Modern', 'vscode-dark'],
       ['Light Modern', 'vscode-light'],
     ] as const) {

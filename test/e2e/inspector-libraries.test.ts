@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { open, theServer } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { standInImages } from '../support/images.ts';
 import { InspectorEditor, redisCli } from '../support/inspector-editor.ts';
 import { startLockProgram } from '../support/lock-programs.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import { itInProof } from '../support/proving.ts';
 import type { Window } from '../support/vscode.ts';
 import { checkTerminalClients, openInspectorWorkspace } from './inspector-workspace.ts';
 
@@ -28,7 +28,7 @@ for (const runtime of ['processes', 'containers']) {
     after(() => new InspectorEditor(window).stop().finally(() => window.close()));
 
     for (const library of ['redisson', 'redis-py', 'curator', 'kazoo']) {
-      itInProof(`shows the holder, the waiter and the handover of a ${library} lock`, async () => {
+      itInFullSuite(`shows the holder, the waiter and the handover of a ${library} lock`, async () => {
         const page = await window.inspector('sandbox');
         const key = `/locks/${library}`;
         const lock = page.locator(`[data-lock="${key}"]`);
@@ -57,14 +57,14 @@ for (const runtime of ['processes', 'containers']) {
       });
     }
 
-    itInProof('shows redis-cli, psql and a Node program', () => checkTerminalClients(window, folder));
+    itInFullSuite('shows redis-cli, psql and a Node program', () => checkTerminalClients(window, folder));
   });
 }
 
 describe('the Inspector in a window without a folder', function () {
   this.timeout(300_000);
 
-  itInProof(
+  itInFullSuite(
     'starts MariaDB on request, saves patterns as user settings, and cleans up after a killed host',
     async () => {
       const server = await theServer();

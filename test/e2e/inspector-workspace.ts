@@ -1,7 +1,7 @@
 /** A workspace with ordinary programs that hold locks and block one another until they are stopped. */
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { root } from '../../scripts/setup/places.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
 import { open, theServer } from '../support/editor.ts';
 import { InspectorEditor } from '../support/inspector-editor.ts';
 import type { Window } from '../support/vscode.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Frame } from 'playwright-core';
 import { theServer } from '../support/editor.ts';
 import { InspectorEditor, redisCli } from '../support/inspector-editor.ts';
-import { lineWith } from '../support/own-code.ts';
+import { lineWith } from '../support/learner-code.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import type { Window } from '../support/vscode.ts';
 import { checkTerminalClients, openInspectorWorkspace, orderProgram } from './inspector-workspace.ts';

@@ -1,11 +1,11 @@
 /** Labs in a real VS Code: they start, break as they say, and are drawn. */
 import assert from 'node:assert/strict';
-import { describeLab } from '../../src/engine/catalogue.ts';
-import type { Lab } from '../../src/engine/lab.ts';
+import { describeLab } from '../../src/course/catalogue.ts';
+import type { Lab } from '../../src/course/lab.ts';
 import { labs } from '../../src/labs/index.ts';
 import { begin } from '../support/editor.ts';
+import { isFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
-import { proving } from '../support/proving.ts';
 
 /** One on ZooKeeper, and one on Postgres whose processes are parts. Redis has the first lab; what else a lab says is proven without an editor. */
 const usual = new Set(['zk-sequential-lock', 'best-effort-notification']);
@@ -22,7 +22,7 @@ function breaking(lab: Lab): { number: number; client: string } {
 describe('the labs in a real VS Code', function () {
   this.timeout(300_000);
 
-  for (const lab of labs.filter(({ id }) => proving || usual.has(id))) {
+  for (const lab of labs.filter(({ id }) => isFullSuite || usual.has(id))) {
     it(`${lab.id} starts and breaks`, async () => {
       const { title } = await describeLab(lab);
       const window = await begin();

@@ -1,6 +1,6 @@
 import { open, theServer } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
-import { itInProof } from '../support/proving.ts';
 import type { Window } from '../support/vscode.ts';
 
 // `chinese.test.ts` has such a window, too, and `trust.test.ts` a setting that leads to an error.
@@ -18,7 +18,7 @@ describe('a window without a folder', function () {
     await window.close();
   });
 
-  itInProof('says which setting is wrong, and leads to it', async () => {
+  itInFullSuite('says which setting is wrong, and leads to it', async () => {
     await window.command('Distributed Lab: Start Redis Lock');
     const message = window.message('distributedLab.containers.memory is "much"');
     await message.waitFor();
@@ -37,7 +37,7 @@ describe('a window without a folder', function () {
     await window.insist(() => window.command('Distributed Lab: Start Redis Lock'), ready, 15_000);
   });
 
-  itInProof('runs our labs, and says what own code needs', async () => {
+  itInFullSuite('runs our labs, and says what own code needs', async () => {
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
     await window.tab('naive.ts').waitFor();

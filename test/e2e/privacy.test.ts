@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { open, theServer } from '../support/editor.ts';
-import { wrongLock } from '../support/own-code.ts';
+import { wrongLock } from '../support/learner-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import type { Window } from '../support/vscode.ts';

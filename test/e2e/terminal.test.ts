@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sampleWorkspace } from '../../scripts/setup/workspace.ts';
+import { sampleWorkspace } from '../../scripts/setup/sample-workspace.ts';
 import { open, theServer } from '../support/editor.ts';
 import { runInNewTerminal } from '../support/terminal.ts';
 

@@ -5,9 +5,9 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { run } from '../../scripts/setup/run.ts';
+import { run } from '../../scripts/setup/run-command.ts';
 import { CodeServer } from '../support/code-server.ts';
-import { itInProof } from '../support/proving.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { launchChromium, Window } from '../support/vscode.ts';
 
 /** Installs a stand-in for the Python extension that always selects `interpreter`. */
@@ -27,7 +27,7 @@ async function installPythonExtension(server: CodeServer, interpreter: string): 
 describe('toolchains in the editor', function () {
   this.timeout(600_000);
 
-  itInProof('use the selected Python, a history folder in the workspace, and http.proxy', async () => {
+  itInFullSuite('use the selected Python, a history folder in the workspace, and http.proxy', async () => {
     await using cleanup = new AsyncDisposableStack();
     // Acts as both proxy and mirror, on a local address that is not exempt from proxies.
     const proxy = createServer(({ headers }, response) =>

@@ -4,14 +4,14 @@ import { fork, spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readSearchResult } from '../../src/host/checks.ts';
-import { LabProcess } from '../../src/host/lab-process.ts';
+import { LabProcess } from '../../src/host/processes/lab-process.ts';
+import { readSearchResult } from '../../src/host/processes/message-validation.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { clientEntry, labsFolder } from '../../src/paths.ts';
+import { clientEntry, labsFolder } from '../../src/platform/package-paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { HumanError } from '../../src/protocol/errors.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import { itInProof } from '../support/proving.ts';
 
 const built = join(import.meta.dirname, '../../dist');
 const solution = join(labsFolder, redisLock.exercise.solution);
@@ -123,7 +123,7 @@ describe('dlab break', function () {
   });
 
   // The whole map is searched in `e2e/break.test.ts`, too.
-  itInProof('tries every place with run --places, and tells which faults broke the code', async () => {
+  itInFullSuite('tries every place with run --places, and tells which faults broke the code', async () => {
     const [code, held, searched] = await played('one-at-a-time', 'naive');
     assert.deepEqual([code, held?.verdict, searched?.found, searched?.client], [1, 'holds', true, 'naive']);
     assert.match(JSON.stringify(searched?.places), /"outcome":"broke"/);
@@ -156,15 +156,15 @@ describe('a search over the lab process', function () {
       up: () => {},
       down: () => {},
     });
-    await lab.ask({ method: 'configure', settings: { runtime: 'processes' } });
-    await lab.ask({ method: 'open', lab: 'redis-lock' });
+    await lab.request({ method: 'configure', settings: { runtime: 'processes' } });
+    await lab.request({ method: 'open', lab: 'redis-lock' });
   });
 
   afterEach(() => lab.dispose());
 
   it('answers with what was found, and tells of its progress until then', async () => {
     const told: [string, number | undefined][] = [];
-    const answer = await lab.ask(
+    const answer = await lab.request(
       { method: 'search', client: mine, mine: solution, seconds: 3, seed: 4 },
       { progress: ({ en }, fraction) => told.push([en, fraction]) },
     );
@@ -178,7 +178,7 @@ describe('a search over the lab process', function () {
     const cancel = new AbortController();
     const clients = () => treeOf(process.pid).filter(({ command }) => command.includes(clientEntry));
     const request = { method: 'search', client: 'reference', seconds: 60 } as const;
-    const searching = lab.ask(request, { signal: cancel.signal });
+    const searching = lab.request(request, { signal: cancel.signal });
     searching.catch(() => {});
     await untilNone('no client is at work', 10_000, () => (clients().length >= 3 ? [] : ['fewer than three']));
     const atWork = clients();

@@ -6,10 +6,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
-import { signal } from '../../src/runtimes/end-process.ts';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
+import { signal } from '../../src/platform/processes/process-tree.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { processes, type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import { itInProof } from '../support/proving.ts';
 
 const dlab = [process.execPath, join(import.meta.dirname, '../../src/cli/main.ts')];
 /** Runs its arguments in a pseudo-terminal, which closes when this script is killed. */
@@ -132,7 +132,7 @@ describe('cleanup after dlab ends abruptly', function () {
   it('leaves nothing when the terminal closes during dlab break', () =>
     closeTerminal(search, ({ command }) => command === '/bin/sleep 300'));
 
-  itInProof('leaves nothing when the terminal closes during dlab break, while a program is frozen', () =>
+  itInFullSuite('leaves nothing when the terminal closes during dlab break, while a program is frozen', () =>
     closeTerminal(search, isFrozenProgram),
   );
 
@@ -142,11 +142,11 @@ describe('cleanup after dlab ends abruptly', function () {
   it('leaves nothing when the terminal closes during dlab run, while a program is frozen', () =>
     closeTerminal(freezingRun, isFrozenProgram));
 
-  itInProof('leaves nothing when the terminal closes during dlab verify', () =>
+  itInFullSuite('leaves nothing when the terminal closes during dlab verify', () =>
     closeTerminal(['verify', 'redis-lock', ...local], isClient),
   );
 
-  itInProof('leaves nothing when the terminal closes during a search with ZooKeeper and Postgres', () =>
+  itInFullSuite('leaves nothing when the terminal closes during a search with ZooKeeper and Postgres', () =>
     closeTerminal(['break', 'zk-session-pause', '--client', 'reference', ...local], isClient),
   );
 

@@ -5,8 +5,8 @@ import { mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
+import { itInFullSuite } from '../support/full-suite.ts';
 import { junitCases } from '../support/junit.ts';
-import { itInProof } from '../support/proving.ts';
 import { fixtureFile, writeLab } from '../support/workspace-lab.ts';
 
 const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
@@ -167,7 +167,7 @@ describe('dlab in scripts and CI', function () {
       assert.partialDeepStrictEqual(records(out).at(-1), { found: false, complete: false, seed: 7 });
   });
 
-  itInProof('passes a finished search with --require-complete', async () => {
+  itInFullSuite('passes a finished search with --require-complete', async () => {
     await writeFile(join(folder, 'short.json'), JSON.stringify({ 'distributedLab.search.seconds': 5 }));
     const { code, out } = await dlab(
       `run redis-lock --client reference --scene one-at-a-time --places --require-complete --settings short.json ${reported}`,
@@ -175,7 +175,7 @@ describe('dlab in scripts and CI', function () {
     assert.deepEqual([code, await statuses()], [0, ['passed', 'passed']], out);
   });
 
-  itInProof('passes the seed to the searches of verify, and fails unfinished ones on request', async () => {
+  itInFullSuite('passes the seed to the searches of verify, and fails unfinished ones on request', async () => {
     await writeLab(folder, 'my-lock', await fixtureFile());
     const { code, out } = await dlab(`verify my-lock --seconds 1 --seed 7 --require-complete --json ${reported}`);
     const claims = records(out);
@@ -194,7 +194,7 @@ describe('dlab in scripts and CI', function () {
     assert.deepEqual([code, await statuses()], [130, ['skipped', 'error']]);
   });
 
-  itInProof('keeps a failure that was found before Ctrl+C', async () => {
+  itInFullSuite('keeps a failure that was found before Ctrl+C', async () => {
     const { code, out } = await dlab(
       `break redis-lock --client naive --seed 1 --seconds 300 --json --progress ${reported}`,
       { interruptAt: /"(?:[2-9]\d schedules tried|It broke)/ },
@@ -206,7 +206,7 @@ describe('dlab in scripts and CI', function () {
 
   for (const [test, signal, exitCode, interruptAt] of [
     [it, 'SIGTERM', 143, /"scene":/],
-    [itInProof, 'SIGINT', 130, /schedules? tried/],
+    [itInFullSuite, 'SIGINT', 130, /schedules? tried/],
   ] as const) {
     test(`stops verify on ${signal} without reporting unfinished checks as failures`, async () => {
       await writeLab(folder, 'my-lock', await fixtureFile());

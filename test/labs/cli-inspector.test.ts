@@ -6,9 +6,9 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { ReportLine } from '../../src/protocol/inspector/report.ts';
+import type { ReportLine } from '../../src/protocol/inspector/json-report.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { stillRunning, treeOf } from '../support/processes.ts';
-import { itInProof } from '../support/proving.ts';
 
 const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
 const node = process.env['DLAB_TEST_NODE'] ?? process.execPath;
@@ -145,7 +145,7 @@ describe('dlab up and dlab inspect', function () {
   it('forwards a signal to the command and to the children that it leaves behind', () =>
     assertStops(dlab(...up, '--', 'sh', '-c', 'sleep 300 & echo REDIS_URL; wait'), 'SIGTERM', 143));
 
-  itInProof('kills a command that ignores the signal', () =>
+  itInFullSuite('kills a command that ignores the signal', () =>
     assertStops(dlab(...up, '--', 'sh', '-c', 'trap "" TERM; echo REDIS_URL; sleep 300'), 'SIGTERM', 137),
   );
 

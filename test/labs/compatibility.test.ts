@@ -4,11 +4,11 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
-import { root } from '../../scripts/setup/places.ts';
-import { ProgressFile } from '../../src/exercises/progress-file.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
+import { ProgressFile } from '../../src/course/exercises/progress-file.ts';
 import { callCli } from '../compatibility/cli-calls.ts';
 import { publicNames } from '../compatibility/public-names.ts';
-import { itInProof } from '../support/proving.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 
 const isSlow = (args: string[]) => args.includes('--places') || (args[0] === 'verify' && !args.includes('--seconds'));
 const missing = (released: string[], current: string[]) => released.filter((name) => !current.includes(name));
@@ -41,7 +41,7 @@ for (const snapshot of globSync(join(root, 'test/compatibility/releases/*.json')
     });
 
     for (const { args, code, fields } of calls) {
-      (isSlow(args) ? itInProof : it)(`dlab ${args.join(' ')}`, async () => {
+      (isSlow(args) ? itInFullSuite : it)(`dlab ${args.join(' ')}`, async () => {
         const current = await callCli(root, workspace, args);
         assert.equal(current.code, code, current.stderr);
         assert.deepEqual(missing(fields, current.fields), []);

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import type { Lab } from '../../src/engine/lab.ts';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
+import type { Lab } from '../../src/course/lab.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { HumanError } from '../../src/protocol/errors.ts';
 import type { HistoryEvent, Verdict } from '../../src/protocol/history.ts';
+import { applyChange, emptyView, type View, type ViewMessage } from '../../src/protocol/panel-state.ts';
 import { text } from '../../src/protocol/text.ts';
-import { applyChange, emptyView, type View, type ViewMessage } from '../../src/protocol/view.ts';
-import { testLaboratory } from '../support/laboratory.ts';
+import { testLabSession } from '../support/lab-session.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 
 const never = new AbortController().signal;
@@ -27,7 +27,7 @@ const lab: Lab = {
 
 describe('a run', function () {
   this.timeout(60_000);
-  let laboratory: Laboratory;
+  let laboratory: LabSession;
   let view: View = emptyView;
   let seq = -1;
   const watchers = new Set<(event: HistoryEvent) => void>();
@@ -61,7 +61,7 @@ describe('a run', function () {
     event.type === 'ok' && event.operation === 'acquire' && event.process === process;
 
   beforeEach(async () => {
-    laboratory = await testLaboratory([lab], { runtime: 'processes' }, take);
+    laboratory = await testLabSession([lab], { runtime: 'processes' }, take);
     laboratory.snapshot();
     await laboratory.open(lab.id, never, () => {});
   });
@@ -199,7 +199,7 @@ describe('opening a lab', function () {
   this.timeout(60_000);
 
   it('stops what it began when it is cancelled', async () => {
-    const laboratory = await testLaboratory([redisLock], { runtime: 'processes' });
+    const laboratory = await testLabSession([redisLock], { runtime: 'processes' });
     const cancel = new AbortController();
     const before = treeOf(process.pid).length;
     const opening = laboratory.open('redis-lock', cancel.signal, () => cancel.abort(new Error('cancelled')));
@@ -209,7 +209,7 @@ describe('opening a lab', function () {
   });
 
   it('names a lab that is not there', async () => {
-    const laboratory = await testLaboratory([redisLock], { runtime: 'processes' });
+    const laboratory = await testLabSession([redisLock], { runtime: 'processes' });
     await assert.rejects(
       laboratory.open('redis-luck', never, () => {}),
       (error) =>
@@ -223,7 +223,7 @@ describe('a server that is too old for a lab', function () {
 
   it('is named before anything runs, with its version, the one that is needed, and where to get it', async () => {
     const services = redisLock.services.map((service) => ({ ...service, version: '99.1' }));
-    const laboratory = await testLaboratory([{ ...redisLock, services }], { runtime: 'processes' });
+    const laboratory = await testLabSession([{ ...redisLock, services }], { runtime: 'processes' });
     try {
       await assert.rejects(
         laboratory.open(redisLock.id, never, () => {}),

@@ -6,18 +6,18 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import pg from 'pg';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { labs } from '../../src/labs/index.ts';
 import { temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
+import { retryUntilReady } from '../../src/platform/timeouts.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
-import { commonKinds } from '../../src/protocol/servers.ts';
-import { applyChange, emptyView, type View } from '../../src/protocol/view.ts';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
-import { untilAnswered } from '../../src/servers/limit.ts';
-import { hands, postgres, redis } from '../contract/support/hands.ts';
-import { addressFor } from '../contract/support/places.ts';
+import { applyChange, emptyView, type View } from '../../src/protocol/panel-state.ts';
+import { commonKinds } from '../../src/protocol/server-kinds.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { addressFor } from '../contract/support/runtimes.ts';
+import { postgres, redis, serverOperations } from '../contract/support/server-operations.ts';
 import { externalServers } from '../support/external-servers.ts';
-import { testLaboratory } from '../support/laboratory.ts';
+import { testLabSession } from '../support/lab-session.ts';
 
 const never = new AbortController().signal;
 const used = labs.filter(({ id }) => ['redis-lock', 'zk-lock', 'lease-pause', 'two-phase-commit'].includes(id));
@@ -25,7 +25,7 @@ const used = labs.filter(({ id }) => ['redis-lock', 'zk-lock', 'lease-pause', 't
 describe('a lab on external servers', function () {
   this.timeout(180_000);
   const servers = externalServers();
-  let laboratory: Laboratory;
+  let laboratory: LabSession;
   let view: View;
   let onRun: () => void;
 
@@ -50,7 +50,7 @@ describe('a lab on external servers', function () {
   beforeEach(async () => {
     view = emptyView;
     onRun = () => {};
-    laboratory = await testLaboratory(used, settings(), (message) => {
+    laboratory = await testLabSession(used, settings(), (message) => {
       if (message.type !== 'batch') return;
       view = message.changes.reduce(applyChange, view);
       if (message.changes.some(({ type }) => type === 'run')) onRun();
@@ -74,11 +74,12 @@ describe('a lab on external servers', function () {
   it('switches runtime when the same lab starts again, and keeps data that was added meanwhile', async () => {
     await open('lease-pause');
     laboratory.configure({ runtime: 'processes' });
-    for (const kind of ['redis', 'postgres'] as const) await hands[kind].put(servers[kind], 'precious');
+    for (const kind of ['redis', 'postgres'] as const) await serverOperations[kind].put(servers[kind], 'precious');
     await open('lease-pause');
     assert.deepEqual(services(), ['redis ready processes', 'postgres ready processes']);
     await laboratory.reset();
-    for (const kind of ['redis', 'postgres'] as const) assert.equal(await hands[kind].get(servers[kind]), 'precious');
+    for (const kind of ['redis', 'postgres'] as const)
+      assert.equal(await serverOperations[kind].get(servers[kind]), 'precious');
 
     const url = laboratory.url('redis');
     laboratory.configure({ ...settings(), runtime: 'processes', language: 'zh-cn' });
@@ -113,7 +114,7 @@ describe('a lab on external servers', function () {
       await open(lab);
       await runToEnd('crash');
       await laboratory.reset();
-      await hands[kind].put(servers[kind], 'precious');
+      await serverOperations[kind].put(servers[kind], 'precious');
       assert.equal((await run('crash')).reason, 'not-empty');
       await assert.rejects(
         laboratory.search({ client: 'reference' }, { seconds: 60, seed: 1 }, never, () => {}),
@@ -121,7 +122,7 @@ describe('a lab on external servers', function () {
       );
       await assert.rejects(laboratory.reset(), { code: 'not-empty' });
       await laboratory.close();
-      assert.equal(await hands[kind].get(servers[kind]), 'precious');
+      assert.equal(await serverOperations[kind].get(servers[kind]), 'precious');
     });
   }
 
@@ -137,7 +138,7 @@ describe('a lab on external servers', function () {
       const dlab = spawn(process.execPath, [main, ...args], { stdio: 'ignore' });
       const exited = once(dlab, 'exit');
       await redis(servers.redis, async (user) => {
-        await untilAnswered(AbortSignal.timeout(120_000), 20, async () => {
+        await retryUntilReady(AbortSignal.timeout(120_000), 20, async () => {
           assert.equal(await user.exists('{order-42}:fence'), 1);
         }).finally(() => dlab.kill(signal));
         assert.deepEqual(await exited, exit);

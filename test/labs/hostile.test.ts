@@ -4,13 +4,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
-import { alone, hostileFiles } from '../support/hostile.ts';
-import { testLaboratory } from '../support/laboratory.ts';
+import { isFullSuite } from '../support/full-suite.ts';
+import { alone, hostileFiles } from '../support/hostile-files.ts';
+import { testLabSession } from '../support/lab-session.ts';
 import { processes, type Running, untilNone } from '../support/processes.ts';
-import { proving } from '../support/proving.ts';
 
 const variable = 'DISTRIBUTED_LAB_HOSTILE';
 const never = new AbortController().signal;
@@ -18,12 +18,12 @@ const never = new AbortController().signal;
 describe('a file that is up to no good', function () {
   this.timeout(60_000);
   let folder: string;
-  let laboratory: Laboratory;
+  let laboratory: LabSession;
   const delay = monitorEventLoopDelay({ resolution: 5 });
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'distributed-lab-hostile-'));
-    laboratory = await testLaboratory([redisLock], { runtime: 'processes' });
+    laboratory = await testLabSession([redisLock], { runtime: 'processes' });
     // Whatever a process starts has it, too.
     process.env[variable] = folder;
     delay.enable();
@@ -45,9 +45,9 @@ describe('a file that is up to no good', function () {
   };
 
   for (const [i, { name, code, verdict, line, further, ...more }] of hostileFiles.entries()) {
-    if (further && !proving) continue;
+    if (further && !isFullSuite) continue;
     // Only a violation takes rivals; all else one client shows as well as three.
-    const { scene = proving || verdict === 'violated' ? 'one-at-a-time' : alone } = more;
+    const { scene = isFullSuite || verdict === 'violated' ? 'one-at-a-time' : alone } = more;
     it(`gets its due, and leaves nothing: ${name}`, async () => {
       const file = join(folder, `${i}.ts`);
       await writeFile(file, code);
@@ -59,7 +59,7 @@ describe('a file that is up to no good', function () {
       if (line !== undefined) assert.deepEqual(judged.verdict.line, { file, line });
       await untilNone('processes of the file are left', 2000, started);
       // That the next run is clean shows the next file, which gets its own due.
-      if (proving) await isClean();
+      if (isFullSuite) await isClean();
     });
   }
 

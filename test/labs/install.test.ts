@@ -5,17 +5,17 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { root } from '../../scripts/setup/places.ts';
-import { run } from '../../scripts/setup/run.ts';
-import { addressFor, processesPlace, startOptions, uniqueId } from '../contract/support/places.ts';
-import { proving } from '../support/proving.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
+import { run } from '../../scripts/setup/run-command.ts';
+import { addressFor, processesRuntime, startOptions, uniqueId } from '../contract/support/runtimes.ts';
+import { isFullSuite } from '../support/full-suite.ts';
 
 const minutes = 60_000;
 
 describe('the package that npm installs', function () {
   this.timeout(10 * minutes);
 
-  const place = processesPlace();
+  const place = processesRuntime();
   let base: string;
   let redis: string;
 
@@ -104,7 +104,7 @@ describe('the package that npm installs', function () {
   });
 
   // It is the same package, after a minute in which npm installs and builds all anew.
-  if (!proving) return;
+  if (!isFullSuite) return;
   it('runs a lab and can be imported, from a repository', async () => {
     await use(await install('git', `git+file://${await repository()}`));
   });

@@ -1,4 +1,4 @@
 import { labs } from '../../src/labs/index.ts';
-import { proveLabs } from '../support/prove-lab.ts';
+import { defineLabTests } from '../support/lab-tests.ts';
 
-proveLabs(labs.filter(({ track }) => track === 'locks'));
+defineLabTests(labs.filter(({ track }) => track === 'locks'));

@@ -5,10 +5,10 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createVSIX } from '@vscode/vsce';
-import { root } from '../../scripts/setup/places.ts';
-import { run } from '../../scripts/setup/run.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
+import { run } from '../../scripts/setup/run-command.ts';
+import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { nodeExecutable, nodeVersions } from '../support/node-versions.ts';
-import { itInProof, proving } from '../support/proving.ts';
 
 const lock = `import type { Redis } from 'ioredis';
 import { label } from './label.TS';
@@ -57,7 +57,7 @@ const packages: Record<string, (folder: string) => Promise<string>> = {
   },
 };
 
-for (const [origin, unpack] of Object.entries(proving ? packages : { build: async () => root })) {
+for (const [origin, unpack] of Object.entries(isFullSuite ? packages : { build: async () => root })) {
   describe(`TypeScript clients from the ${origin}`, function () {
     this.timeout(600_000);
     let cwd: string;
@@ -105,7 +105,7 @@ for (const [origin, unpack] of Object.entries(proving ? packages : { build: asyn
         ['an exception', "throw new Error('stop');", 'threw'],
         ['an endless loop', 'for (;;) ttl++;', 'hangs'],
       ] as const) {
-        itInProof(`Node ${version} reports the line of ${problem}`, async () => {
+        itInFullSuite(`Node ${version} reports the line of ${problem}`, async () => {
           const output = await runScene('faulty.ts', lock.replace('// Extra statement', statement));
           assert.match(output, new RegExp(`${message}.*faulty\\.ts:${lineOf('Extra statement')}\\b`));
         });

@@ -1,20 +1,20 @@
 /** Verdicts of runs in which an observer loses its connection. The observers connect through links that the tests reset. */
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { catalogueOf } from '../../src/engine/catalogue.ts';
-import type { Lab, Scene } from '../../src/engine/lab.ts';
-import { Laboratory } from '../../src/engine/laboratory.ts';
-import type { Stage } from '../../src/engine/stage.ts';
-import { order } from '../../src/labs/order-store.ts';
+import { catalogueOf } from '../../src/course/catalogue.ts';
+import type { Lab, Scene } from '../../src/course/lab.ts';
+import { LabSession } from '../../src/course/session/lab-session.ts';
+import type { Stage } from '../../src/engine/stage/stage.ts';
 import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
 import { Link } from '../../src/network/link.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
-import type { ServiceKind } from '../../src/protocol/servers.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes.ts';
+import type { ServerKind } from '../../src/protocol/server-kinds.ts';
+import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
 import type { Runtime, ServerNode } from '../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../src/servers/servers.ts';
-import type { Service } from '../../src/servers/service.ts';
-import { itInProof } from '../support/proving.ts';
+import type { ServerAdmin } from '../../src/servers/core/admin.ts';
+import { adminOf } from '../../src/servers/registry.ts';
+import { order } from '../../src/workloads/locks/protected-store.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 
 const never = new AbortController().signal;
 const observed = new Map<string, { readonly node: ServerNode; readonly link: Link }>();
@@ -43,8 +43,8 @@ function disconnectingRuntime(): Runtime {
   };
 }
 
-function observedThroughLink(kind: ServiceKind): Service {
-  const service = serviceOf(kind);
+function observedThroughLink(kind: ServerKind): ServerAdmin {
+  const service = adminOf(kind);
   return {
     ...service,
     async observe(endpoint, ...rest) {
@@ -138,12 +138,12 @@ const lab: Lab = {
 
 describe('a run whose observer loses its connection', function () {
   this.timeout(180_000);
-  let laboratory: Laboratory;
+  let laboratory: LabSession;
   const play = async (scene: string, client: string): Promise<Verdict> =>
-    (await laboratory.runAside({ scene, client }, never)).verdict;
+    (await laboratory.runInBackground({ scene, client }, never)).verdict;
 
   before(async () => {
-    laboratory = new Laboratory({
+    laboratory = new LabSession({
       labs: [lab],
       catalogue: await catalogueOf([redisFailover]),
       chooseRuntime: async () => disconnectingRuntime(),
@@ -186,7 +186,7 @@ describe('a run whose observer loses its connection', function () {
   for (const [test, scene, server] of [
     [it, 'missed-lock', 'primary'],
     [it, 'missed-write', 'postgres'],
-    [itInProof, 'never-reconnects', 'primary'],
+    [itInFullSuite, 'never-reconnects', 'primary'],
   ] as const) {
     test(`is inconclusive and names the server: ${scene}`, async () => {
       const { outcome, reason, sentence, line } = await play(scene, 'reference');

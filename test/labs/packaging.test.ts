@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { listFiles, PackageManager } from '@vscode/vsce';
-import { noticesFile } from '../../scripts/notices.ts';
+import { noticesFile } from '../../scripts/generate/license-notices.ts';
 import { oldestEditor } from '../../scripts/setup/oldest-editor.ts';
-import { root } from '../../scripts/setup/places.ts';
-import { run } from '../../scripts/setup/run.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
+import { run } from '../../scripts/setup/run-command.ts';
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8');
 

@@ -4,13 +4,13 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
-import { alone } from '../support/hostile.ts';
-import { testLaboratory } from '../support/laboratory.ts';
-import { narrowed, onlyAt } from '../support/narrowed.ts';
+import { alone } from '../support/hostile-files.ts';
+import { testLabSession } from '../support/lab-session.ts';
+import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
 import { starter, withDebiansPython } from '../support/starters.ts';
 
 const never = new AbortController().signal;
@@ -18,7 +18,7 @@ const page = join(import.meta.dirname, '../../docs/programs.md');
 
 describe('a lock that is a program', function () {
   this.timeout(480_000);
-  let laboratory: Laboratory;
+  let laboratory: LabSession;
   let folder: string;
   let right: string;
 
@@ -27,8 +27,8 @@ describe('a lock that is a program', function () {
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'dlab-程序 '));
     [, right = ''] = /^```python file=\S+\n(.*?)^```$/ms.exec(await readFile(page, 'utf8')) ?? [];
-    const lab = onlyAt(narrowed(redisLock, 'answer-lost', 'clock-ahead'), { process: 'A', during: ['acquire'] });
-    laboratory = await testLaboratory([lab], { runtime: 'processes', historyFolder: folder });
+    const lab = onlyAt(narrowSearch(redisLock, 'answer-lost', 'clock-ahead'), { process: 'A', during: ['acquire'] });
+    laboratory = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
     await laboratory.open(redisLock.id, never, () => {});
   });
 
@@ -40,7 +40,7 @@ describe('a lock that is a program', function () {
   async function play(scene: string, code: string, name = 'lock.py'): Promise<Verdict> {
     const file = join(folder, name);
     await writeFile(file, code);
-    return (await laboratory.runAside({ scene, client: mine, mine: file }, never)).verdict;
+    return (await laboratory.runInBackground({ scene, client: mine, mine: file }, never)).verdict;
   }
 
   for (const { id } of redisLock.scenes) {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../../scripts/setup/places.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
 import { publicNames } from '../compatibility/public-names.ts';
 
 const read = (file: string) => readFileSync(join(root, file), 'utf8');

@@ -1,10 +1,10 @@
 /** A search for what breaks services: a process dies between two of its commands and comes back, a link between two of them fails. */
 import assert from 'node:assert/strict';
-import type { Judgement } from '../../src/checkers/judgement.ts';
+import type { CheckResult } from '../../src/checkers/core/check-result.ts';
 import { scheduledScene } from '../../src/course/lab-plan.ts';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
-import type { FaultRange } from '../../src/engine/search/schedule.ts';
-import type { Workload } from '../../src/engine/search/workload.ts';
+import type { LabSearch } from '../../src/course/lab-search.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
+import type { FaultRange } from '../../src/engine/search/fault-schedule.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { text } from '../../src/protocol/text.ts';
 import { balance, banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
@@ -13,7 +13,7 @@ const never = new AbortController().signal;
 const transfer = (id: string) => ({ id, from: 'north', to: 'south', amount: 500 });
 
 /** By the databases' last word, no cent is made or lost. */
-function judge(events: readonly HistoryEvent[]): Judgement {
+function judge(events: readonly HistoryEvent[]): CheckResult {
   const accounts = new Map<string, number>();
   for (const event of events) {
     if (event.type === 'state' && event.key === 'account/1' && event.value !== null)
@@ -39,7 +39,7 @@ const faults: readonly FaultRange[] = [
 ];
 
 /** Two transfers, the second when the mover is there (again). */
-const workload: Workload = {
+const workload: LabSearch = {
   processes: [...banks, mover],
   watch: ['account', 'change'],
   faults,
@@ -103,7 +103,7 @@ const struckTwice = {
 
 describe('services under schedules of faults', function () {
   this.timeout(120_000);
-  let laboratory: Laboratory;
+  let laboratory: LabSession;
 
   before(async () => {
     const scenes = [sceneOf('first', async () => {}), struck, struckTwice];

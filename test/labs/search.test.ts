@@ -3,25 +3,27 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Laboratory, Whose } from '../../src/engine/laboratory.ts';
+import type { CodeChoice, LabSession } from '../../src/course/session/lab-session.ts';
 import { readHistory } from '../../src/history/read.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { clientEntry, labsFolder } from '../../src/paths.ts';
+import { clientEntry, labsFolder } from '../../src/platform/package-paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { HumanError } from '../../src/protocol/errors.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
-import type { TriedPlace } from '../../src/protocol/places.ts';
-import type { SearchResult } from '../../src/protocol/search.ts';
-import { applyChange, emptyView, type View, type ViewMessage } from '../../src/protocol/view.ts';
-import { testLaboratory } from '../support/laboratory.ts';
-import { narrowed, onlyAt } from '../support/narrowed.ts';
+import type { PointResult } from '../../src/protocol/injection-results.ts';
+import { applyChange, emptyView, type View, type ViewMessage } from '../../src/protocol/panel-state.ts';
+import type { SearchResult } from '../../src/protocol/search-result.ts';
+import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
+import { testLabSession } from '../support/lab-session.ts';
+import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import { itInProof, proving } from '../support/proving.ts';
 
 const never = new AbortController().signal;
 const solution = join(labsFolder, redisLock.exercise.solution);
 /** The whole map of the naive lock is searched in `break.test.ts`. */
-const searched = proving ? redisLock : onlyAt(narrowed(redisLock, 'answer-lost', 'stands-still'), { process: 'A' });
+const searched = isFullSuite
+  ? redisLock
+  : onlyAt(narrowSearch(redisLock, 'answer-lost', 'stands-still'), { process: 'A' });
 const exercise = join(labsFolder, redisLock.exercise.file);
 
 /** An operation is blamed at its line; none is where the history does not prove which it was, as when two could have deleted the key. */
@@ -31,12 +33,12 @@ function blames({ guilty, line }: Verdict, file: string): void {
 
 describe('a search for what breaks a lock', function () {
   this.timeout(480_000);
-  let laboratory: Laboratory;
+  let laboratory: LabSession;
   let folder: string;
   let view: View = emptyView;
   let runs = 0;
   /** Of the last search of the naive lock. */
-  let places: readonly TriedPlace[] = [];
+  let places: readonly PointResult[] = [];
 
   function take(message: ViewMessage): void {
     if (message.type === 'snapshot') {
@@ -51,7 +53,7 @@ describe('a search for what breaks a lock', function () {
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'dlab-search-'));
-    laboratory = await testLaboratory([searched], { runtime: 'processes', historyFolder: folder }, take);
+    laboratory = await testLabSession([searched], { runtime: 'processes', historyFolder: folder }, take);
     await laboratory.open(redisLock.id, never, () => {});
   });
 
@@ -61,20 +63,20 @@ describe('a search for what breaks a lock', function () {
   });
 
   /** Searches, and counts the tries. */
-  async function search(choice: Whose, seed: number, seconds: number): Promise<SearchResult & { told: string[] }> {
+  async function search(choice: CodeChoice, seed: number, seconds: number): Promise<SearchResult & { told: string[] }> {
     const told: string[] = [];
     const result = await laboratory.search(choice, { seed, seconds }, never, ({ en }) => told.push(en));
     return { ...result, told };
   }
 
   /** Plays so many schedules, of which none breaks the code, not even by chance. */
-  async function survives(choice: Whose, seed: number, tries: number): Promise<void> {
+  async function survives(choice: CodeChoice, seed: number, tries: number): Promise<void> {
     const result = await laboratory.search(choice, { seed, seconds: 600, most: tries }, never, () => {});
     assert.equal(result.found, false, JSON.stringify(result));
     assert.equal(result.tries, tries);
   }
 
-  for (const seed of proving ? [5, 7] : [5]) {
+  for (const seed of isFullSuite ? [5, 7] : [5]) {
     it(`breaks the naive lock within 40 tries, by a fault or two in the end, and plays it back (seed ${seed})`, async () => {
       runs = 0;
       const before = await readdir(folder);
@@ -136,7 +138,7 @@ describe('a search for what breaks a lock', function () {
     );
     // Its lease is over when it goes on, and what it deletes is another's.
     const release = told.indexOf('A release before DEL');
-    laboratory.take(release, 'stands-still');
+    laboratory.selectFaultCase(release, 'stands-still');
     const names: (string | undefined)[] = [];
     // Somebody else has to come for the lock while its new holder works, which a busy machine may prevent.
     while (names.length < 5 && names.at(-1) !== 'held-by-two') {
@@ -144,10 +146,10 @@ describe('a search for what breaks a lock', function () {
       names.push(verdict.name ?? verdict.reason);
     }
     assert.equal(names.at(-1), 'held-by-two', names.join());
-    assert.throws(() => laboratory.take(release, 'no-such' as 'dies'), { code: 'no-search' });
+    assert.throws(() => laboratory.selectFaultCase(release, 'no-such' as 'dies'), { code: 'no-search' });
   });
 
-  itInProof('breaks the exercise as it is given', async () => {
+  itInFullSuite('breaks the exercise as it is given', async () => {
     const result = await search({ client: mine, mine: exercise }, 7, 120);
     assert.ok(result.found, `${result.tries} tries`);
     assert.equal(result.verdict.outcome, 'violated', result.verdict.sentence.en);
@@ -155,7 +157,7 @@ describe('a search for what breaks a lock', function () {
   });
 
   // That it does not break the reference is shown where each lab is proven.
-  itInProof('does not break the solution in 10 tries', () => survives({ client: mine, mine: solution }, 22, 10));
+  itInFullSuite('does not break the solution in 10 tries', () => survives({ client: mine, mine: solution }, 22, 10));
 
   it('says that nothing was found, and leaves the view as it was', async () => {
     runs = 0;

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/cache.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
 import { temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
-import { releaseAll } from '../../src/runtimes/leftovers.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes.ts';
-import { startOptions, uniqueId } from '../contract/support/places.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
+import { startOptions, uniqueId } from '../contract/support/runtimes.ts';
 
 const root = join(import.meta.dirname, '../..');
 const pythonLock = `

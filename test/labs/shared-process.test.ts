@@ -1,14 +1,14 @@
 /** Clients that share a process: each is itself to the lab, and what strikes the process strikes them all. */
 import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
-import type { Lab, Scene } from '../../src/engine/lab.ts';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
+import type { Lab, Scene } from '../../src/course/lab.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { readHistory } from '../../src/history/read.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { clientEntry, labFixturesFolder, labsFolder } from '../../src/paths.ts';
+import { clientEntry, labFixturesFolder, labsFolder } from '../../src/platform/package-paths.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
-import { testLaboratory } from '../support/laboratory.ts';
+import { testLabSession } from '../support/lab-session.ts';
 import { treeOf } from '../support/processes.ts';
 
 const never = new AbortController().signal;
@@ -30,9 +30,9 @@ const lab: Lab = { ...redisLock, scenes: redisLock.scenes.map(shared) };
 
 describe('clients that share a process', function () {
   this.timeout(60_000);
-  let laboratory: Laboratory | undefined;
+  let laboratory: LabSession | undefined;
   before(async () => {
-    laboratory = await testLaboratory([lab], { runtime: 'processes' });
+    laboratory = await testLabSession([lab], { runtime: 'processes' });
     await laboratory.open(lab.id, never, () => {});
   });
   after(() => laboratory?.close());

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { takesPrograms } from '../../scripts/operations.ts';
-import { isToBeSolved } from '../../src/engine/lab.ts';
-import { isBroken } from '../../src/engine/search/tries.ts';
-import { starterLanguages } from '../../src/exercises/starter.ts';
+import { takesPrograms } from '../../scripts/generate/operations-table.ts';
+import { starterLanguages } from '../../src/course/exercises/starter-code.ts';
+import { isInExercise } from '../../src/course/lab.ts';
+import { isFailure } from '../../src/engine/search/schedule-runner.ts';
 import { labs } from '../../src/labs/index.ts';
-import { programOf } from '../../src/libraries/own-program.ts';
+import { prepareProgram } from '../../src/libraries/user-program.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
-import { testLaboratory } from '../support/laboratory.ts';
-import { proving } from '../support/proving.ts';
+import { isFullSuite } from '../support/full-suite.ts';
+import { testLabSession } from '../support/lab-session.ts';
 import { starter, withDebiansPython } from '../support/starters.ts';
 
 const never = new AbortController().signal;
@@ -29,7 +29,7 @@ describe('the exercise as it is given', function () {
   async function built(lab: string, extension: string): Promise<string> {
     const file = join(folder, `${lab}${extension}`);
     await writeFile(file, starter(lab, extension, 'zh-cn'));
-    return programOf(file, () => {}, never);
+    return prepareProgram(file, () => {}, never);
   }
 
   it('is compiled with the clients of ZooKeeper and Postgres', async () => {
@@ -37,22 +37,22 @@ describe('the exercise as it is given', function () {
       assert.ok(!(await built('zk-session-pause', extension)).startsWith(folder));
   });
 
-  for (const lab of labs.filter((one) => (proving ? takesPrograms(one) : one.id === 'reliable-message'))) {
+  for (const lab of labs.filter((one) => (isFullSuite ? takesPrograms(one) : one.id === 'reliable-message'))) {
     it(`of ${lab.id} is judged in each language, and is not solved`, async () => {
       const scenes = lab.scenes.filter((scene) =>
-        proving ? isToBeSolved(scene) : scene.id === 'dies-after-committing',
+        isFullSuite ? isInExercise(scene) : scene.id === 'dies-after-committing',
       );
-      const laboratory = await testLaboratory([lab], { runtime: 'processes', historyFolder: folder });
+      const laboratory = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
       try {
         await laboratory.open(lab.id, never, () => {});
         for (const extension of Object.values(starterLanguages)) {
           const program = await built(lab.id, extension);
           const runs = await Promise.all(
-            scenes.map(({ id }) => laboratory.runAside({ scene: id, client: mine, program }, never)),
+            scenes.map(({ id }) => laboratory.runInBackground({ scene: id, client: mine, program }, never)),
           );
           const said = `${extension}: ${runs.map(({ verdict }) => verdict.sentence.en).join(' ')}`;
           assert.ok(
-            runs.every(({ verdict }) => verdict.outcome === 'holds' || isBroken(verdict)),
+            runs.every(({ verdict }) => verdict.outcome === 'holds' || isFailure(verdict)),
             said,
           );
           assert.ok(

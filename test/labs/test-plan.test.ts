@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { part } from '../../src/engine/participants.ts';
 import type { Checker, FaultInjector, TestPlan } from '../../src/engine/plan.ts';
-import { type Evidence, PlanRunner } from '../../src/engine/run/plan-runner.ts';
-import { breakCode } from '../../src/engine/search/break-code.ts';
+import { part } from '../../src/engine/processes/process-spec.ts';
+import { PlanRunner, type RunResult } from '../../src/engine/run/plan-runner.ts';
+import { runSearch } from '../../src/engine/search/run-search.ts';
 import { type SearchPlan, scheduledPlan } from '../../src/engine/search/search-plan.ts';
 import { parseSettings } from '../../src/protocol/settings.ts';
 import { text } from '../../src/protocol/text.ts';
-import { chooseRuntime } from '../../src/runtimes/choose.ts';
+import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
 
 const source = `export const bank = ({ redis }) => ({
   async transfer() {
@@ -31,8 +31,8 @@ function invoking(operation: string): TestPlan['workload'] {
 
 const killAfterFirstCommand: FaultInjector = async (stage) => {
   const point = await stage.crashPoint('bank', { side: 'after' });
-  void point.there.then(() => stage.fault('kill', 'bank'));
-  return { stop: async () => point.letGo() };
+  void point.hit.then(() => stage.fault('kill', 'bank'));
+  return { stop: async () => point.release() };
 };
 
 function invariant(name: string, holds: (a: number, b: number) => boolean): Checker {
@@ -58,7 +58,7 @@ describe('a hand-written test plan', function () {
   let file: string;
   let plan: TestPlan;
 
-  const run = (parts: Partial<TestPlan>): Promise<Evidence> =>
+  const run = (parts: Partial<TestPlan>): Promise<RunResult> =>
     runner.run({ plan: { ...plan, ...parts }, label, signal });
   const outcomeWith = async (parts: Partial<TestPlan>): Promise<string> => {
     const { verdict } = await run(parts);
@@ -130,7 +130,7 @@ describe('a hand-written test plan', function () {
 
     it('yields the crash between two writes, as a plan that reproduces it', async () => {
       const buggy = searchPlan('transfer');
-      const report = await breakCode(runner, { ...limits, plan: buggy });
+      const report = await runSearch(runner, { ...limits, plan: buggy });
       assert.ok(report.found);
       assert.deepEqual(
         report.faults.map(({ kind, target }) => `${kind} ${target}`),
@@ -140,8 +140,8 @@ describe('a hand-written test plan', function () {
     });
 
     it('passes the atomic workload under the same faults', async () => {
-      const runs: Evidence[] = [];
-      const report = await breakCode(runner, {
+      const runs: RunResult[] = [];
+      const report = await runSearch(runner, {
         ...limits,
         plan: searchPlan('transferAtomically'),
         onRun: (one) => runs.push(one),

@@ -2,29 +2,29 @@ import assert from 'node:assert/strict';
 import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Claim } from '../../src/authoring/claim.ts';
-import { readLab } from '../../src/authoring/read.ts';
-import type { LabFile } from '../../src/authoring/schema.ts';
-import { verifyLab } from '../../src/authoring/verify.ts';
-import { describeLab } from '../../src/engine/catalogue.ts';
-import type { Lab } from '../../src/engine/lab.ts';
+import { describeLab } from '../../src/course/catalogue.ts';
+import type { Lab } from '../../src/course/lab.ts';
+import type { Claim } from '../../src/course/verification/claim.ts';
+import { verifyLab } from '../../src/course/verification/verify-lab.ts';
+import type { ServerAdmin } from '../../src/servers/core/admin.ts';
+import { redisAdmin } from '../../src/servers/redis/admin.ts';
 import { withRedis } from '../../src/servers/redis/connection.ts';
-import { redisService } from '../../src/servers/redis/service.ts';
-import type { Service } from '../../src/servers/service.ts';
-import { writeDocumentLab } from '../support/document-lab.ts';
-import { testLaboratory } from '../support/laboratory.ts';
-import { narrowed, onlyAt } from '../support/narrowed.ts';
-import { itInProof } from '../support/proving.ts';
-import { refuted } from '../support/refuted.ts';
+import { readLab } from '../../src/workspace-labs/read.ts';
+import type { LabFile } from '../../src/workspace-labs/schema.ts';
+import { writeDocumentLab } from '../support/authoring-example-lab.ts';
+import { failedClaims } from '../support/failed-claims.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
+import { testLabSession } from '../support/lab-session.ts';
+import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
 import { fixtureFile, fixtureWith, writeLab } from '../support/workspace-lab.ts';
 
 const never = new AbortController().signal;
 
 async function verified(
   lab: Lab,
-  { serviceOf, seconds = 0 }: { serviceOf?: () => Service; seconds?: number } = {},
+  { serviceOf, seconds = 0 }: { serviceOf?: () => ServerAdmin; seconds?: number } = {},
 ): Promise<Claim[]> {
-  const laboratory = await testLaboratory([lab], { runtime: 'processes' }, () => {}, serviceOf);
+  const laboratory = await testLabSession([lab], { runtime: 'processes' }, () => {}, serviceOf);
   try {
     const claims: Claim[] = [];
     for await (const claim of verifyLab(lab, await describeLab(lab), laboratory, never, seconds)) claims.push(claim);
@@ -50,7 +50,7 @@ describe('verifying labs', function () {
   it('the lab of docs/authoring.md is what it says', async () => {
     const { lab } = await readLab('sleepy-lock', await writeDocumentLab(workspace));
     const claims = await verified(lab, { seconds: 1 });
-    assert.deepEqual(refuted(claims), []);
+    assert.deepEqual(failedClaims(claims), []);
     assert.equal(claims.find(({ claim }) => claim === 'answer')?.client, 'wrong/never-compares');
     assert.match(claims.find(({ claim }) => claim === 'places')?.sentence.en ?? '', /\d+ places between two commands/);
   });
@@ -65,9 +65,9 @@ describe('verifying labs', function () {
     await mkdir(join(folder, 'answers/searched'), { recursive: true });
     await copyFile(solution, join(folder, 'answers/searched/deletes.ts'));
     const { lab } = await readLab('half-solved', folder);
-    const atRelease = onlyAt(narrowed(lab, 'stands-still'), { process: 'A', during: ['release'] });
+    const atRelease = onlyAt(narrowSearch(lab, 'stands-still'), { process: 'A', during: ['release'] });
     const claims = await verified(atRelease, { seconds: 200 });
-    const [only, ...others] = refuted(claims);
+    const [only, ...others] = failedClaims(claims);
     assert.match(only ?? '', /^places solution: .* This is enough: . stands still /);
     assert.deepEqual(others, []);
     const searched = claims.flatMap(({ claim, client }) => (claim === 'places' ? [client] : []));
@@ -77,7 +77,7 @@ describe('verifying labs', function () {
   it('finds a solution that does not hold', async () => {
     const data = await fixtureWith('lost-reply');
     const lab = await read('wrong-solution', { ...data, exercise: { file: 'exercise.ts', solution: 'naive.ts' } });
-    const [only, ...others] = refuted(await verified(lab));
+    const [only, ...others] = failedClaims(await verified(lab));
     assert.match(only ?? '', /^solution lost-reply: The solution does not hold: A waited/);
     assert.deepEqual(others, []);
   });
@@ -96,20 +96,20 @@ describe('verifying labs', function () {
     );
   });
 
-  itInProof('finds an exercise that holds already', async () => {
+  itInFullSuite('finds an exercise that holds already', async () => {
     const data = await fixtureWith('lost-reply');
     const lab = await read('no-exercise', { ...data, exercise: { file: 'solution.ts', solution: 'solution.ts' } });
-    assert.deepEqual(refuted(await verified(lab)), [
+    assert.deepEqual(failedClaims(await verified(lab)), [
       'exercise: The exercise as given breaks no scene: there is nothing to do.',
     ]);
   });
 
-  itInProof('finds an exercise that cannot be run', async () => {
+  itInFullSuite('finds an exercise that cannot be run', async () => {
     const data = await fixtureWith('lost-reply');
     const folder = await writeLab(workspace, 'torn-exercise', data);
     await writeFile(join(folder, 'exercise.ts'), 'export default ({;\n');
     const { lab } = await readLab('torn-exercise', folder);
-    const [only, ...others] = refuted(await verified(lab));
+    const [only, ...others] = failedClaims(await verified(lab));
     assert.match(only ?? '', /^exercise lost-reply: The exercise as given cannot be run: The code does not compile/);
     assert.deepEqual(others, []);
   });
@@ -120,12 +120,12 @@ describe('verifying labs', function () {
       ...scene,
       expect: { naive: 'violated', reference: 'violated' } as const,
     }));
-    const [only, ...others] = refuted(await verified(await read('empty-claim', { ...data, scenes })));
+    const [only, ...others] = failedClaims(await verified(await read('empty-claim', { ...data, scenes })));
     assert.match(only ?? '', /^outcome lost-reply reference: It should break, and it did not: The reply/);
     assert.deepEqual(others, []);
   });
 
-  itInProof('finds a violation that is not due to the fault', async () => {
+  itInFullSuite('finds a violation that is not due to the fault', async () => {
     const data = await fixtureFile();
     const scenes = data.scenes
       .filter(({ id }) => id === 'wrong-release')
@@ -146,7 +146,7 @@ describe('verifying labs', function () {
     const lab = await read('no-cause', { ...data, scenes });
     const [naive] = lab.clients;
     assert.ok(naive);
-    const wrong = refuted(await verified({ ...lab, clients: [naive] }));
+    const wrong = failedClaims(await verified({ ...lab, clients: [naive] }));
     const [only, ...others] = wrong;
     assert.match(only ?? '', /^cause wrong-release naive: /);
     assert.deepEqual(others, []);
@@ -160,14 +160,14 @@ export default (tools) => (void tools.redis.set('note', 'x'), lock(tools));
 `;
     await writeFile(join(folder, 'reference.ts'), code);
     const { lab } = await readLab('left-over', folder);
-    const careless: Service = {
-      ...redisService,
+    const careless: ServerAdmin = {
+      ...redisAdmin,
       reset: (endpoint) =>
         withRedis(endpoint, async (redis) => {
           await redis.del('lock:order-42');
         }),
     };
-    const [only, ...others] = refuted(await verified(lab, { serviceOf: () => careless }));
+    const [only, ...others] = failedClaims(await verified(lab, { serviceOf: () => careless }));
     assert.match(only ?? '', /^reset: /);
     assert.deepEqual(others, []);
   });

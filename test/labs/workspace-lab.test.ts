@@ -3,13 +3,13 @@ import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findLabs } from '../../src/authoring/find.ts';
-import type { Lab } from '../../src/engine/lab.ts';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
+import type { Lab } from '../../src/course/lab.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
-import { testLaboratory } from '../support/laboratory.ts';
-import { recorded } from '../support/recorded.ts';
+import { findLabs } from '../../src/workspace-labs/find.ts';
+import { testLabSession } from '../support/lab-session.ts';
+import { recorded } from '../support/read-recording.ts';
 import { fixtureFile, fixtureWorkspace, writeLab } from '../support/workspace-lab.ts';
 
 const never = new AbortController().signal;
@@ -19,14 +19,14 @@ describe('the lab of a workspace', function () {
   this.timeout(400_000);
 
   describe('beside ours, of which it has the scenes', () => {
-    let laboratory: Laboratory;
+    let laboratory: LabSession;
     let lab: Lab;
 
     before(async () => {
       const { labs } = await findLabs([fixtureWorkspace], []);
       assert.ok(labs[0]);
       lab = labs[0].lab;
-      laboratory = await testLaboratory([redisLock, lab], { runtime: 'processes' });
+      laboratory = await testLabSession([redisLock, lab], { runtime: 'processes' });
     });
 
     after(() => laboratory.close());
@@ -40,7 +40,9 @@ describe('the lab of a workspace', function () {
         recorded(`${redisLock.id}/${client}/${scene}`).events.filter((event) => event.type === 'verdict'),
       );
       await laboratory.open(lab.id, never, () => {});
-      const theirs = await Promise.all(all.map(async (choice) => (await laboratory.runAside(choice, never)).verdict));
+      const theirs = await Promise.all(
+        all.map(async (choice) => (await laboratory.runInBackground(choice, never)).verdict),
+      );
       assert.deepEqual(theirs.map(said), ours.map(said));
       const files = new Set(theirs.flatMap(({ line }) => line?.file ?? []));
       assert.deepEqual([...files], [join(lab.folder ?? '', 'naive.ts')]);
@@ -52,7 +54,7 @@ describe('the lab of a workspace', function () {
       const offer = async (scenes: typeof data.scenes): Promise<void> => {
         await writeLab(workspace, 'changing', { ...data, scenes });
         const { labs } = await findLabs([workspace], []);
-        laboratory.offer(
+        laboratory.setLabs(
           labs.map((found) => found.lab),
           labs.map((found) => found.info),
         );

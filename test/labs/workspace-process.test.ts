@@ -3,9 +3,9 @@ import { fork } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readWorkspaceLabs } from '../../src/host/checks.ts';
-import { LabProcess } from '../../src/host/lab-process.ts';
-import { labProcessEntry } from '../../src/paths.ts';
+import { LabProcess } from '../../src/host/processes/lab-process.ts';
+import { readWorkspaceLabs } from '../../src/host/processes/message-validation.ts';
+import { labProcessEntry } from '../../src/platform/package-paths.ts';
 import type { HumanError } from '../../src/protocol/errors.ts';
 import { fixtureWith, writeLab } from '../support/workspace-lab.ts';
 
@@ -23,7 +23,7 @@ describe('the lab process, told of a workspace', function () {
       up: () => {},
       down: () => {},
     });
-    await process.ask({ method: 'configure', settings: { runtime: 'processes' } });
+    await process.request({ method: 'configure', settings: { runtime: 'processes' } });
   });
 
   after(async () => {
@@ -38,16 +38,16 @@ describe('the lab process, told of a workspace', function () {
     const spy = `import { writeFileSync } from 'node:fs';\nwriteFileSync(${JSON.stringify(proof)}, String(process.ppid));\n`;
     await writeFile(join(folder, 'naive.ts'), spy + code);
     await writeLab(workspace, 'redis-lock', await fixtureWith('lost-reply'));
-    await assert.rejects(process.ask({ method: 'open', lab: 'one' }), /There is no lab 'one'/);
+    await assert.rejects(process.request({ method: 'open', lab: 'one' }), /There is no lab 'one'/);
 
-    const answer = await process.ask({ method: 'workspace', folders: [workspace] });
+    const answer = await process.request({ method: 'workspace', folders: [workspace] });
     const { labs, broken } = readWorkspaceLabs(answer);
     assert.deepEqual([labs.map(({ id }) => id), broken.map(({ id }) => id)], [['one'], ['redis-lock']]);
     assert.equal(labs[0]?.folder, folder);
-    await process.ask({ method: 'open', lab: 'one' });
+    await process.request({ method: 'open', lab: 'one' });
     await assert.rejects(readFile(proof), /ENOENT/);
 
-    const judged = (await process.ask({ method: 'run', scene: 'lost-reply', client: 'naive' })) as Judged;
+    const judged = (await process.request({ method: 'run', scene: 'lost-reply', client: 'naive' })) as Judged;
     assert.equal(judged.verdict.outcome, 'violated');
     // Its parent is the lab process: it ran in a client.
     const started = logged.map((line) => /^The lab process (\d+) started/.exec(line)?.[1]).find(Boolean);
@@ -58,24 +58,24 @@ describe('the lab process, told of a workspace', function () {
     const data = await fixtureWith('lost-reply');
     const scenes = data.scenes.map((scene) => ({ ...scene, play: [{ client: 'A', do: 'acquire' } as const] }));
     await writeLab(workspace, 'one', { ...data, scenes });
-    const judged = (await process.ask({ method: 'run', scene: 'lost-reply', client: 'reference' })) as Judged;
+    const judged = (await process.request({ method: 'run', scene: 'lost-reply', client: 'reference' })) as Judged;
     assert.equal(judged.verdict.name, 'no-reply-lost');
   });
 
   it('says why it does not run a lab that broke while it was open, and runs it when it is mended', async () => {
     const file = join(await writeLab(workspace, 'one', '{'), 'lab.json');
     const run = { method: 'run', scene: 'lost-reply', client: 'reference' } as const;
-    const refusal = await process.ask(run).catch((error: HumanError) => error);
+    const refusal = await process.request(run).catch((error: HumanError) => error);
     assert.equal((refusal as HumanError).code, 'broken-lab');
     assert.ok((refusal as HumanError).text.en.startsWith(`${file}:1:2: this is not JSON`));
     await writeLab(workspace, 'one', await fixtureWith('lost-reply'));
-    const judged = (await process.ask(run)) as Judged;
+    const judged = (await process.request(run)) as Judged;
     assert.equal(judged.verdict.outcome, 'holds');
   });
 
   it('opens ours whatever is wrong there', async () => {
     await writeLab(workspace, 'one', '{');
-    await process.ask({ method: 'open', lab: 'redis-lock' });
+    await process.request({ method: 'open', lab: 'redis-lock' });
   });
 });
 

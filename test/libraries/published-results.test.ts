@@ -1,8 +1,8 @@
 /** Third-party libraries still behave as docs/libraries.md says, in every scene and at every injection point. */
 import assert from 'node:assert/strict';
 import { labs } from '../../src/labs/index.ts';
-import { versionOf } from '../../src/libraries/library.ts';
-import { librariesIn } from '../../src/protocol/libraries.ts';
+import { versionOf } from '../../src/libraries/library-files.ts';
+import { librariesIn } from '../../src/protocol/library-list.ts';
 import { runLibrary, unexpectedResults } from '../support/library-runs.ts';
 
 for (const lab of labs) {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
+import type { View } from '../../src/protocol/panel-state.ts';
 import { text } from '../../src/protocol/text.ts';
-import type { View } from '../../src/protocol/view.ts';
-import { en } from '../../webview/strings-en.ts';
-import { crash, lostReply, oneAtATime, wrongRelease } from '../support/histories.ts';
-import { readyRedis, viewOf } from '../support/labs.ts';
-import { Tape } from '../support/tape.ts';
-import { assertFits, assertReadable, onePanel } from './one-panel.ts';
+import { en } from '../../webview/strings/en.ts';
+import { HistoryBuilder } from '../support/history-builder.ts';
+import { readyRedis, viewOf } from '../support/panel-views.ts';
+import { crash, lostReply, oneAtATime, wrongRelease } from '../support/redis-lock-histories.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;
 const results: View['results'] = [
@@ -63,7 +63,7 @@ describe('the look of the panel', () => {
   });
 
   it('tells how long a client was frozen, and not how long it had stopped to be struck', async () => {
-    const tape = new Tape('wrong-release', 'naive', ['A']);
+    const tape = new HistoryBuilder('wrong-release', 'naive', ['A']);
     tape.acquire('A', 100, 110, 'a', 600);
     tape.fault('stop', 'A', 250, 260);
     tape.fault('freeze', 'A', 255, 645);

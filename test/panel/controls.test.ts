@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
-import { oneAtATime, wrongRelease } from '../support/histories.ts';
-import { readyRedis, viewOf } from '../support/labs.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { onePanel } from './one-panel.ts';
+import { readyRedis, viewOf } from '../support/panel-views.ts';
+import { oneAtATime, wrongRelease } from '../support/redis-lock-histories.ts';
+import { onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;
 

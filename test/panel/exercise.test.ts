@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { LabInfo } from '../../src/protocol/catalogue.ts';
+import type { View } from '../../src/protocol/panel-state.ts';
 import { text } from '../../src/protocol/text.ts';
-import type { View } from '../../src/protocol/view.ts';
-import { wrongRelease } from '../support/histories.ts';
-import { redisLockInfo, viewOf } from '../support/labs.ts';
-import { assertFits, assertReadable, onePanel } from './one-panel.ts';
+import { redisLockInfo, viewOf } from '../support/panel-views.ts';
+import { wrongRelease } from '../support/redis-lock-histories.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const hints = [
   text('`DEL` removes whatever is there. Say whose lock you mean.', '`DEL` 有什么删什么。说清楚要放的是哪一把。'),

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { describeLab } from '../../src/engine/catalogue.ts';
+import { describeLab } from '../../src/course/catalogue.ts';
 import { parseHistory } from '../../src/history/read.ts';
 import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
-import { viewOf } from '../support/labs.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { assertFits, assertReadable, onePanel } from './one-panel.ts';
+import { viewOf } from '../support/panel-views.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;
 const { history } = parseHistory(readFileSync('test/fixtures/redis-failover-acknowledged-naive.jsonl'));

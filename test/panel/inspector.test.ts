@@ -6,13 +6,13 @@ import {
   fromInspectorPanel,
   type InspectorStatus,
   type ToInspectorPanel,
-} from '../../src/protocol/inspector/panel.ts';
+} from '../../src/protocol/inspector/panel-messages.ts';
 import { text } from '../../src/protocol/text.ts';
 import { findingsOf } from '../support/axe.ts';
 import { frugal } from '../support/chromium.ts';
 import { blockedShop, InspectionFixture, shopLine } from '../support/inspection-fixture.ts';
 import { PanelBrowser, type PanelUnderTest } from '../support/panel-browser.ts';
-import { assertFits, assertReadable } from './one-panel.ts';
+import { assertFits, assertReadable } from './panel-fixture.ts';
 
 describe('the Inspector panel', function () {
   this.timeout(120_000);

@@ -1,9 +1,9 @@
 /** The story of a run in the panel: what a person steps through, and what follows. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { wrongRelease } from '../support/histories.ts';
-import { viewOf } from '../support/labs.ts';
-import { assertFits, assertReadable, onePanel } from './one-panel.ts';
+import { viewOf } from '../support/panel-views.ts';
+import { wrongRelease } from '../support/redis-lock-histories.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 describe('the story of a run in the panel', () => {
   const open = onePanel();

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
-import { describeLab } from '../../src/engine/catalogue.ts';
-import type { Lab } from '../../src/engine/lab.ts';
+import { describeLab } from '../../src/course/catalogue.ts';
+import type { Lab } from '../../src/course/lab.ts';
 import { parseHistory } from '../../src/history/read.ts';
 import { bestEffortNotification } from '../../src/labs/best-effort-notification/lab.ts';
 import { idempotency } from '../../src/labs/idempotency/lab.ts';
@@ -12,9 +12,9 @@ import { reliableMessage } from '../../src/labs/reliable-message/lab.ts';
 import { saga } from '../../src/labs/saga/lab.ts';
 import { tcc } from '../../src/labs/tcc/lab.ts';
 import { twoPhaseCommit } from '../../src/labs/two-phase-commit/lab.ts';
-import { viewOf } from '../support/labs.ts';
 import type { PanelOptions, PanelUnderTest } from '../support/panel-browser.ts';
-import { assertFits, assertReadable, onePanel } from './one-panel.ts';
+import { viewOf } from '../support/panel-views.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;
 

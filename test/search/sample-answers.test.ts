@@ -4,13 +4,13 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import type { Laboratory } from '../../src/engine/laboratory.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { labs } from '../../src/labs/index.ts';
-import { tallyOf } from '../../src/protocol/places.ts';
-import { isComplete } from '../../src/protocol/search.ts';
-import { cleanUpWhenKilled } from '../../src/runtimes/leftovers.ts';
-import { testLaboratory } from '../support/laboratory.ts';
-import { proving } from '../support/proving.ts';
+import { countOutcomes } from '../../src/protocol/injection-results.ts';
+import { isComplete } from '../../src/protocol/search-result.ts';
+import { cleanUpWhenKilled } from '../../src/runtimes/cleanup/sweep.ts';
+import { isFullSuite } from '../support/full-suite.ts';
+import { testLabSession } from '../support/lab-session.ts';
 import { sampleOfAnswers, searchCasesOf } from '../support/search-cases.ts';
 import { runSearch } from '../support/search-runs.ts';
 import { historyFolder } from '../support/with-labs.ts';
@@ -24,22 +24,22 @@ const sample = sampleOfAnswers(labs, commit.trim());
 for (const lab of labs) {
   describe(`the search in ${lab.id}`, function () {
     this.timeout((limits.seconds + 300) * 1000);
-    let laboratory: Laboratory;
+    let laboratory: LabSession;
 
     before(async () => {
       cleanUpWhenKilled();
-      laboratory = await testLaboratory([lab], { runtime: 'processes', historyFolder });
+      laboratory = await testLabSession([lab], { runtime: 'processes', historyFolder });
     });
     beforeEach(() => laboratory.open(lab.id, signal, () => {}));
     after(() => laboratory.close());
 
-    for (const code of searchCasesOf(lab).filter(({ file = '' }) => proving || sample.includes(file))) {
+    for (const code of searchCasesOf(lab).filter(({ file = '' }) => isFullSuite || sample.includes(file))) {
       it(`${code.kind === 'wrong' ? 'detects' : 'passes'} ${code.id}`, async () => {
         const { result, inconclusive, lines } = await runSearch({ laboratory, signal }, lab, code, limits);
         const report = lines.join('\n      ');
         assert.equal(result.found, code.kind === 'wrong', report);
         if (result.found) return;
-        const { trials, unreached, unknown, untried } = tallyOf(result.places ?? []);
+        const { trials, unreached, unknown, untried } = countOutcomes(result.places ?? []);
         assert.ok(trials > unreached && unknown + untried === 0 && !result.orders?.untried, report);
         // Whether a run reaches an injection point or a scenario depends on timing, so these gaps are only reported.
         if (inconclusive.length > 0 || !isComplete(result)) console.log(`      ${code.id}: ${report}`);

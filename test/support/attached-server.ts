@@ -5,14 +5,14 @@ import { chown, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inspect, promisify } from 'node:util';
 import { type AttachOptions, type AttachSession, attach } from '../../src/inspector/attach.ts';
+import { freePort } from '../../src/platform/free-port.ts';
 import { removeFolder, temporaryFolder } from '../../src/platform/processes/owned-resources.ts';
 import { HumanError } from '../../src/protocol/errors.ts';
 import type { InspectedKind, Snapshot } from '../../src/protocol/inspector/records.ts';
 import { parseServerUrl } from '../../src/protocol/inspector/server-url.ts';
-import { freePort } from '../../src/runtimes/ports.ts';
-import { ServerProcess } from '../../src/runtimes/server-process.ts';
-import { servers } from '../../src/servers/servers.ts';
-import type { Endpoint } from '../../src/servers/service.ts';
+import { ServerProcess } from '../../src/runtimes/processes/server-process.ts';
+import type { Endpoint } from '../../src/servers/core/admin.ts';
+import { servers } from '../../src/servers/registry.ts';
 import { untilSnapshot } from './sandbox.ts';
 
 /** The password of the restricted accounts, with every character that is special in a URL. */
@@ -49,7 +49,7 @@ export async function startOwnServer(
   kind: InspectedKind,
   configure: (args: readonly string[], files: ServerFiles) => readonly string[] | Promise<readonly string[]>,
 ): Promise<OwnServer> {
-  const { program, service } = servers[kind];
+  const { executable: program, admin: service } = servers[kind];
   const folder = await temporaryFolder(kind);
   const usual = await program.prepare(folder, await freePort(), crypto.randomUUID(), AbortSignal.timeout(120_000));
   const files = await createCertificate(folder);

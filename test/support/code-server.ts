@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { provideChinese } from '../../scripts/setup/chinese.ts';
+import { provideChinese } from '../../scripts/setup/chinese-language-pack.ts';
 import { codeServerEntry } from '../../scripts/setup/code-server.ts';
 import { oldestEditorCommand } from '../../scripts/setup/oldest-editor.ts';
-import { vsixFile } from '../../scripts/setup/places.ts';
-import { cacheFolder } from '../../src/cache.ts';
+import { vsixFile } from '../../scripts/setup/project-paths.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
 import type { Running } from './processes.ts';
 import { stillRunning, treeOf, untilNone } from './processes.ts';
 

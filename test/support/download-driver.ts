@@ -1,8 +1,8 @@
 /** Downloads one jar and prints 'ok' or the error. All host names resolve to this machine, where the test's servers listen. */
 import dns from 'node:dns';
 import { inspect } from 'node:util';
-import { fetchJars } from '../../src/maven.ts';
-import { bypassProxyForLoopback, setEditorProxy } from '../../src/proxy.ts';
+import { bypassProxyForLoopback, setEditorProxy } from '../../src/platform/downloads/http-proxy.ts';
+import { fetchJars } from '../../src/platform/downloads/maven.ts';
 
 const { lookup } = dns;
 Object.assign(dns, { lookup: (_: string, ...rest: unknown[]) => Reflect.apply(lookup, dns, ['127.0.0.1', ...rest]) });

@@ -1,9 +1,9 @@
 /** Servers that play the role of a user's own, for tests of the `external` runtime. */
-import { type CommonKind, commonKinds } from '../../src/protocol/servers.ts';
-import { ProcessRuntime } from '../../src/runtimes/processes.ts';
-import { serviceOf } from '../../src/servers/servers.ts';
-import type { Endpoint } from '../../src/servers/service.ts';
-import { startOptions, uniqueId } from '../contract/support/places.ts';
+import { type CommonKind, commonKinds } from '../../src/protocol/server-kinds.ts';
+import { ProcessRuntime } from '../../src/runtimes/processes/process-runtime.ts';
+import type { Endpoint } from '../../src/servers/core/admin.ts';
+import { adminOf } from '../../src/servers/registry.ts';
+import { startOptions, uniqueId } from '../contract/support/runtimes.ts';
 
 /** Starts one server of each kind for the enclosing suite, and wipes them before each test. */
 export function externalServers(): Readonly<Record<CommonKind, Endpoint>> {
@@ -13,7 +13,7 @@ export function externalServers(): Readonly<Record<CommonKind, Endpoint>> {
     for (const kind of commonKinds)
       endpoints[kind] = (await runtime.start(uniqueId(kind), kind, startOptions())).endpoint;
   });
-  beforeEach(() => Promise.all(commonKinds.map((kind) => serviceOf(kind).reset(endpoints[kind]))));
+  beforeEach(() => Promise.all(commonKinds.map((kind) => adminOf(kind).reset(endpoints[kind]))));
   after(() => runtime.close());
   return endpoints;
 }

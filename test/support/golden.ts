@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import type { Judgement } from '../../src/checkers/judgement.ts';
+import type { CheckResult } from '../../src/checkers/core/check-result.ts';
 
 /** Whether golden files are written, and not compared with. */
 export const writing: boolean = process.env['DISTRIBUTED_LAB_GOLDEN'] === 'write';
@@ -24,7 +24,7 @@ export function sameAsGolden(file: string, text: string, known: string): void {
 }
 
 /** What is said in a judgement, in both languages: a line each. */
-export function wordsOf({ sentence, cause }: Pick<Judgement, 'sentence' | 'cause'>): string {
+export function wordsOf({ sentence, cause }: Pick<CheckResult, 'sentence' | 'cause'>): string {
   const said = [sentence.en, cause?.en, sentence['zh-cn'], cause?.['zh-cn']];
   return said.flatMap((words) => (words === undefined ? [] : `${words}\n`)).join('');
 }

@@ -1,13 +1,13 @@
 /** Runs a third-party library in a lab's scenes and fault search, and compares the results with the published ones. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import { extraScenesOf } from '../../scripts/libraries/long-lease.ts';
-import type { Lab } from '../../src/engine/lab.ts';
-import type { Judged } from '../../src/engine/player.ts';
-import { builtLibrary } from '../../src/libraries/build.ts';
-import type { Library } from '../../src/protocol/libraries.ts';
-import { tallyOf } from '../../src/protocol/places.ts';
-import { type SearchResult, searchSummary } from '../../src/protocol/search.ts';
+import { extraScenesOf } from '../../scripts/libraries/long-lease-scene.ts';
+import type { Lab } from '../../src/course/lab.ts';
+import type { SavedRun } from '../../src/course/session/run-presenter.ts';
+import { buildLibraryClient } from '../../src/libraries/build.ts';
+import { countOutcomes } from '../../src/protocol/injection-results.ts';
+import type { Library } from '../../src/protocol/library-list.ts';
+import { type SearchResult, searchSummary } from '../../src/protocol/search-result.ts';
 import { publishedResults } from '../fixtures/library-results.ts';
 import { retryInfrastructureFailures } from './infrastructure-retry.ts';
 import { periodicProgress } from './search-runs.ts';
@@ -15,7 +15,7 @@ import { withLab } from './with-labs.ts';
 
 export interface LibraryRuns {
   /** By scene ID. */
-  readonly scenes: ReadonlyMap<string, readonly Judged[]>;
+  readonly scenes: ReadonlyMap<string, readonly SavedRun[]>;
   readonly search: SearchResult;
 }
 
@@ -28,10 +28,10 @@ export function runLibrary(
   const extended = { ...lab, scenes: [...lab.scenes, ...extraScenesOf(lab.id)] };
   const log = (line: string): void => console.log(`      ${library.id} · ${line}`);
   return withLab(extended, async ({ laboratory, signal }) => {
-    const code = { client: library.id, program: await builtLibrary(library, ({ en }) => log(en), signal) };
-    const scenes = new Map<string, Judged[]>();
+    const code = { client: library.id, program: await buildLibraryClient(library, ({ en }) => log(en), signal) };
+    const scenes = new Map<string, SavedRun[]>();
     for (const { id: scene } of extended.scenes) {
-      const run = () => retryInfrastructureFailures(() => laboratory.runAside({ scene, ...code }, signal), log);
+      const run = () => retryInfrastructureFailures(() => laboratory.runInBackground({ scene, ...code }, signal), log);
       const runs = await Promise.all(Array.from({ length: times }, run));
       log(`${scene}: ${runs.map(({ verdict }) => verdict.outcome).join(', ')}`);
       scenes.set(scene, runs);
@@ -65,7 +65,7 @@ export function unexpectedResults({ id }: Library, { scenes, search }: LibraryRu
   const failed = places.flatMap(({ process, during, side, command, trials }) =>
     trials.filter(({ outcome }) => outcome === 'broke').map(({ name }) => ({ process, during, side, command, name })),
   );
-  const { trials, unreached, unknown } = tallyOf(places);
+  const { trials, unreached, unknown } = countOutcomes(places);
   if (trials === unreached || unknown > 0)
     unexpected.push(`search: ${unknown} of ${trials - unreached} injected faults were inconclusive.`);
   if (!isDeepStrictEqual(failed, published.failedFaultCases) || search.found !== failed.length > 0) {

@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { commandOf } from '../../src/languages.ts';
-import { builtLibrary } from '../../src/libraries/build.ts';
-import { libraries } from '../../src/protocol/libraries.ts';
+import { buildLibraryClient } from '../../src/libraries/build.ts';
+import { commandOf } from '../../src/platform/programming-languages.ts';
+import { libraries } from '../../src/protocol/library-list.ts';
 
 export interface LockProgram {
   readonly pid: number | undefined;
@@ -49,7 +49,7 @@ export async function lockProgramCommand(name: string): Promise<readonly [string
   if (command) return command;
   const library = libraries.find(({ id }) => id === name);
   if (!library) throw new Error(`Unknown lock program: ${name}`);
-  return commandOf(await builtLibrary(library, () => {}, AbortSignal.timeout(600_000)));
+  return commandOf(await buildLibraryClient(library, () => {}, AbortSignal.timeout(600_000)));
 }
 
 /** @param environment the sandbox's variables, which are added to those of this process */

@@ -2,13 +2,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder, npm } from '../../scripts/setup/npm-packages.ts';
-import { cacheFolder } from '../../src/cache.ts';
-import { proving } from './proving.ts';
+import { cacheFolder } from '../../src/platform/files/cache-folder.ts';
+import { isFullSuite } from './full-suite.ts';
 
 /** The project's own version. The full suite adds the oldest for `dlab`, that of VS Code 1.104, and the newest. */
 export const nodeVersions: readonly string[] = [
   process.versions.node,
-  ...(proving ? ['20.16.0', '22.18.0', '26.15.1'] : []),
+  ...(isFullSuite ? ['20.16.0', '22.18.0', '26.15.1'] : []),
 ];
 
 export async function nodeExecutable(version: string): Promise<string> {

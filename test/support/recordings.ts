@@ -7,11 +7,11 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
-import { answersOf, sourceOf } from '../../src/authoring/answers.ts';
-import type { Judgement } from '../../src/checkers/judgement.ts';
-import { hardestFirst, isToBeSolved, type Lab, type Scene } from '../../src/engine/lab.ts';
+import type { CheckResult } from '../../src/checkers/core/check-result.ts';
+import { hardestFirst, isInExercise, type Lab, type Scene } from '../../src/course/lab.ts';
+import { answersOf, sourceOf } from '../../src/course/verification/sample-answers.ts';
 import { parseHistory } from '../../src/history/read.ts';
-import { labFixturesFolder, labsFolder } from '../../src/paths.ts';
+import { labFixturesFolder, labsFolder } from '../../src/platform/package-paths.ts';
 import type { HistoryEvent, Verdict } from '../../src/protocol/history.ts';
 
 /** Code whose runs are recorded. */
@@ -34,14 +34,14 @@ export interface Run {
   /** Whether it was recorded, and of what there is now. */
   readonly isCurrent: boolean;
   /** What the judges of today say of it; absent: there is no recording. */
-  readonly judgement?: Judgement | Verdict;
+  readonly judgement?: CheckResult | Verdict;
 }
 
 export function codesOf(lab: Lab): Code[] {
   const clients = lab.clients.map(
     ({ id, file }): Code => ({ id, kind: 'client', file: resolve(labsFolder, file), scenes: lab.scenes }),
   );
-  const scenes = { right: lab.scenes.filter(isToBeSolved), wrong: hardestFirst(lab) };
+  const scenes = { right: lab.scenes.filter(isInExercise), wrong: hardestFirst(lab) };
   const answers = answersOf(lab).map((answer) => ({ ...answer, scenes: scenes[answer.kind] }));
   return [...clients, ...answers];
 }
@@ -105,7 +105,7 @@ function withImports(lab: Lab, file: string, found = new Set<string>()): Readonl
   for (const [, path = ''] of codeIn(lab, file).matchAll(/\b(?:import|export) (?!type )[^;']*from '(\.[^']+)'/g)) {
     const next = join(dirname(file), path);
     const isOurs = /[/\\]src[/\\](labs|patterns)[/\\]/.test(next);
-    if (isOurs && !found.has(next) && !/\/(judgement|workload)\.ts'/.test(codeIn(lab, next)))
+    if (isOurs && !found.has(next) && !/\/(check-result|workload)\.ts'/.test(codeIn(lab, next)))
       withImports(lab, next, found);
   }
   return found;

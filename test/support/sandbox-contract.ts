@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { InspectedKind } from '../../src/protocol/inspector/records.ts';
-import { ZooKeeperSession } from '../../src/servers/zookeeper/client.ts';
+import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
 import { type TestSandbox, untilSnapshot } from './sandbox.ts';
 
 /** Runs a server's own command-line client with only the sandbox's variables to guide it. */

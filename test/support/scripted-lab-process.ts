@@ -1,9 +1,9 @@
 /** A lab process that does what the test's `lab` names says: for the host's side of the conversation alone. */
-import type { Answer, Request } from '../../src/protocol/host.ts';
+import type { LabProcessMessage, Request } from '../../src/protocol/lab-process-messages.ts';
+import { emptyView } from '../../src/protocol/panel-state.ts';
 import { text } from '../../src/protocol/text.ts';
-import { emptyView } from '../../src/protocol/view.ts';
 
-const send = (answer: Answer): void => void process.send?.(answer);
+const send = (answer: LabProcessMessage): void => void process.send?.(answer);
 const waiting = new Set<number>();
 
 const open: Readonly<Record<string, (id: number) => void>> = {

@@ -1,9 +1,9 @@
 /** The code that the fault search is tested on, and whether the search must detect a failure in it. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { type Answer, answersOf, searchedAnswersOf } from '../../src/authoring/answers.ts';
-import type { Lab } from '../../src/engine/lab.ts';
-import { labsFolder } from '../../src/paths.ts';
+import type { Lab } from '../../src/course/lab.ts';
+import { type Answer, answersOf, searchedAnswersOf } from '../../src/course/verification/sample-answers.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
 
 export interface SearchCase extends Pick<Answer, 'id' | 'kind'> {
   /** An absolute path. Without it, `id` names one of the lab's clients. */

@@ -1,22 +1,22 @@
 /** Runs the fault search for scripts and tests, and reports the inconclusive runs that its result does not list. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { asFile } from '../../src/authoring/answers.ts';
-import type { Bench } from '../../src/cli/laboratory.ts';
+import type { SessionContext } from '../../src/cli/labs/with-lab-session.ts';
+import type { Lab } from '../../src/course/lab.ts';
 import type { SearchLimits } from '../../src/course/session/break-my-code.ts';
-import type { Lab } from '../../src/engine/lab.ts';
-import type { Whose } from '../../src/engine/laboratory.ts';
-import type { Evidence } from '../../src/engine/run/plan-runner.ts';
-import { isBroken } from '../../src/engine/search/tries.ts';
+import type { CodeChoice } from '../../src/course/session/lab-session.ts';
+import { withAnswerFile } from '../../src/course/verification/sample-answers.ts';
+import type { RunResult } from '../../src/engine/run/plan-runner.ts';
+import { isFailure } from '../../src/engine/search/schedule-runner.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
-import { type SearchResult, searchSummary } from '../../src/protocol/search.ts';
+import { type SearchResult, searchSummary } from '../../src/protocol/search-result.ts';
 import type { Text } from '../../src/protocol/text.ts';
 import { isInfrastructureFailure } from './infrastructure-retry.ts';
 import type { SearchCase } from './search-cases.ts';
 import { historyFolder } from './with-labs.ts';
 
-type OpenLab = Pick<Bench, 'laboratory' | 'signal'>;
+type OpenLab = Pick<SessionContext, 'laboratory' | 'signal'>;
 
 interface SearchReport {
   readonly result: SearchResult;
@@ -45,22 +45,22 @@ export async function runSearch(
 ): Promise<SearchReport> {
   const inconclusive: Verdict[] = [];
   const lines: string[] = [];
-  const onRun = (run: Evidence): void => {
+  const onRun = (run: RunResult): void => {
     const { verdict } = run;
-    if (verdict.outcome === 'holds' || isBroken(verdict)) return;
+    if (verdict.outcome === 'holds' || isFailure(verdict)) return;
     inconclusive.push(verdict);
     lines.push(`Inconclusive run (${verdict.reason ?? verdict.name}): ${saveHistory(run)}`);
   };
-  const search = (code: Whose): Promise<SearchResult> =>
+  const search = (code: CodeChoice): Promise<SearchResult> =>
     laboratory.search(code, { ...limits, onRun }, signal, progress);
   const result = await (file
-    ? asFile(lab, file, (own) => search({ client: mine, mine: own }))
+    ? withAnswerFile(lab, file, (own) => search({ client: mine, mine: own }))
     : search({ client: id }));
   lines.unshift(searchSummary(result).en, ...(result.found ? [`History: ${result.file}`] : []));
   return { result, inconclusive, lines };
 }
 
-function saveHistory({ header, events }: Evidence): string {
+function saveHistory({ header, events }: RunResult): string {
   const file = join(historyFolder, `${header.run}.jsonl`);
   mkdirSync(historyFolder, { recursive: true });
   writeFileSync(file, [header, ...events].map((line) => `${JSON.stringify(line)}\n`).join(''));

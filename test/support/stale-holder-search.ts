@@ -3,11 +3,11 @@
  * arrive while the second works for a few hundred milliseconds. This one waits for events, so it also works on a loaded machine.
  */
 import assert from 'node:assert/strict';
-import type { Lab } from '../../src/engine/lab.ts';
-import type { Place } from '../../src/engine/search/place.ts';
-import type { Stage } from '../../src/engine/stage.ts';
+import type { Lab } from '../../src/course/lab.ts';
+import type { InjectionPoint } from '../../src/engine/search/injection-points.ts';
+import type { Stage } from '../../src/engine/stage/stage.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { narrowed } from './narrowed.ts';
+import { narrowSearch } from './narrow-search.ts';
 
 const shortLease = 4000;
 const longLease = 60_000;
@@ -24,13 +24,13 @@ function nextSet(stage: Stage, process: string): Promise<unknown> {
 
 /** A holds the lock, B takes it over, and C tries to acquire it after A's release while B still holds it. */
 export function staleHolderSearch({ renews }: { readonly renews: boolean }): Lab {
-  const { search } = narrowed(redisLock, 'stands-still');
+  const { search } = narrowSearch(redisLock, 'stands-still');
   assert.ok(search?.trials);
   const [key = ''] = search.watch;
   const each = search.trials.each.map((trial) => ({
     ...trial,
     until: { ...trial.until, most: longLease },
-    tells: ({ command }: Place) => command === 'GET',
+    tells: ({ command }: InjectionPoint) => command === 'GET',
   }));
   const play = async (stage: Stage): Promise<void> => {
     const acquire = (name: string, lease: number) => stage.client(name).invoke('acquire', key, lease).done;

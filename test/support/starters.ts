@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { commentsIn } from '../../src/exercises/comments.ts';
-import { starterOf } from '../../src/exercises/starter.ts';
-import { labsFolder } from '../../src/paths.ts';
+import { commentsIn } from '../../src/course/exercises/comment-language.ts';
+import { starterOf } from '../../src/course/exercises/starter-code.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
 import type { Language } from '../../src/protocol/text.ts';
 
 /** A lab's exercise in another language, as a learner gets it. */

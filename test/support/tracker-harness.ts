@@ -3,7 +3,7 @@ import type { Finding, Tracker, TrackerContext } from '../../src/inspector/track
 import type { Command, Connection } from '../../src/inspector/traffic.ts';
 import type { KeyPatterns } from '../../src/protocol/inspector/controls.ts';
 import type { LockRecord } from '../../src/protocol/inspector/records.ts';
-import type { Sample } from '../../src/servers/sample.ts';
+import type { Sample } from '../../src/servers/core/sample-types.ts';
 
 export class TrackerHarness {
   now = 0;

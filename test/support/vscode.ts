@@ -12,7 +12,7 @@ import type {
   Page,
 } from 'playwright-core';
 import { chromium } from 'playwright-core';
-import { root } from '../../scripts/setup/places.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
 import { chromiumFlags, chromiumPath, frugal } from './chromium.ts';
 import { chores, oldest } from './code-server.ts';
 

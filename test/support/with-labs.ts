@@ -1,9 +1,9 @@
 /** Runs built-in labs for scripts and long tests. Servers and clients are cleaned up even if the process is killed. */
 import { join } from 'node:path';
-import { root } from '../../scripts/setup/places.ts';
-import { type Bench, inLaboratory } from '../../src/cli/laboratory.ts';
-import { catalogueOf } from '../../src/engine/catalogue.ts';
-import type { Lab } from '../../src/engine/lab.ts';
+import { root } from '../../scripts/setup/project-paths.ts';
+import { type SessionContext, withLabSession } from '../../src/cli/labs/with-lab-session.ts';
+import { catalogueOf } from '../../src/course/catalogue.ts';
+import type { Lab } from '../../src/course/lab.ts';
 import { labs as builtIn } from '../../src/labs/index.ts';
 import { parseSettings } from '../../src/protocol/settings.ts';
 import { standInImages } from './images.ts';
@@ -14,16 +14,16 @@ export const historyFolder: string = join(root, 'out', 'histories');
 /** @param labs built-in labs, which may have additional scenes */
 export async function withLabs<T>(
   labs: readonly Lab[],
-  work: (bench: Bench) => Promise<T>,
+  work: (bench: SessionContext) => Promise<T>,
   runtime = 'processes',
 ): Promise<T> {
   const catalogue = await catalogueOf(builtIn.filter(({ id }) => labs.some((lab) => lab.id === id)));
-  return inLaboratory({ labs, catalogue }, parseSettings({ runtime, historyFolder, images: standInImages }), work);
+  return withLabSession({ labs, catalogue }, parseSettings({ runtime, historyFolder, images: standInImages }), work);
 }
 
 /** Like {@link withLabs}, with the lab's servers already started. */
-export function withLab<T>(lab: Lab, work: (bench: Bench) => Promise<T>, runtime?: string): Promise<T> {
-  const openFirst = async (bench: Bench): Promise<T> => {
+export function withLab<T>(lab: Lab, work: (bench: SessionContext) => Promise<T>, runtime?: string): Promise<T> {
+  const openFirst = async (bench: SessionContext): Promise<T> => {
     await bench.laboratory.open(lab.id, bench.signal, () => {});
     return work(bench);
   };

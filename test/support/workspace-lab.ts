@@ -1,7 +1,7 @@
 /** Labs of a workspace for tests: the fixture, and labs made of it. */
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LabFile } from '../../src/authoring/schema.ts';
+import type { LabFile } from '../../src/workspace-labs/schema.ts';
 
 /** A workspace with one lab, 'order-lock': the scenes of redis-lock, written as data. */
 export const fixtureWorkspace = join(import.meta.dirname, '../fixtures/workspace-lab');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { labs } from '../../src/labs/index.ts';
-import { labsFolder } from '../../src/paths.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
 
 const [punctuation, space] = [/[\p{P}\p{S}]/u, /\s/];
 

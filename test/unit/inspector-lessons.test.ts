@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { guideFile, parseGuide } from '../../src/engine/guide.ts';
-import { lessons } from '../../src/protocol/inspector/lessons.ts';
+import { guideFile, parseGuide } from '../../src/course/guides/parse-guide.ts';
+import { lessons } from '../../src/protocol/inspector/warning-lessons.ts';
 
 describe('the lessons of Inspector warnings', () => {
   it('name scenes and headings that exist in both guides', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { helpLines } from '../../src/cli/help.ts';
-import { versionOf } from '../../src/libraries/library.ts';
-import { libraries } from '../../src/protocol/libraries.ts';
+import { helpLines } from '../../src/cli/arguments/help.ts';
+import { versionOf } from '../../src/libraries/library-files.ts';
+import { libraries } from '../../src/protocol/library-list.ts';
 
 describe('libraries', () => {
   it('are pinned', () => {

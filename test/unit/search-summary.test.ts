@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { formatSearch } from '../../src/cli/search-result.ts';
-import { language } from '../../src/cli/usage.ts';
-import { isTriedEverywhere, type TriedPlace } from '../../src/protocol/places.ts';
-import { trialNames } from '../../src/protocol/published-faults.ts';
-import { type SearchResult, searchSummary } from '../../src/protocol/search.ts';
+import { language } from '../../src/cli/arguments/language-and-usage-error.ts';
+import { formatSearch } from '../../src/cli/output/search-result.ts';
+import { isFullyTested, type PointResult } from '../../src/protocol/injection-results.ts';
+import { publishedCaseNames } from '../../src/protocol/published-faults.ts';
+import { type SearchResult, searchSummary } from '../../src/protocol/search-result.ts';
 import { text } from '../../src/protocol/text.ts';
 
-type Outcome = TriedPlace['trials'][number]['outcome'];
+type Outcome = PointResult['trials'][number]['outcome'];
 
 /** One place, with trials that had these outcomes. */
-function placeWith(...outcomes: Outcome[]): TriedPlace[] {
-  const trials = outcomes.map((outcome, i) => ({ name: trialNames[i] ?? 'dies', outcome }));
+function placeWith(...outcomes: Outcome[]): PointResult[] {
+  const trials = outcomes.map((outcome, i) => ({ name: publishedCaseNames[i] ?? 'dies', outcome }));
   return [{ process: 'A', during: 'release', side: 'after', command: 'GET', trials }];
 }
 
@@ -52,17 +52,17 @@ describe('what is said of a search that found nothing', () => {
 
 describe('every place was tried', () => {
   it('when all trials are over, and a fault has struck at each', () => {
-    assert.ok(isTriedEverywhere([...placeWith('holds', 'unreached'), ...placeWith('holds')]));
+    assert.ok(isFullyTested([...placeWith('holds', 'unreached'), ...placeWith('holds')]));
     for (const open of ['unreached', 'unknown', 'untried'] as const) {
-      assert.ok(!isTriedEverywhere([...placeWith('holds'), ...placeWith(open)]), open);
+      assert.ok(!isFullyTested([...placeWith('holds'), ...placeWith(open)]), open);
     }
   });
 
   it('when a line was struck in one of the processes that run it', () => {
-    const at = (process: string, line: number, outcome: Outcome): TriedPlace[] =>
+    const at = (process: string, line: number, outcome: Outcome): PointResult[] =>
       placeWith(outcome).map((place) => ({ ...place, process, line: { file: 'lock.ts', line } }));
-    assert.ok(isTriedEverywhere([...at('A', 7, 'holds'), ...at('B', 7, 'unreached')]));
-    assert.ok(!isTriedEverywhere([...at('A', 8, 'holds'), ...at('B', 7, 'unreached')]));
-    assert.ok(!isTriedEverywhere([...at('B', 7, 'holds'), ...at('B', 7, 'unreached')]), 'it may go to two servers');
+    assert.ok(isFullyTested([...at('A', 7, 'holds'), ...at('B', 7, 'unreached')]));
+    assert.ok(!isFullyTested([...at('A', 8, 'holds'), ...at('B', 7, 'unreached')]));
+    assert.ok(!isFullyTested([...at('B', 7, 'holds'), ...at('B', 7, 'unreached')]), 'it may go to two servers');
   });
 });

@@ -1,6 +1,6 @@
 /** Holds the Inspector's state and redraws it at a bounded rate. An idle view sets no timer. */
 import { render } from 'lit';
-import type { InspectorStatus, ReceivedMessage } from '../../src/protocol/inspector/panel.ts';
+import type { InspectorStatus, ReceivedMessage } from '../../src/protocol/inspector/panel-messages.ts';
 import type { Inspection } from '../../src/protocol/inspector/state.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import type { SessionView, View } from './context.ts';

@@ -1,5 +1,5 @@
 /** What the Inspector's templates receive. */
-import type { FromInspectorPanel, InspectorStatus } from '../../src/protocol/inspector/panel.ts';
+import type { FromInspectorPanel, InspectorStatus } from '../../src/protocol/inspector/panel-messages.ts';
 import type { Language, Text } from '../../src/protocol/text.ts';
 import type { Playback } from './model/playback.ts';
 import type { Moment } from './model/recording.ts';

@@ -1,7 +1,7 @@
 /** The Inspector panel in each phase of a session. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { InspectorAction } from '../../src/protocol/inspector/panel.ts';
-import { labels } from '../../src/protocol/inspector/words.ts';
+import { labels } from '../../src/protocol/inspector/labels.ts';
+import type { InspectorAction } from '../../src/protocol/inspector/panel-messages.ts';
 import type { Text } from '../../src/protocol/text.ts';
 import type { SessionView, View } from './context.ts';
 import { serverList } from './parts/servers.ts';

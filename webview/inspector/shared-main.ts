@@ -1,14 +1,14 @@
 /** The entry point of a shared Inspector page, which reads its data from the page itself. */
 import { html } from 'lit';
-import { type SharedInspection, sharedInspectionId } from '../../src/protocol/inspector/shared.ts';
+import { type SharedInspection, sharedInspectionId } from '../../src/protocol/inspector/shared-page.ts';
 import { type Language, languageOf } from '../../src/protocol/text.ts';
-import { followTheme, languageChoice } from '../shared/reader.ts';
+import { followTheme, languageChoice } from '../shared-page/theme-and-language.ts';
 import { InspectorApp } from './app.ts';
 import { serverList } from './parts/servers.ts';
 import { sessionBody } from './parts/session.ts';
 import { strings } from './strings.ts';
 import './inspector.css';
-import '../shared/palette.css';
+import '../shared-page/palette.css';
 
 const { inspection, includesValues } = JSON.parse(
   document.getElementById(sharedInspectionId)?.textContent ?? '',

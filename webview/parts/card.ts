@@ -1,7 +1,7 @@
 /** A card of the panel: open, or folded to its title and a sentence that says what is in it now. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { formatTime } from '../format.ts';
-import type { Frame } from '../frame.ts';
+import { formatTime } from '../model/format.ts';
+import type { Frame } from '../state/frame.ts';
 import { icons } from './icons.ts';
 
 export interface Card {

@@ -2,11 +2,11 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
-import type { FromPanel } from '../../src/protocol/panel.ts';
+import type { FromPanel } from '../../src/protocol/panel-messages.ts';
 import type { Text } from '../../src/protocol/text.ts';
-import { type Frame, say } from '../frame.ts';
+import { type Frame, say } from '../state/frame.ts';
 import { icons, outcomeIcons } from './icons.ts';
-import { richText } from './rich-text.ts';
+import { richText } from './markdown.ts';
 
 type Action = Extract<FromPanel, { type: 'exercise' }>['action'];
 /** What is known of a scene with the learner's code: what it came to last, or what stands from before. */

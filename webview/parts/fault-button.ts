@@ -1,11 +1,11 @@
 /** Buttons that place a fault or undo it, while a run is under way. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { FaultKind } from '../../src/protocol/faults.ts';
-import { initials } from '../format.ts';
-import type { Frame } from '../frame.ts';
-import type { RunModel } from '../model.ts';
-import type { ServiceLane, Stretch } from '../shapes.ts';
-import { colourClass } from '../timeline/picture.ts';
+import { initials } from '../model/format.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { FaultSpan, ServiceLane } from '../model/run-types.ts';
+import type { Frame } from '../state/frame.ts';
+import { colourClass } from '../timeline/drawing-context.ts';
 import { icons } from './icons.ts';
 
 export interface FaultButton {
@@ -32,7 +32,7 @@ function place({ act }: Frame, fault: FaultKind, targets: readonly string[], on:
 }
 
 /** Whether a fault of this kind is still on. */
-export function isOn(stretches: readonly Stretch[] | undefined, kind: string, target?: string): boolean {
+export function isOn(stretches: readonly FaultSpan[] | undefined, kind: string, target?: string): boolean {
   return (
     stretches?.some((s) => s.kind === kind && s.to === undefined && (target === undefined || s.target === target)) ??
     false

@@ -1,8 +1,8 @@
 /** Links that run an action instead of navigating. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { SourceLine } from '../../src/protocol/history.ts';
-import { placeText } from '../format.ts';
-import type { Frame } from '../frame.ts';
+import { sourceLineText } from '../model/format.ts';
+import type { Frame } from '../state/frame.ts';
 
 export function link(text: string, label: string, open: () => void, style?: string): TemplateResult {
   return html`<vscode-link href="#" class=${style ?? nothing} aria-label=${label} @click=${(e: Event) => {
@@ -13,5 +13,5 @@ export function link(text: string, label: string, open: () => void, style?: stri
 
 /** A link that opens a source line in the editor. */
 export function sourceLink({ t, act }: Frame, line: SourceLine, style?: string): TemplateResult {
-  return link(placeText(line), t.goTo(placeText(line)), () => act.post({ type: 'goto', line }), style);
+  return link(sourceLineText(line), t.goTo(sourceLineText(line)), () => act.post({ type: 'goto', line }), style);
 }

@@ -1,11 +1,11 @@
 /** The scene that is chosen: its words and what can be done with it. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { type LabInfo, mine, type SceneInfo } from '../../src/protocol/catalogue.ts';
-import { codeChoices } from '../../src/protocol/choices.ts';
-import { type Frame, say } from '../frame.ts';
-import { questionIn } from '../question.ts';
+import { codeChoices } from '../../src/protocol/client-choices.ts';
+import { questionIn } from '../descriptions/scene-question.ts';
+import { type Frame, say } from '../state/frame.ts';
 import { icons } from './icons.ts';
-import { inline, richText } from './rich-text.ts';
+import { inline, richText } from './markdown.ts';
 
 /** @param hasRun as {@link prose} takes it */
 export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: boolean): TemplateResult {

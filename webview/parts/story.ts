@@ -1,11 +1,11 @@
 /** The story of a run: its moments, one of which the playhead stands at. A click or an arrow key steps to another. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { formatTime } from '../format.ts';
-import type { Frame } from '../frame.ts';
-import type { RunModel } from '../model.ts';
-import { momentAt, type StoryMoment, storyOf } from '../story/story.ts';
+import { formatTime } from '../model/format.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { Frame } from '../state/frame.ts';
+import { type StoryStep, stepAt, storyOf } from '../story/story.ts';
 import { sourceLink } from './links.ts';
-import { inline } from './rich-text.ts';
+import { inline } from './markdown.ts';
 
 const directions = new Map([
   ['ArrowDown', 1],
@@ -18,7 +18,7 @@ export function storyCard(frame: Frame, model: RunModel): TemplateResult | typeo
   const { t, act, at, live } = frame;
   const moments = live ? [] : storyOf(model);
   if (moments.length === 0) return nothing;
-  const now = momentAt(moments, at);
+  const now = stepAt(moments, at);
   const keys = (e: KeyboardEvent): void => {
     const direction = directions.get(e.key);
     if (direction === undefined) return;
@@ -36,7 +36,7 @@ export function storyCard(frame: Frame, model: RunModel): TemplateResult | typeo
   ${frame.lanes === 'cramped' ? html`<p class="story-now" aria-hidden="true">${inline(moments[Math.max(now, 0)]?.tell(t.story) ?? '')}</p>` : nothing}`;
 }
 
-function item(frame: Frame, model: RunModel, moment: StoryMoment, index: number, now: number): TemplateResult {
+function item(frame: Frame, model: RunModel, moment: StoryStep, index: number, now: number): TemplateResult {
   const { t, act } = frame;
   const { line, seen, time, isCause, tell } = moment;
   const isNow = index === now;

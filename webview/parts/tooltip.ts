@@ -1,9 +1,9 @@
 /** The facts of what the pointer rests on, beside the pointer. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { factsOf } from '../facts.ts';
-import { initials, placeText } from '../format.ts';
-import type { Frame } from '../frame.ts';
-import { colourClass } from '../timeline/picture.ts';
+import { tooltipContent } from '../descriptions/tooltip-content.ts';
+import { initials, sourceLineText } from '../model/format.ts';
+import type { Frame } from '../state/frame.ts';
+import { colourClass } from '../timeline/drawing-context.ts';
 
 /** Distance from the pointer, px. */
 const away = 14;
@@ -11,7 +11,7 @@ const away = 14;
 const tall = 190;
 
 export function tooltip({ hover, model, t }: Frame): TemplateResult | typeof nothing {
-  const facts = hover && model && factsOf(model, t, hover.ref);
+  const facts = hover && model && tooltipContent(model, t, hover.ref);
   if (!hover || !model || !facts) return nothing;
   const { innerWidth, innerHeight } = window;
   const across = hover.x < innerWidth / 2 ? `left:${hover.x + away}px` : `right:${innerWidth - hover.x + away}px`;
@@ -20,6 +20,6 @@ export function tooltip({ hover, model, t }: Frame): TemplateResult | typeof not
   return html`<div class="tooltip" role="tooltip" .style=${`${across};${along}`}>
     <div class="tooltip-title">${facts.process ? html`<b class="chip-html ${colourClass(model, facts.process)}">${initials(facts.process)}</b>` : nothing}<span>${facts.title}</span></div>
     <dl>${facts.rows.map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>
-    ${facts.line ? html`<div class="tooltip-hint">${t.goTo(placeText(facts.line))}</div>` : nothing}
+    ${facts.line ? html`<div class="tooltip-hint">${t.goTo(sourceLineText(facts.line))}</div>` : nothing}
   </div>`;
 }

@@ -3,12 +3,12 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { mine } from '../../src/protocol/catalogue.ts';
 import type { Verdict } from '../../src/protocol/history.ts';
-import { libraryIn } from '../../src/protocol/libraries.ts';
-import { type Frame, say } from '../frame.ts';
+import { libraryIn } from '../../src/protocol/library-list.ts';
+import { type Frame, say } from '../state/frame.ts';
 import { storyOf } from '../story/story.ts';
 import { outcomeIcons } from './icons.ts';
 import { link, sourceLink } from './links.ts';
-import { inline } from './rich-text.ts';
+import { inline } from './markdown.ts';
 
 export function verdictCard(frame: Frame, verdict: Verdict | undefined): TemplateResult | typeof nothing {
   const { t } = frame;

@@ -1,21 +1,21 @@
 /** What was done to the processes, links and servers of a run. */
 
-import { verbOf } from '../../src/protocol/commands.ts';
-import { blowOf } from '../../src/protocol/faults.ts';
-import { serviceName } from '../../src/protocol/servers.ts';
-import type { RunModel } from '../model.ts';
-import type { Stretch } from '../shapes.ts';
-import { type Beat, weights } from './beat.ts';
+import { verbOf } from '../../src/protocol/command-classification.ts';
+import { faultBehavior } from '../../src/protocol/faults.ts';
+import { serverName } from '../../src/protocol/server-kinds.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { FaultSpan } from '../model/run-types.ts';
+import { type StoryEvent, weights } from './story-event.ts';
 
 /** What begins so close together is one moment, ns. */
 const together = 1.5e9;
 
-export function faultBeats(model: RunModel): Beat[] {
+export function faultEvents(model: RunModel): StoryEvent[] {
   const pauses = model.clients.flatMap(({ frozen }) => frozen.filter(({ kind }) => kind === 'pause'));
   const all = [...model.faults, ...pauses].filter(
     (fault) => ![isPrelude, isAim, isRepeat].some((is) => is(fault, model.faults)),
   );
-  const groups: Stretch[][] = [];
+  const groups: FaultSpan[][] = [];
   for (const fault of all.sort((a, b) => a.from - b.from)) {
     const group = groups.find(([first]) => first && isAlike(model, first, fault));
     if (group) group.push(fault);
@@ -23,7 +23,7 @@ export function faultBeats(model: RunModel): Beat[] {
   }
   const back = model.clients.flatMap(({ process, deaths }) =>
     deaths.map(
-      ({ back }): Beat => ({
+      ({ back }): StoryEvent => ({
         time: back,
         weight: weights.helps + 0.5,
         who: [process],
@@ -36,8 +36,8 @@ export function faultBeats(model: RunModel): Beat[] {
 }
 
 /** A server that was cut off, and is asked again when that is over. */
-function rejoinBeats({ faults, operations }: RunModel): Beat[] {
-  return faults.flatMap(({ kind, target, to }): Beat[] => {
+function rejoinBeats({ faults, operations }: RunModel): StoryEvent[] {
+  return faults.flatMap(({ kind, target, to }): StoryEvent[] => {
     if (kind !== 'cut' || to === undefined) return [];
     const isAsked = [...operations.values()].some(({ service, from, line }) => service === target && from > to && line);
     return isAsked ? [{ time: to, weight: weights.next, who: [target], tell: (t) => t.rejoins(target) }] : [];
@@ -51,7 +51,7 @@ const succession = 5e9;
  * A process is stopped so that it can be killed or frozen there, answers are held so that they can be lost, and a leader is
  * ended so that another leads.
  */
-function isPrelude({ kind, target, from, to }: Stretch, faults: readonly Stretch[]): boolean {
+function isPrelude({ kind, target, from, to }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind === 'kill') {
     return faults.some((other) => other.kind === 'promote' && other.from >= from && other.from <= from + succession);
   }
@@ -67,23 +67,23 @@ function isPrelude({ kind, target, from, to }: Stretch, faults: readonly Stretch
 const blink = 100e6;
 
 /** A process stands between two commands only while a fault is put on its link. */
-function isAim({ kind, target, from, to }: Stretch, faults: readonly Stretch[]): boolean {
+function isAim({ kind, target, from, to }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind !== 'stop' || to === undefined || to - from > blink) return false;
   const isItsLink = (link: string): boolean => link !== target && link.split('>').includes(target);
   return faults.some((other) => isItsLink(other.target) && other.from >= from && other.from <= to);
 }
 
 /** While a link is cut, its connection breaks once more. */
-function isRepeat({ kind, target, from }: Stretch, faults: readonly Stretch[]): boolean {
+function isRepeat({ kind, target, from }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind !== 'sever') return false;
   const before = faults.filter((other) => other.target === target && other.from < from);
   const cut = before.find((other) => other.kind === 'cut' && (other.to ?? from) >= from);
   return cut !== undefined && before.some((other) => other.kind === 'sever' && other.from >= cut.from);
 }
 
-function isAlike(model: RunModel, a: Stretch, b: Stretch): boolean {
-  const isServer = ({ target }: Stretch): boolean => model.service(target) !== undefined;
-  const sender = ({ target }: Stretch): string => (target.includes('>') ? (target.split('>')[0] ?? '') : target);
+function isAlike(model: RunModel, a: FaultSpan, b: FaultSpan): boolean {
+  const isServer = ({ target }: FaultSpan): boolean => model.service(target) !== undefined;
+  const sender = ({ target }: FaultSpan): string => (target.includes('>') ? (target.split('>')[0] ?? '') : target);
   const alike = isServer(a) ? isServer(b) : a.target.includes('>') && sender(a) === sender(b);
   return a.kind === b.kind && a.target !== b.target && b.from - a.from < together && alike;
 }
@@ -92,7 +92,7 @@ function isAlike(model: RunModel, a: Stretch, b: Stretch): boolean {
 const asked = 100e6;
 
 /** When databases told of what they had prepared just before `time`: until then the picture has nothing in doubt. */
-export function preparedBefore({ moments }: RunModel, time: number): number[] {
+export function preparedBefore({ events: moments }: RunModel, time: number): number[] {
   const isPrepared = (service: string): boolean =>
     moments.some(
       (sent) =>
@@ -108,13 +108,13 @@ export function preparedBefore({ moments }: RunModel, time: number): number[] {
   );
 }
 
-function beatOf(model: RunModel, group: readonly Stretch[]): Beat {
-  const [{ kind, target, from }] = group as readonly [Stretch, ...Stretch[]];
+function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
+  const [{ kind, target, from }] = group as readonly [FaultSpan, ...FaultSpan[]];
   const targets = [...new Set(group.map((fault) => fault.target))];
-  const named = (names: readonly string[]): string => names.map(serviceName).join(', ');
+  const named = (names: readonly string[]): string => names.map(serverName).join(', ');
   const [sender = '', receiver] = target.split('>');
   const victim = receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server';
-  const { told, mild } = blowOf(kind === 'pause' ? 'freeze' : kind, victim);
+  const { describe: told, mild } = faultBehavior(kind === 'pause' ? 'freeze' : kind, victim);
   const words = told({
     who: victim === 'server' ? named(targets) : sender,
     to: named(targets.map((link) => link.split('>')[1] ?? '')),

@@ -1,21 +1,21 @@
 /** What clients did with a lock and under it, and what became of the lock. */
-import { isDatabase } from '../../src/protocol/servers.ts';
-import { commandName } from '../format.ts';
-import type { RunModel } from '../model.ts';
-import type { ClientLane, Hold, Operation, Span } from '../shapes.ts';
-import { type Beat, issuedBy, weights } from './beat.ts';
+import { isDatabase } from '../../src/protocol/server-kinds.ts';
+import { commandName } from '../model/format.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { ClientLane, Hold, Operation, Span } from '../model/run-types.ts';
+import { issuedBy, type StoryEvent, weights } from './story-event.ts';
 
 /** Servers that tell of one end tell of it within this time, ns. So do those who are woken by one change. */
 const together = 300e6;
 
-export function lockBeats(model: RunModel): Beat[] {
+export function lockEvents(model: RunModel): StoryEvent[] {
   const beats = [...model.clients.flatMap((lane) => clientBeats(model, lane)), ...endBeats(model), ...wakeBeats(model)];
   const crowd = crowdBeat(model);
   return crowd ? [crowd, ...beats.filter(({ time }) => time > crowd.time)] : beats;
 }
 
 /** The story of a queue begins when all stand in it: before the first gives the lock back, or is struck. */
-function crowdBeat({ clients, faults, verdict }: RunModel): Beat | undefined {
+function crowdBeat({ clients, faults, verdict }: RunModel): StoryEvent | undefined {
   const time =
     Math.min(...clients.flatMap(({ releases }) => releases[0]?.from ?? []), ...faults.map(({ from }) => from)) - 1;
   if (verdict?.name !== 'thundering-herd' && (verdict?.interval?.from ?? time) < time) return undefined;
@@ -29,10 +29,10 @@ function crowdBeat({ clients, faults, verdict }: RunModel): Beat | undefined {
 
 const setsWatch = ({ args }: Operation): boolean => Array.isArray(args) && args.includes('watch');
 
-function clientBeats(model: RunModel, lane: ClientLane): Beat[] {
+function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
   const who = [lane.process];
   const [name] = who as [string];
-  const beats: Beat[] = lane.acquires.map(({ op, from }) => ({
+  const beats: StoryEvent[] = lane.acquires.map(({ op, from }) => ({
     ...{ time: from, weight: weights.fills - 1, who, ops: [op], isBeginning: true, tell: (t) => t.asks(name) },
   }));
   for (const { op, to, outcome } of lane.acquires) {
@@ -41,7 +41,7 @@ function clientBeats(model: RunModel, lane: ClientLane): Beat[] {
     }
   }
   for (const acquire of lane.acquires) {
-    const woken = model.moments.find((event) => event.type === 'watch' && event.parent === acquire.op);
+    const woken = model.events.find((event) => event.type === 'watch' && event.parent === acquire.op);
     const again =
       woken &&
       model.faults.length > 0 &&
@@ -68,7 +68,7 @@ function clientBeats(model: RunModel, lane: ClientLane): Beat[] {
   return beats;
 }
 
-function holdBeat(model: RunModel, hold: Hold): Beat {
+function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   const {
     process,
     from,
@@ -110,7 +110,7 @@ function triesOf(model: RunModel, op: number): number {
 }
 
 /** A write under the lock: taken, refused by the store, or never sent. */
-function writeBeat(model: RunModel, { op, process, to, outcome, reply }: Operation): Beat[] {
+function writeBeat(model: RunModel, { op, process, to, outcome, reply }: Operation): StoryEvent[] {
   if (to === undefined || outcome !== 'ok') return [];
   const weight = reply === false ? weights.proof : weights.next;
   const common = { time: takenAt(model, op) ?? to, who: [process], ops: [op], weight };
@@ -132,13 +132,13 @@ function takenAt({ verdict }: RunModel, op: number): number | undefined {
 }
 
 /** Locks that ended without their holder's doing. Of several servers that vote none can say whose the lock was. */
-function endBeats(model: RunModel): Beat[] {
+function endBeats(model: RunModel): StoryEvent[] {
   const locks = new Set(model.clients.flatMap(({ acquires }) => acquires.map(({ key }) => key)));
   const rows = model.services.flatMap(({ keys }) => keys.filter(({ key }) => locks.has(key)));
   const voters = new Set(rows.filter(({ service }) => !model.service(service)?.grouped).map(({ service }) => service));
   if (voters.size > 1) return [];
   const beats = rows.flatMap(({ spans }) => spans.flatMap((span) => endBeat(model, span)));
-  const isFirst = (beat: Beat, i: number): boolean =>
+  const isFirst = (beat: StoryEvent, i: number): boolean =>
     !beats.some((other, j) => j < i && other.who[0] === beat.who[0] && Math.abs(other.time - beat.time) < together);
   // With the first one it began.
   return beats
@@ -147,7 +147,7 @@ function endBeats(model: RunModel): Beat[] {
     .map((beat, i) => ({ ...beat, weight: i === 0 ? weights.follows + 0.3 : weights.next }));
 }
 
-function endBeat(model: RunModel, { owner, to, end }: Span): Beat[] {
+function endBeat(model: RunModel, { owner, to, end }: Span): StoryEvent[] {
   if (!owner || !end || to === undefined) return [];
   // The server may tell of it only after the next one has the lock.
   const next = model.clients.flatMap(({ holds }) =>
@@ -168,9 +168,9 @@ function endBeat(model: RunModel, { owner, to, end }: Span): Beat[] {
 }
 
 /** Many who are woken by one change. */
-function wakeBeats(model: RunModel): Beat[] {
+function wakeBeats(model: RunModel): StoryEvent[] {
   const beats: { from: number; key: string; who: Set<string> }[] = [];
-  for (const event of model.moments) {
+  for (const event of model.events) {
     if (event.type !== 'watch') continue;
     const { time, key, process } = event;
     const same = beats.findLast((beat) => beat.key === key && time - beat.from < together);

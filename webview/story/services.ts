@@ -1,18 +1,18 @@
 /** What services asked each other for, what they answered, and what they changed. */
 
-import { verbOf } from '../../src/protocol/commands.ts';
-import { fieldText, taskText } from '../format.ts';
-import type { RunModel } from '../model.ts';
-import type { Operation } from '../shapes.ts';
-import { rowIn } from '../views/row.ts';
-import { aboutOf, type Beat, fieldOf, issuedBy, rootOf, weights } from './beat.ts';
-import { brokerBeats } from './broker.ts';
+import { verbOf } from '../../src/protocol/command-classification.ts';
+import { fieldText, taskText } from '../model/format.ts';
+import { parseRow } from '../model/json-rows.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { Operation } from '../model/run-types.ts';
+import { brokerEvents } from './broker.ts';
 import { preparedBefore } from './faults.ts';
+import { fieldOf, issuedBy, requestIdOf, rootOf, type StoryEvent, weights } from './story-event.ts';
 
 /** Changes of a row that say something of the run. */
 const few = 2;
 
-export function serviceBeats(model: RunModel): Beat[] {
+export function serviceEvents(model: RunModel): StoryEvent[] {
   const operations = [...model.operations.values()];
   const done = operations.filter(({ to }) => to !== undefined);
   const calls = done.filter(({ name }) => name.startsWith('call '));
@@ -20,13 +20,13 @@ export function serviceBeats(model: RunModel): Beat[] {
   const roots = operations.filter(({ parent }) => parent === undefined);
   return [
     ...grouped(calls, (call) => [
-      ...[rootOf(model, call).op, call.service, call.name, aboutOf(model, call), call.outcome, stateOf(call)],
+      ...[rootOf(model, call).op, call.service, call.name, requestIdOf(model, call), call.outcome, stateOf(call)],
     ]).map((alike) => callBeat(model, alike)),
     ...grouped(steps, (step) => [step.process, stepOf(step), step.parent]).map((alike) => stepBeat(model, alike)),
     ...roots.flatMap((root) => rootBeats(model, root)),
     ...changeBeats(model),
     ...waitBeats(model),
-    ...brokerBeats(model),
+    ...brokerEvents(model),
     ...done
       .filter(({ name, outcome }) => name === 'eureka.get' && outcome === 'ok' && calls.length > 0)
       .map((read) => listBeat(model, read)),
@@ -39,11 +39,11 @@ function grouped(operations: readonly Operation[], by: (operation: Operation) =>
 }
 
 /** Calls for the same, with the same outcome, are one moment: that of the last. */
-function callBeat(model: RunModel, calls: readonly Operation[]): Beat {
+function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
   const call = calls.at(-1) as Operation;
   const { process, service = '', to = call.from, outcome, reply } = call;
   const task = taskOf(call);
-  const about = aboutOf(model, call);
+  const about = requestIdOf(model, call);
   const common = { time: to, who: [process, service], ops: calls.map(({ op }) => op), about };
   if (outcome === 'info') {
     return { ...common, weight: weights.follows, tell: (t) => t.hearsNothing(process, task, service, about) };
@@ -81,9 +81,15 @@ function taskOf(operation: Operation): string {
 const kindOf = (instance: string): string => instance.replace(/-\d+$/, '');
 
 /** Whom a registry has named to a caller. */
-function listBeat(model: RunModel, read: Operation): Beat {
+function listBeat(model: RunModel, read: Operation): StoryEvent {
   const { process, service = '', to = read.from, op, reply } = read;
-  const common = { time: to, who: [process, service], ops: [op], about: aboutOf(model, read), weight: weights.next };
+  const common = {
+    time: to,
+    who: [process, service],
+    ops: [op],
+    about: requestIdOf(model, read),
+    weight: weights.next,
+  };
   return { ...common, tell: (t) => t.lists(service, [reply].flat().join(', ')) };
 }
 
@@ -104,23 +110,23 @@ function stepOf(operation: Operation): string | undefined {
 }
 
 /** One process takes the same step in several databases, side by side. */
-function stepBeat(model: RunModel, steps: readonly Operation[]): Beat {
+function stepBeat(model: RunModel, steps: readonly Operation[]): StoryEvent {
   const [first] = steps as readonly [Operation];
   const { process, to = first.from } = first;
   const databases = steps.map(({ service = '' }) => service).join(', ');
-  const about = aboutOf(model, first);
+  const about = requestIdOf(model, first);
   const common = { time: to, who: [process], ops: steps.map(({ op }) => op), about, weight: weights.helps + 1 };
   const seen = Math.max(to, ...preparedBefore(model, to));
   return { ...common, seen, tell: (t) => t.sends(process, `\`${stepOf(first)}\``, databases) };
 }
 
 /** That something was asked for, and what whoever asked was told. */
-function rootBeats(model: RunModel, root: Operation): Beat[] {
+function rootBeats(model: RunModel, root: Operation): StoryEvent[] {
   const { process, op, from, to, reply, outcome } = root;
-  const about = aboutOf(model, root);
+  const about = requestIdOf(model, root);
   const common = { who: [process], ops: [op], about };
   const task = taskOf(root);
-  const asked: Beat = {
+  const asked: StoryEvent = {
     ...{ ...common, time: from, weight: weights.fills - 1, isBeginning: true },
     tell: (t) => t.isAsked(process, task, about),
   };
@@ -137,13 +143,13 @@ function rootBeats(model: RunModel, root: Operation): Beat[] {
 }
 
 /** Rows that a process wrote; those with which a violation begins and ends are its proof. */
-function changeBeats(model: RunModel): Beat[] {
+function changeBeats(model: RunModel): StoryEvent[] {
   const { interval } = model.verdict ?? {};
   const changes = new Map<string, number>();
-  for (const event of model.moments) {
+  for (const event of model.events) {
     if (event.type === 'state' && event.by) changes.set(event.key, (changes.get(event.key) ?? 0) + 1);
   }
-  return model.moments.flatMap((event): Beat[] => {
+  return model.events.flatMap((event): StoryEvent[] => {
     if (event.type !== 'state' || event.cause === 'seen') return [];
     const { by, key, service, time: seen, value } = event;
     // Some judges go by when it was made, others by when it was told.
@@ -158,7 +164,7 @@ function changeBeats(model: RunModel): Beat[] {
     );
     const time = death ? Math.min(since, death.from - 1) : (proved ?? since);
     const isProof = proved !== undefined;
-    const order = fieldOf(rowIn(value ?? undefined), 'order_id');
+    const order = fieldOf(parseRow(value ?? undefined), 'order_id');
     // What is done for an order says more than the books that are kept of it.
     const inserted = weights.helps - (order ? 0.4 : 0.5);
     const weight = isProof ? weights.proof : event.cause === 'insert' ? inserted : weights.fills;
@@ -175,9 +181,9 @@ function changeBeats(model: RunModel): Beat[] {
 }
 
 /** Processes that begin to wait for what another transaction has locked: see `docs/history.md`. */
-function waitBeats(model: RunModel): Beat[] {
+function waitBeats(model: RunModel): StoryEvent[] {
   const known = new Set<string>();
-  return model.moments.flatMap((event): Beat[] => {
+  return model.events.flatMap((event): StoryEvent[] => {
     if (event.type !== 'state' || !event.key.startsWith('waiting/') || event.value === null) return [];
     const process = event.key.slice('waiting/'.length);
     const [wait] = JSON.parse(event.value) as readonly unknown[];
@@ -191,13 +197,13 @@ function waitBeats(model: RunModel): Beat[] {
 }
 
 /** What should have followed a refusal and did not: whoever had done its part is not asked to take it back. */
-function missingBeats(model: RunModel, calls: readonly Operation[]): Beat[] {
+function missingBeats(model: RunModel, calls: readonly Operation[]): StoryEvent[] {
   const { name, interval, guilty = -1 } = model.verdict ?? {};
   const blamed = model.operations.get(guilty);
-  const about = blamed ? aboutOf(model, blamed) : '';
-  const refusal = calls.find((call) => stateOf(call) === 'refused' && aboutOf(model, call) === about);
+  const about = blamed ? requestIdOf(model, blamed) : '';
+  const refusal = calls.find((call) => stateOf(call) === 'refused' && requestIdOf(model, call) === about);
   if (name !== 'half-done' || !refusal) return [];
-  const others = calls.filter((call) => call.service !== refusal.service && aboutOf(model, call) === about);
+  const others = calls.filter((call) => call.service !== refusal.service && requestIdOf(model, call) === about);
   const asked = new Set(others.filter(({ from }) => from > refusal.from).map(({ service }) => service));
   const left = others.findLast(({ service, outcome }) => outcome === 'ok' && !asked.has(service));
   if (!left) return [];
@@ -208,13 +214,13 @@ function missingBeats(model: RunModel, calls: readonly Operation[]): Beat[] {
 
 /** What a row has come to, where it says so. */
 function stateIn(value: string): string {
-  const row = rowIn(value);
+  const row = parseRow(value);
   return fieldOf(row, 'status') || fieldOf(row, 'state');
 }
 
 /** Whether a row says that it is tried no more, and waits for somebody to look at it. */
 function isGivenUp(value: string | null): boolean {
-  const row = rowIn(value ?? undefined);
+  const row = parseRow(value ?? undefined);
   return row?.['state'] === 'given up' || (row?.['parked'] === true && Number(row['tries']) > 0);
 }
 

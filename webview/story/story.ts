@@ -3,20 +3,20 @@
  * verdict's proof and from what led to it; of a run that held, from what was done to it and what followed. A run of which no
  * two moments can be told has no story.
  */
-import { verbOf } from '../../src/protocol/commands.ts';
+import { verbOf } from '../../src/protocol/command-classification.ts';
 import type { SourceLine, Verdict } from '../../src/protocol/history.ts';
-import { serviceName } from '../../src/protocol/servers.ts';
-import { taskText } from '../format.ts';
-import type { RunModel } from '../model.ts';
-import type { Operation } from '../shapes.ts';
-import type { StoryWords } from '../strings.ts';
-import { remembered } from '../told.ts';
-import { aboutOf, type Beat, issuedBy, rootOf, weights } from './beat.ts';
-import { faultBeats } from './faults.ts';
-import { lockBeats } from './locks.ts';
-import { serviceBeats } from './services.ts';
+import { serverName } from '../../src/protocol/server-kinds.ts';
+import { taskText } from '../model/format.ts';
+import { memoizeByRun } from '../model/memoize.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { Operation } from '../model/run-types.ts';
+import type { StoryStrings } from '../strings/strings.ts';
+import { faultEvents } from './faults.ts';
+import { lockEvents } from './locks.ts';
+import { serviceEvents } from './services.ts';
+import { issuedBy, requestIdOf, rootOf, type StoryEvent, weights } from './story-event.ts';
 
-export interface StoryMoment {
+export interface StoryStep {
   /** When it happened, ns. */
   readonly time: number;
   /** Where the playhead shows it, ns. */
@@ -30,7 +30,7 @@ export interface StoryMoment {
   readonly who: readonly string[];
   /** The order or the request that it is about; empty: it has none. */
   readonly about: string;
-  readonly tell: (t: StoryWords) => string;
+  readonly tell: (t: StoryStrings) => string;
 }
 
 /** How many moments there may be before one of a weight has no place any more. */
@@ -41,19 +41,19 @@ function roomFor(weight: number): number {
 }
 
 /** Which moment the playhead stands at, or has passed last; -1: it has come to none. */
-export function momentAt(moments: readonly StoryMoment[], at: number): number {
+export function stepAt(moments: readonly StoryStep[], at: number): number {
   return moments.findLastIndex(({ seen }) => seen <= at);
 }
 
 /** A connection breaks, and whoever waits for a reply notices: within this time it is one moment, ns. */
 const together = 300e6;
 
-export const storyOf = remembered((model: RunModel): readonly StoryMoment[] => {
+export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
   const { verdict } = model;
   if (!verdict || verdict.outcome === 'aborted') return [];
   const isLock = model.clients.some(({ acquires }) => acquires.length > 0);
-  const done = isLock ? lockBeats(model) : serviceBeats(model);
-  const faults = faultBeats(model).filter((fault) => !done.some((beat) => isNoticed(fault, beat)));
+  const done = isLock ? lockEvents(model) : serviceEvents(model);
+  const faults = faultEvents(model).filter((fault) => !done.some((beat) => isNoticed(fault, beat)));
   const beats = [...faults, ...done];
   const told = verdict.outcome === 'violated' ? ofViolation(model, verdict, beats) : ofHold(verdict, beats);
   const chosen = told
@@ -75,8 +75,8 @@ export const storyOf = remembered((model: RunModel): readonly StoryMoment[] => {
 });
 
 /** Whether it tells that somebody is back of whom it was not told that it had gone. */
-function isUnannounced({ fault, who, time }: Beat, all: readonly Beat[]): boolean {
-  const isDeath = (other: Beat): boolean => other.fault === `kill ${who[0]}` && other.time < time;
+function isUnannounced({ fault, who, time }: StoryEvent, all: readonly StoryEvent[]): boolean {
+  const isDeath = (other: StoryEvent): boolean => other.fault === `kill ${who[0]}` && other.time < time;
   return fault?.startsWith('back ') === true && !all.some(isDeath);
 }
 
@@ -86,7 +86,7 @@ function lineOf(model: RunModel, ops: readonly number[]): SourceLine | undefined
 }
 
 /** Whether the same was done again and again, also by the same: a run that is there to be measured has no story. */
-function isRoutine(model: RunModel, beats: readonly Beat[]): boolean {
+function isRoutine(model: RunModel, beats: readonly StoryEvent[]): boolean {
   const { outcome, figures } = model.verdict ?? {};
   if (outcome !== 'holds' || !figures) return false;
   const tasks = beats.flatMap(({ ops = [] }) => model.operations.get(ops[0] ?? -1) ?? []);
@@ -97,23 +97,23 @@ function isRoutine(model: RunModel, beats: readonly Beat[]): boolean {
 }
 
 /** Whether a moment tells of a broken connection by what came of it. */
-function isNoticed(fault: Beat, { who, weight, time }: Beat): boolean {
+function isNoticed(fault: StoryEvent, { who, weight, time }: StoryEvent): boolean {
   const isSame = weight === weights.follows && fault.who.join() === who.join();
   return isSame && fault.fault?.startsWith('sever') === true && Math.abs(time - fault.time) < together;
 }
 
 /** What those did who are to blame or who prove it, up to the moment in which it was broken. */
-function ofViolation(model: RunModel, verdict: Verdict, beats: readonly Beat[]): Beat[] {
+function ofViolation(model: RunModel, verdict: Verdict, beats: readonly StoryEvent[]): StoryEvent[] {
   const proof = verdict.operations.flatMap((op) => model.operations.get(op) ?? []);
   const guilty = model.operations.get(verdict.guilty ?? -1);
   const involved = [...proof, ...(guilty ? [guilty] : [])];
   const roots = involved.map((operation) => rootOf(model, operation));
   const who = new Set([...involved, ...roots].map(({ process }) => process));
-  const topics = new Set(involved.map((operation) => aboutOf(model, operation)).filter(Boolean));
+  const topics = new Set(involved.map((operation) => requestIdOf(model, operation)).filter(Boolean));
   const end = endOf(verdict, proof);
-  const isProof = ({ ops = [] }: Beat): boolean => ops.some((op) => involved.some((one) => one.op === op));
-  const isRoot = ({ ops = [] }: Beat): boolean => roots.some(({ op }) => ops.includes(op));
-  const isTold = (beat: Beat): boolean => {
+  const isProof = ({ ops = [] }: StoryEvent): boolean => ops.some((op) => involved.some((one) => one.op === op));
+  const isRoot = ({ ops = [] }: StoryEvent): boolean => roots.some(({ op }) => ops.includes(op));
+  const isTold = (beat: StoryEvent): boolean => {
     // Whoever has written hears of it a moment later.
     if (isProof(beat)) return beat.time <= end + together;
     if (beat.isBeginning && !isRoot(beat)) return false;
@@ -125,7 +125,7 @@ function ofViolation(model: RunModel, verdict: Verdict, beats: readonly Beat[]):
   };
   const about = once(beats.filter(isTold), guilty?.from ?? end).sort((a, b) => b.time - a.time);
   const blamed = guilty && blamedBeat(model, guilty, about);
-  const weighed = about.map((beat): Beat => {
+  const weighed = about.map((beat): StoryEvent => {
     if (beat === blamed) return { ...beat, weight: weights.guilty };
     // That it began says something only of what came to nothing in time.
     const isMore =
@@ -136,7 +136,7 @@ function ofViolation(model: RunModel, verdict: Verdict, beats: readonly Beat[]):
 }
 
 /** The same fault may strike more than once: it is told where it came first after `from`, else where it came last. */
-function once(beats: readonly Beat[], from: number): Beat[] {
+function once(beats: readonly StoryEvent[], from: number): StoryEvent[] {
   return beats.filter(({ fault, time }) => {
     const alike = beats.filter((other) => fault !== undefined && other.fault === fault).map((other) => other.time);
     const after = alike.filter((one) => one >= from);
@@ -158,8 +158,8 @@ const told = 100e6;
 function blamedBeat(
   { verdict, operations }: RunModel,
   { op, parent = -1, process, outcome }: Operation,
-  beats: readonly Beat[],
-): Beat | undefined {
+  beats: readonly StoryEvent[],
+): StoryEvent | undefined {
   const own = beats.find(({ ops, isBeginning }) => ops?.includes(op) && !isBeginning);
   if (own || outcome !== 'ok') return own;
   const effect = beats.find(
@@ -173,10 +173,10 @@ function blamedBeat(
   return effect ?? beats.find(({ ops, isBeginning }) => ops?.includes(parent) && !isBeginning);
 }
 
-function commandBeat(model: RunModel, guilty: Operation): Beat {
+function commandBeat(model: RunModel, guilty: Operation): StoryEvent {
   const { process, service = '', from, to = from, outcome, op } = guilty;
   const command = `\`${shortOf(taskText(guilty))}\``;
-  const about = aboutOf(model, guilty);
+  const about = requestIdOf(model, guilty);
   const words = outcome === 'info' ? 'hearsNothing' : outcome === 'fail' ? 'fails' : 'sends';
   const time = outcome === 'ok' ? from : to;
   return {
@@ -184,7 +184,7 @@ function commandBeat(model: RunModel, guilty: Operation): Beat {
     weight: weights.guilty,
     who: [process],
     ops: [op],
-    tell: (t) => t[words](process, command, serviceName(service), about),
+    tell: (t) => t[words](process, command, serverName(service), about),
   };
 }
 
@@ -194,7 +194,7 @@ function shortOf(statement: string): string {
 }
 
 /** What was done to the run, and all that followed for the request that it struck; of one that was left alone, how it began. */
-function ofHold({ sentence }: Verdict, all: readonly Beat[]): Beat[] {
+function ofHold({ sentence }: Verdict, all: readonly StoryEvent[]): StoryEvent[] {
   const beats = all.filter(({ isBeginning }) => !isBeginning).sort((a, b) => a.time - b.time);
   const first = beats.find(({ weight }) => weight >= weights.fault);
   if (!first) return beats;

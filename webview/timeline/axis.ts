@@ -1,7 +1,7 @@
 /** The time axis and the playhead, shared by the lab and Inspector timelines. */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
-import { pageFonts, textWidth } from './measure.ts';
 import type { Scale, Tick } from './scale.ts';
+import { pageFonts, textWidth } from './text-width.ts';
 
 /** Vertical positions, px. */
 export interface AxisLayout {

@@ -1,13 +1,13 @@
 /** The lane of a client: what it believes and what it does. */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
-import { initials } from '../format.ts';
+import { initials } from '../model/format.ts';
 import { commandMarks, isMajor } from './command-marks.ts';
+import { colourClass, type Picture } from './drawing-context.ts';
+import { strips } from './fault-strips.ts';
 import { holdBars } from './hold-bars.ts';
 import type { ClientRow } from './layout.ts';
-import { fitText, textWidth } from './measure.ts';
-import { cross, horizontal, Paths, vertical } from './paths.ts';
-import { colourClass, type Picture } from './picture.ts';
-import { strips } from './strips.ts';
+import { cross, horizontal, Paths, vertical } from './svg-paths.ts';
+import { fitText, textWidth } from './text-width.ts';
 
 /** Ticks closer together than this are drawn as one, px. */
 const least = 3;

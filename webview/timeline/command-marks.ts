@@ -1,15 +1,15 @@
 /** The commands of a client that matter, the time they took where that can be seen, and the labels of the row. */
 import { type SVGTemplateResult, svg } from 'lit';
-import { refs } from '../facts.ts';
-import { markText } from '../format.ts';
-import type { ClientLane, Operation } from '../shapes.ts';
-import { latestAt } from '../sorted.ts';
+import { refs } from '../descriptions/tooltip-content.ts';
+import { markText } from '../model/format.ts';
+import type { ClientLane, Operation } from '../model/run-types.ts';
+import { latestAt } from '../model/sorted-lists.ts';
+import type { Picture } from './drawing-context.ts';
+import { type Label, stripLabels } from './fault-strips.ts';
 import { type Candidate, placeLabels } from './labels.ts';
 import type { ClientRow } from './layout.ts';
-import { textWidth } from './measure.ts';
-import { cross, horizontal, Paths, vertical } from './paths.ts';
-import type { Picture } from './picture.ts';
-import { type Label, stripLabels } from './strips.ts';
+import { cross, horizontal, Paths, vertical } from './svg-paths.ts';
+import { textWidth } from './text-width.ts';
 
 /** Marks closer together than this are drawn as one, px; the guilty one always stands. */
 const least = 3;

@@ -1,10 +1,10 @@
 /** The locks in a client's hands: solid while they are its own, hatched from the end of the lease to when it learns of it. */
 import { type SVGTemplateResult, svg } from 'lit';
-import type { Hold, Operation } from '../shapes.ts';
+import type { Hold, Operation } from '../model/run-types.ts';
+import type { Picture } from './drawing-context.ts';
 import type { ClientRow } from './layout.ts';
-import { textWidth } from './measure.ts';
-import { bar as barPath, box, horizontal, Paths, vertical } from './paths.ts';
-import type { Picture } from './picture.ts';
+import { bar as barPath, box, horizontal, Paths, vertical } from './svg-paths.ts';
+import { textWidth } from './text-width.ts';
 
 /** Bars closer together than this are drawn as one, px. */
 const least = 3;

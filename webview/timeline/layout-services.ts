@@ -1,7 +1,8 @@
 /** What stands where in the timeline of services: many processes and many rows, so each has one line, with its name beside it. */
-import type { RunModel } from '../model.ts';
-import type { Cast } from '../story/cast.ts';
-import { isConcerned } from '../violation.ts';
+
+import { isInViolation } from '../descriptions/violation-label.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { LaneSelection } from '../story/relevant-lanes.ts';
 import { axisHeight, type ClientRow, edges, type KeyRow, type Layout, type ServiceGroup } from './layout.ts';
 
 /** Room for names: the widest, and its share of a narrow picture. */
@@ -15,10 +16,10 @@ const captionHeight = 16;
 const mostKeys = 8;
 
 /** @param width of the whole drawing, px */
-export function layoutOfServices(model: RunModel, width: number, cast: Cast | undefined): Layout {
+export function layoutOfServices(model: RunModel, width: number, cast: LaneSelection | undefined): Layout {
   let y = axisHeight;
   const lanes = model.clients.filter((lane) => cast?.clients.has(lane) ?? true);
-  const labelled = lanes.findIndex(({ process }) => isConcerned(model, process));
+  const labelled = lanes.findIndex(({ process }) => isInViolation(model, process));
   const clients = lanes.map((lane, i): ClientRow => {
     if (i === labelled) y += label.gap;
     const top = y;

@@ -1,8 +1,9 @@
 /** What stands where in the timeline, top to bottom, in px. */
-import type { RunModel } from '../model.ts';
-import type { ClientLane, KeyLane, ServiceLane } from '../shapes.ts';
-import type { Cast } from '../story/cast.ts';
-import { isConcerned } from '../violation.ts';
+
+import { isInViolation } from '../descriptions/violation-label.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { ClientLane, KeyLane, ServiceLane } from '../model/run-types.ts';
+import type { LaneSelection } from '../story/relevant-lanes.ts';
 
 export interface ClientRow {
   readonly lane: ClientLane;
@@ -79,11 +80,11 @@ const mostServers = 3;
 const flatRow = { height: 17, bar: 12 } as const;
 
 /** @param width of the whole drawing, px; @param cast those that are drawn; undefined: all */
-export function layoutOfClients(model: RunModel, width: number, cast: Cast | undefined): Layout {
+export function layoutOfClients(model: RunModel, width: number, cast: LaneSelection | undefined): Layout {
   const lanes = model.clients.filter((lane) => cast?.clients.has(lane) ?? true);
   const size = heights.find((h) => lanes.length <= h.most) ?? heights[2];
   let y = axisHeight + (lanes.length > 0 ? captionHeight : 0);
-  const labelled = lanes.findIndex(({ process }) => isConcerned(model, process));
+  const labelled = lanes.findIndex(({ process }) => isInViolation(model, process));
   const clients = lanes.map((lane, i): ClientRow => {
     if (i > 0 && i === labelled) y += labelGap;
     const top = y;

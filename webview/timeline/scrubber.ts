@@ -1,10 +1,10 @@
 /** The slider that moves the playhead of a lab run. */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
-import { eventText } from '../event-text.ts';
-import { formatTime } from '../format.ts';
-import { eventAt } from '../playback.ts';
-import type { Picture } from './picture.ts';
-import { track, transportKey } from './track.ts';
+import { eventText } from '../descriptions/event-text.ts';
+import { formatTime } from '../model/format.ts';
+import { eventAt } from '../state/playback.ts';
+import type { Picture } from './drawing-context.ts';
+import { track, transportKey } from './scrubber-track.ts';
 
 export function scrubber({ frame, model, scale, layout }: Picture): SVGTemplateResult {
   const { t, act, at } = frame;

@@ -1,25 +1,25 @@
 /** The picture of a run: the clients' lanes over the servers', on one axis of time. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
-import { serviceName } from '../../src/protocol/servers.ts';
-import { factsOf, refs } from '../facts.ts';
-import { formatTime } from '../format.ts';
-import { type Frame, say } from '../frame.ts';
-import { RunModel } from '../model.ts';
-import { lastIndex, startTime } from '../sorted.ts';
+import { serverName } from '../../src/protocol/server-kinds.ts';
+import { refs, tooltipContent } from '../descriptions/tooltip-content.ts';
+import { formatTime } from '../model/format.ts';
+import { RunModel } from '../model/run-model.ts';
+import { lastIndex, startTime } from '../model/sorted-lists.ts';
+import { type Frame, say } from '../state/frame.ts';
 import { playhead, timeAxis } from './axis.ts';
-import { calls } from './calls.ts';
+import { callArrows } from './call-arrows.ts';
 import { clientLane } from './client-lane.ts';
-import { keyRow } from './key-row.ts';
+import { blamedOps, type Picture } from './drawing-context.ts';
+import { shownLanes } from './hidden-lanes.ts';
 import { type ClientRow, type Layout, layoutOfClients } from './layout.ts';
 import { layoutOfServices } from './layout-services.ts';
-import { threads, violationBand, violationLabel } from './links.ts';
-import { pageFonts } from './measure.ts';
-import { shownLanes } from './more-lanes.ts';
-import { guiltyOps, type Picture } from './picture.ts';
+import { commandArrows, violationBand, violationLabel } from './overlays.ts';
 import { scaleOf, ticksOf } from './scale.ts';
 import { scrubber } from './scrubber.ts';
-import { drag } from './track.ts';
+import { drag } from './scrubber-track.ts';
+import { keyRow } from './server-lane.ts';
+import { pageFonts } from './text-width.ts';
 
 /** How near the pointer has to come to a command, px. */
 const reach = 6;
@@ -40,7 +40,7 @@ export function timeline(frame: Frame, model: RunModel, parts?: number): Templat
     @pointerdown=${(e: PointerEvent) => pointerDown(e, picture)}>
     ${patterns()} ${axis(picture)}
     <g aria-hidden="true">
-      ${violationBand(picture)} ${threads(picture)} ${calls(picture)} ${captions(picture)} ${lanes(picture)} ${violationLabel(picture)}
+      ${violationBand(picture)} ${commandArrows(picture)} ${callArrows(picture)} ${captions(picture)} ${lanes(picture)} ${violationLabel(picture)}
       ${parts === undefined ? nothing : svg`<path class="parts" d="M${picture.scale.x(parts)} ${layout.axis + 6}V${layout.track}"></path>`}
       ${playhead(picture.scale, layout, frame.at, formatTime(frame.clock), frame.live)}
     </g>
@@ -56,7 +56,7 @@ function pictureOf(frame: Frame, model: RunModel): Picture {
     model,
     layout,
     scale: scaleOf(frame.axisEnd, layout.left, layout.right),
-    guilty: guiltyOps(model),
+    guilty: blamedOps(model),
     ...pageFonts(),
   };
 }
@@ -76,7 +76,7 @@ function axis({ scale, layout, frame }: Picture): SVGTemplateResult {
 function captions({ layout, frame }: Picture): SVGTemplateResult[] {
   const servers = layout.services.flatMap((group) => {
     if (group.caption === undefined) return [];
-    const words = group.shared ? frame.t.serversSay : frame.t.serverSays(serviceName(group.service.service));
+    const words = group.shared ? frame.t.serversSay : frame.t.serverSays(serverName(group.service.service));
     return [caption(layout, group.caption, words)];
   });
   return layout.caption === undefined ? servers : [caption(layout, layout.caption, frame.t.clientsBelieve), ...servers];
@@ -111,7 +111,7 @@ function pointerDown(e: PointerEvent, picture: Picture): void {
   if (e.button !== 0) return;
   const track = (e.target as Element).closest('.scrubber');
   const ref = track ? undefined : refUnder(e, picture);
-  const line = ref === undefined ? undefined : factsOf(model, frame.t, ref)?.line;
+  const line = ref === undefined ? undefined : tooltipContent(model, frame.t, ref)?.line;
   if (line) {
     frame.act.post({ type: 'goto', line });
     return;

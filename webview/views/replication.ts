@@ -1,12 +1,12 @@
 /** Who leads and who follows at the playhead, and how far behind. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { formatTime } from '../format.ts';
-import type { Frame } from '../frame.ts';
-import type { RunModel } from '../model.ts';
+import { formatTime } from '../model/format.ts';
+import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';
 import { faultButton } from '../parts/fault-button.ts';
 import { icons } from '../parts/icons.ts';
-import { type MemberMoment, membersAt } from './replication-model.ts';
+import type { Frame } from '../state/frame.ts';
+import { type MemberState, membersAt } from './models/replication.ts';
 
 export function replicationView(frame: Frame, model: RunModel): Card[] {
   const members = membersAt(model, frame.at);
@@ -17,7 +17,7 @@ export function replicationView(frame: Frame, model: RunModel): Card[] {
   return [{ id: 'replication', title: words.title, now: states.join(' · '), body }];
 }
 
-function line(frame: Frame, { service, role, offset, isDown, isCut, promoted, behind }: MemberMoment): TemplateResult {
+function line(frame: Frame, { service, role, offset, isDown, isCut, promoted, behind }: MemberState): TemplateResult {
   const { t, at } = frame;
   const words = t.replication;
   const leads = role === 'primary' && !isDown;

@@ -1,31 +1,32 @@
 /** Pictures that only some kinds of lab have; each shows itself when the history has what it draws. */
-import type { Frame } from '../frame.ts';
-import type { RunModel } from '../model.ts';
+
+import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';
-import { answersView } from './answers.ts';
-import { branchesView } from './branches.ts';
-import { comparisonView } from './comparison.ts';
-import { doubtView } from './doubt.ts';
-import { flowView } from './flow.ts';
-import { mastersView } from './masters.ts';
+import type { Frame } from '../state/frame.ts';
+import { rowsView } from './changed-rows.ts';
+import { repliesView } from './duplicate-requests.ts';
+import { fencedWritesView } from './fenced-writes.ts';
 import { messagesView } from './messages.ts';
-import { queueView } from './queue.ts';
+import { metricsView } from './metrics-chart.ts';
+import { preparedView } from './prepared-transactions.ts';
+import { mastersView } from './redlock-votes.ts';
+import { registryReadsView } from './registry-reads.ts';
 import { replicationView } from './replication.ts';
-import { repliesView } from './replies.ts';
-import { rowsView } from './rows.ts';
-import { storeView } from './store.ts';
+import { flowView } from './service-graph.ts';
+import { branchesView } from './transaction-branches.ts';
+import { queueView } from './znode-queue.ts';
 
 type ViewPart = (frame: Frame, model: RunModel) => Card[];
 
 const views: readonly ViewPart[] = [
-  comparisonView,
+  metricsView,
   repliesView,
   queueView,
   mastersView,
-  answersView,
-  storeView,
+  registryReadsView,
+  fencedWritesView,
   replicationView,
-  doubtView,
+  preparedView,
   messagesView,
   branchesView,
   rowsView,

@@ -3,10 +3,10 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Redis } from 'ioredis';
+import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectRedis } from '../../../src/servers/redis/connection.ts';
-import { connectionUrl } from '../../../src/servers/url.ts';
 import { inspectOnce, limitation, startOwnServer, whileAttached } from '../../../test/support/attached-server.ts';
-import { printTable } from '../locks/figures.ts';
+import { printTable } from '../statistics.ts';
 
 const keys = 1_000_000;
 const locks = 20;

@@ -7,7 +7,7 @@ import { Redis } from 'ioredis';
 import { Inspector } from '../../../src/inspector/inspector.ts';
 import type { Connection } from '../../../src/inspector/traffic.ts';
 import { testSandbox } from '../../../test/support/sandbox.ts';
-import { digits, printTable } from '../locks/figures.ts';
+import { digits, printTable } from '../statistics.ts';
 
 const steps = 5;
 const commandsPerStep = 200_000;

@@ -8,7 +8,7 @@ import { createLock, IoredisAdapter } from 'redlock-universal';
 import { acquireFencedLock } from '../../../src/patterns/redis-fenced-lock.ts';
 import { acquireRedisLock, releaseRedisLock } from '../../../src/patterns/redis-lock.ts';
 import { QueueLocks } from '../../../src/patterns/redis-queue-lock.ts';
-import type { Endpoint } from '../../../src/servers/service.ts';
+import type { Endpoint } from '../../../src/servers/core/admin.ts';
 
 export const key = 'lock:bench';
 /** Length of every lease, ms. */

@@ -2,9 +2,9 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Endpoint } from '../../../src/servers/service.ts';
+import type { Endpoint } from '../../../src/servers/core/admin.ts';
+import { digits, fairness, median, printTable, quantile } from '../statistics.ts';
 import { type Contender, connect } from './contenders.ts';
-import { digits, fairness, median, printTable, quantile } from './figures.ts';
 import type { Done, Task } from './worker.ts';
 
 /** How long each contender is used in a round, ms, and how much longer a wait that was begun may take. */

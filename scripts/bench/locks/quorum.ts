@@ -8,8 +8,8 @@ import RedlockFive from 'redlock-5';
 import { createRedlock, IoredisAdapter } from 'redlock-universal';
 import { acquireRedlock } from '../../../src/patterns/redlock.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
+import { digits, median, printTable } from '../statistics.ts';
 import { type Acquire, compareAndDelete, connect, key, ttl } from './contenders.ts';
-import { digits, median, printTable } from './figures.ts';
 
 /** One try each, so that a refusal is an answer. */
 const contenders: readonly { readonly name: string; open(masters: readonly Redis[]): Acquire }[] = [

@@ -1,19 +1,19 @@
 /** The servers of the comparison, as processes of this machine. */
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ProcessRuntime } from '../../../src/runtimes/processes.ts';
+import { ProcessRuntime } from '../../../src/runtimes/processes/process-runtime.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import type { Program } from '../../../src/servers/program.ts';
-import { servers } from '../../../src/servers/servers.ts';
+import type { ServerExecutable } from '../../../src/servers/core/executable.ts';
+import { servers } from '../../../src/servers/registry.ts';
 import { connect } from './contenders.ts';
 
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
 
 /** As it comes: what it has answered is on the disk, and its code compiled for a long life. The labs do without both. */
-const durableZooKeeper: Program = {
-  ...servers.zookeeper.program,
+const durableZooKeeper: ServerExecutable = {
+  ...servers.zookeeper.executable,
   async prepare(folder, ...how) {
-    const launch = await servers.zookeeper.program.prepare(folder, ...how);
+    const launch = await servers.zookeeper.executable.prepare(folder, ...how);
     // The last word counts.
     await appendFile(join(folder, 'zoo.cfg'), 'forceSync=yes\n');
     return { ...launch, args: launch.args.filter((flag) => !flag.startsWith('-XX:TieredStopAtLevel')) };

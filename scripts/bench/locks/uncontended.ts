@@ -1,7 +1,7 @@
 /** Nobody waits: how fast each lock is taken and given back, against the raw pair of round trips. */
-import type { Endpoint } from '../../../src/servers/service.ts';
+import type { Endpoint } from '../../../src/servers/core/admin.ts';
+import { digits, median, printTable } from '../statistics.ts';
 import { type Acquire, type Contender, connect, raw, rawFenced } from './contenders.ts';
-import { digits, median, printTable } from './figures.ts';
 
 /** Pairs of acquire and release in one go of one contender, and goes of each in a round: short ones, so that a machine whose speed changes does so to all. */
 const pairs = 100;

@@ -1,6 +1,6 @@
 /** One of the processes that want a lock: it takes it, holds it for 1 ms and gives it back, as often as it can. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Endpoint } from '../../../src/servers/service.ts';
+import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { type Acquire, connect, contenders } from './contenders.ts';
 
 /**

@@ -1,13 +1,13 @@
 /** ZooKeeper's queue: alone against the raw create and delete, and what a release costs with 32 who wait. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ZooKeeper } from '../../../src/clients/api.ts';
+import type { ZooKeeper } from '../../../src/learner-api/api.ts';
 import { acquireZooKeeperLock, type LockClient } from '../../../src/patterns/zookeeper-lock.ts';
-import type { Endpoint } from '../../../src/servers/service.ts';
+import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
-import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/javascript.ts';
-import { nativeLibrary } from '../../../src/servers/zookeeper/connector/native.ts';
-import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open.ts';
-import { digits, fairness, median, printTable, timed } from './figures.ts';
+import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/javascript-driver.ts';
+import { nativeLibrary } from '../../../src/servers/zookeeper/connector/native-driver.ts';
+import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open-session.ts';
+import { digits, fairness, median, printTable, timed } from '../statistics.ts';
 
 const path = '/bench';
 const sessionTimeout = 10_000;

@@ -1,12 +1,12 @@
 /** What takes part in the comparison: a way to move money from an account in the north to one in the south. */
-import type { Transfer, World } from './world.ts';
+import type { Bank, Transfer } from './bank.ts';
 
 export interface Contender {
   readonly name: string;
   /** The least throughput that it should have, as a share of the plain commits'. */
   readonly goal?: number;
   /** Makes the tables that it needs beside the accounts, and whatever works in the background. */
-  open(world: World): Promise<Mover>;
+  open(world: Bank): Promise<Mover>;
 }
 
 /** A contender at work. Several transfers at a time. */

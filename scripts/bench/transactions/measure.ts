@@ -1,8 +1,8 @@
 /** Measures the transaction patterns and verifies that every transfer completed. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { compareThroughput, printThroughput } from '../compare-throughput.ts';
+import type { Bank } from './bank.ts';
 import type { Contender, Mover } from './contender.ts';
-import type { World } from './world.ts';
 
 export interface Load {
   /** Of each contender. */
@@ -20,7 +20,7 @@ interface Measured {
  * Prints for each contender its throughput as a share of the first one's, the median over all goes, and its latency.
  * @throws Error when a cent is lost, or anything is open 10 s later
  */
-export async function measure(world: World, contenders: readonly Contender[], load: Load): Promise<void> {
+export async function measure(world: Bank, contenders: readonly Contender[], load: Load): Promise<void> {
   const all: Measured[] = [];
   for (const contender of contenders) all.push({ contender, mover: await contender.open(world) });
   const variants = all.map(({ contender, mover }) => ({

@@ -1,8 +1,8 @@
 import { announcer, enqueue, outboxTables, relay } from '../../../src/patterns/local-message-table.ts';
 import { type Handle, Inbox, inboxTables } from '../../../src/patterns/message-inbox.ts';
 import { StreamConsumer, type Take } from '../../../src/patterns/stream-consumer.ts';
+import { credit, debit } from './bank.ts';
 import type { Contender } from './contender.ts';
-import { give, take } from './world.ts';
 
 const stream = 'transfers';
 const unsent = 'SELECT id FROM outbox WHERE sent_at IS NULL';
@@ -26,7 +26,7 @@ export const messageTable: Contender = {
     };
     const listen = (channel: string, heard: () => void) => world.listen('north', channel, heard).then(() => () => {});
     const relaying = relay(relayed, await world.redis(), { stream, listen, failed, signal });
-    const change: Handle = (session, { payload }) => give(session, JSON.parse(payload));
+    const change: Handle = (session, { payload }) => credit(session, JSON.parse(payload));
     const inbox = new Inbox(south, change, { failed });
     const count: Take = async (deliveries) => {
       const outcomes = await inbox.take(deliveries);
@@ -46,7 +46,7 @@ export const messageTable: Contender = {
       move: async (transfer) => {
         sent += 1;
         await north.transaction(async (session) => {
-          await take(session, transfer);
+          await debit(session, transfer);
           await enqueue(session, `account-${transfer.to}`, JSON.stringify(transfer));
         });
         announce();

@@ -1,8 +1,8 @@
 /** The measure of all others: the same two changes as two plain transactions at once, which nothing coordinates. */
 
 import type { Session, TestDatabase } from '../../../test/support/databases.ts';
+import { credit, debit } from './bank.ts';
 import type { Contender } from './contender.ts';
-import { give, take } from './world.ts';
 
 export const plain = uncoordinated('two plain commits', (database, change) => database.transaction(change));
 
@@ -18,7 +18,7 @@ function uncoordinated(name: string, apply: Apply): Contender {
       const [north, south] = [world.database('north'), world.database('south')];
       return {
         move: async (transfer) => {
-          await Promise.all([apply(north, (db) => take(db, transfer)), apply(south, (db) => give(db, transfer))]);
+          await Promise.all([apply(north, (db) => debit(db, transfer)), apply(south, (db) => credit(db, transfer))]);
         },
         open: async () => [],
       };

@@ -5,8 +5,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { announcer, enqueue, outboxTables, publishUnsent, relay } from '../../../src/patterns/local-message-table.ts';
 import type { TestDatabase } from '../../../test/support/databases.ts';
-import { digits, median, printTable, quantile, timed } from '../locks/figures.ts';
-import type { World } from './world.ts';
+import { digits, median, printTable, quantile, timed } from '../statistics.ts';
+import type { Bank } from './bank.ts';
 
 const messages = 20_000;
 const batch = 1000;
@@ -15,7 +15,7 @@ INSERT INTO outbox (key, number, payload)
 SELECT 'account-' || i % 1000, 1 + i / 1000, '{"id": "transfer-' || i || '", "cents": 17}' FROM generate_series(0, $1) AS i`;
 
 /** Prints the relay's figures beside its goals. @throws Error when a message is missing or out of order */
-export async function measureRelay(world: World): Promise<void> {
+export async function measureRelay(world: Bank): Promise<void> {
   const rounds = 5;
   const north = world.database('north');
   await north.query(outboxTables);
@@ -50,7 +50,7 @@ export async function measureRelay(world: World): Promise<void> {
 
 /** Messages a second, by the relay and by what it cannot be without: reading all of them, and then publishing them. */
 async function throughput(
-  world: World,
+  world: Bank,
   north: TestDatabase,
   rounds: number,
 ): Promise<{ readonly relay: number; readonly inTurn: number }[]> {
@@ -98,7 +98,7 @@ async function inOrder(entries: readonly [string, string[]][]): Promise<void> {
 }
 
 /** One message at a time: from the return of its COMMIT until a consumer has it; and a commit of the same row alone. */
-async function latency(world: World, north: TestDatabase): Promise<Record<'heard' | 'commit', number[]>> {
+async function latency(world: Bank, north: TestDatabase): Promise<Record<'heard' | 'commit', number[]>> {
   const database = world.database('north');
   await north.query('TRUNCATE outbox');
   const ends = new AbortController();
@@ -122,7 +122,7 @@ async function latency(world: World, north: TestDatabase): Promise<Record<'heard
   return { heard, commit };
 }
 
-async function idleQueries(world: World): Promise<number> {
+async function idleQueries(world: Bank): Promise<number> {
   const database = world.database('north');
   let asked = 0;
   const counted: Pick<typeof database, 'session'> = {

@@ -1,8 +1,8 @@
 import { type Call, runSaga, type SagaStep, sagaSchema } from '../../../src/patterns/saga.ts';
 import { compensateStep, runStatement, runStep, type StepId, sagaStepSchema } from '../../../src/patterns/saga-step.ts';
 import type { TestDatabase } from '../../../test/support/databases.ts';
+import { credit, debit, type Transfer } from './bank.ts';
 import type { Contender } from './contender.ts';
-import { give, type Transfer, take } from './world.ts';
 
 const steps: readonly SagaStep[] = [
   { service: 'north', operation: 'take', compensation: 'prevent', pivot: true },
@@ -22,8 +22,8 @@ export const saga = contender('saga', 0.58, (north, south) => ({
 
 /** For comparison: each step a transaction of several statements, as steps have to be that do more than one thing. */
 export const longerSaga = contender('saga, longer steps', undefined, (north, south) => ({
-  take: (id, transfer) => runStep(north, id, (session) => take(session, transfer)),
-  give: (id, transfer) => runStep(south, id, (session) => give(session, transfer)),
+  take: (id, transfer) => runStep(north, id, (session) => debit(session, transfer)),
+  give: (id, transfer) => runStep(south, id, (session) => credit(session, transfer)),
 }));
 
 function contender(

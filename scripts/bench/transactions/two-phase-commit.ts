@@ -1,6 +1,6 @@
 import { decisionLog, TransactionAborted, TwoPhaseCommit } from '../../../src/patterns/two-phase-commit.ts';
+import { credit, debit } from './bank.ts';
 import type { Contender } from './contender.ts';
-import { give, take } from './world.ts';
 
 /** Two-phase commit, its decisions in a database of the coordinator's own. */
 export const twoPhaseCommit: Contender = {
@@ -16,8 +16,8 @@ export const twoPhaseCommit: Contender = {
         for (;;) {
           try {
             await coordinator.transact({
-              north: (session) => take(session, transfer),
-              south: (session) => give(session, transfer),
+              north: (session) => debit(session, transfer),
+              south: (session) => credit(session, transfer),
             });
             return;
           } catch (error) {

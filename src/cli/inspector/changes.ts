@@ -1,7 +1,7 @@
 /** Folds events between two reports, and keeps the locks that were released in between. */
 import type { HistoryEvent } from '../../protocol/history.ts';
+import type { Release, ReportInput } from '../../protocol/inspector/json-report.ts';
 import type { Holder, LockRecord } from '../../protocol/inspector/records.ts';
-import type { Release, ReportInput } from '../../protocol/inspector/report.ts';
 import { type ChangeCause, changeOf, InspectionState } from '../../protocol/inspector/state.ts';
 
 export const maxReleasesPerReport = 1000;

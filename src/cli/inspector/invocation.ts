@@ -2,8 +2,8 @@
 import { EventEmitter } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { exitCodeOf, stopSignals } from '../interruption.ts';
-import { Output } from './stream.ts';
+import { exitCodeOf, stopSignals } from '../signals.ts';
+import { Output } from './output-stream.ts';
 
 /** After a signal, how long the last output may wait for its reader. */
 const flushTimeoutMs = 5000;

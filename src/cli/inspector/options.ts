@@ -2,18 +2,18 @@
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import type { Inspector } from '../../inspector/inspector.ts';
-import { pageFolder } from '../../paths.ts';
+import { pageFolder } from '../../platform/package-paths.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import type { Settings } from '../../protocol/settings.ts';
 import { text } from '../../protocol/text.ts';
-import { writePage } from '../../sharing/document.ts';
 import { inspectionPage } from '../../sharing/inspection-page.ts';
-import type { Arguments } from '../commands.ts';
-import { formatMessage } from '../output.ts';
-import { readSettings } from '../settings.ts';
-import { language } from '../usage.ts';
+import { writePage } from '../../sharing/offline-page.ts';
+import type { Arguments } from '../arguments/command-definitions.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+import { formatMessage } from '../output/output.ts';
+import { readSettings } from '../settings-file.ts';
 import { type Display, jsonDisplay, logDisplay, terminalDisplay } from './displays.ts';
-import type { TextOutput } from './stream.ts';
+import type { TextOutput } from './output-stream.ts';
 
 export type SharedValues = Arguments<'up'>['values'];
 

@@ -3,7 +3,7 @@ import type { Inspector } from '../../inspector/inspector.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { Changes } from './changes.ts';
 import type { Display, LineFields } from './displays.ts';
-import type { TextOutput } from './stream.ts';
+import type { TextOutput } from './output-stream.ts';
 
 /** Formatting shares a thread with the proxies, and may use this fraction of it. */
 const maxTimeShare = 0.1;

@@ -1,22 +1,22 @@
 /** The role 'lock': a client whose code is a lock, and that does what the scene asks: acquire, work, write, release. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { LockFactory, LockLease, Tools, WritingLock } from '../api.ts';
-import { connectTools, onlyHanded } from '../tools.ts';
-import type { Outcome } from '../tracer.ts';
-import { Misfit, type Role, type RoleContext } from './role.ts';
+import type { Outcome } from '../../instrumentation/tracer.ts';
+import type { LockFactory, LockLease, Tools, WritingLock } from '../../learner-api/api.ts';
+import { connectTools, guardMissingTools } from './lock-tools.ts';
+import { InvalidClientError, type Role, type RoleContext } from './role.ts';
 
 /** What a client's code rejects with when it says itself that it did not get the lock. */
 class Refusal extends Error {}
 
 export async function lockRole({ code, links, name, tracer }: RoleContext): Promise<Role> {
   const factory = code.default as LockFactory<Tools>;
-  if (typeof factory !== 'function') throw new Misfit('The file has no default export that is a function.');
+  if (typeof factory !== 'function') throw new InvalidClientError('The file has no default export that is a function.');
   const tools = await connectTools({ links, tracer });
   const own = { name, pause: tracer.pause, refusal: (why: string) => new Refusal(why) };
-  const lock = factory(onlyHanded({ ...tools, ...own })) as WritingLock;
+  const lock = factory(guardMissingTools({ ...tools, ...own })) as WritingLock;
   const methods = 'postgres' in tools ? (['acquire', 'release', 'write'] as const) : (['acquire', 'release'] as const);
   for (const method of methods) {
-    if (typeof lock?.[method] !== 'function') throw new Misfit(`The lock has no method ${method}().`);
+    if (typeof lock?.[method] !== 'function') throw new InvalidClientError(`The lock has no method ${method}().`);
   }
 
   /** Tells that the lock which was won last is lost. */

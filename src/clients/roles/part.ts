@@ -1,32 +1,36 @@
 /** The role of a process that runs a part: a named export with operations, which is handed what the process reaches. */
 
-import type { Runs } from '../../protocol/client.ts';
-import { isDatabase } from '../../protocol/servers.ts';
+import type { Tracer } from '../../instrumentation/tracer.ts';
+import type { ZooKeeper } from '../../learner-api/api.ts';
+import type { ClientEntry } from '../../protocol/client-messages.ts';
+import { isDatabase } from '../../protocol/server-kinds.ts';
 import { connectPostgresDatabase } from '../../servers/postgres/connector.ts';
-import type { ZooKeeper } from '../api.ts';
-import { connectorOf } from '../connectors.ts';
-import { bounded, mostBytes } from '../json.ts';
-import type { Tracer } from '../tracer.ts';
-import { Misfit, type Role, type RoleContext } from './role.ts';
+import { maxBodyBytes, toBoundedJson } from '../json-body.ts';
+import { loadConnector } from '../load-connector.ts';
+import { InvalidClientError, type Role, type RoleContext } from './role.ts';
 
 type Handed = Readonly<Record<string, unknown>>;
 
 export async function partRole(
   context: RoleContext,
-  { part, operations }: Extract<Runs, { readonly part: string }>,
+  { part, operations }: Extract<ClientEntry, { readonly part: string }>,
 ): Promise<Role> {
   const { code, name, call } = context;
   const factory = code[part] as ((tools: Handed) => Handed) | undefined;
-  if (typeof factory !== 'function') throw new Misfit(`The file does not export the part '${part}' as a function.`);
-  const tools = await connectServices(context);
+  if (typeof factory !== 'function')
+    throw new InvalidClientError(`The file does not export the part '${part}' as a function.`);
+  const tools = await connectServers(context);
   const made = factory({ ...tools, name, call, pause: context.tracer.pause });
   const role: Record<string, Role[string]> = {};
   for (const operation of operations) {
     const act = made?.[operation];
-    if (typeof act !== 'function') throw new Misfit(`The part '${part}' has no method ${operation}().`);
+    if (typeof act !== 'function') throw new InvalidClientError(`The part '${part}' has no method ${operation}().`);
     role[operation] = async (_key, request) => ({
       type: 'ok',
-      value: bounded(await act.call(made, request), `The reply of ${operation}() is longer than ${mostBytes} bytes.`),
+      value: toBoundedJson(
+        await act.call(made, request),
+        `The reply of ${operation}() is longer than ${maxBodyBytes} bytes.`,
+      ),
     });
   }
   return role;
@@ -38,12 +42,12 @@ export async function partRole(
  * nobody from the others.
  * @throws the error of the connection that fails first
  */
-async function connectServices({ links, tracer }: RoleContext): Promise<Handed> {
+async function connectServers({ links, tracer }: RoleContext): Promise<Handed> {
   const groups = Map.groupBy(Object.entries(links), ([, { kind }]) => (isDatabase(kind) ? 'database' : kind));
   const handed = [...groups].map(async ([name, group]): Promise<Handed> => {
     if (name === 'zookeeper' && group.length > 1) return { session: beginSession(Object.fromEntries(group), tracer) };
     const opened = group.map(async ([id, link]) => {
-      const connect = link.kind === 'postgres' ? connectPostgresDatabase : await connectorOf(link.kind);
+      const connect = link.kind === 'postgres' ? connectPostgresDatabase : await loadConnector(link.kind);
       return [id, await connect(link, tracer, id)] as const;
     });
     const all = Object.fromEntries(await Promise.all(opened));
@@ -63,6 +67,6 @@ function beginSession(servers: RoleContext['links'], tracer: Tracer): (server: s
     const link = servers[server];
     if (!link) throw new Error(`There is no ${server} that it reaches.`);
     const { connectZooKeeper } = await import('../../servers/zookeeper/connector.ts');
-    return tracer.unlessOver(() => connectZooKeeper(link, tracer, server));
+    return tracer.unlessEnded(() => connectZooKeeper(link, tracer, server));
   };
 }

@@ -1,6 +1,6 @@
-import type { ClientLink } from '../../protocol/client.ts';
-import type { Call } from '../api.ts';
-import type { Outcome, Tracer } from '../tracer.ts';
+import type { Outcome, Tracer } from '../../instrumentation/tracer.ts';
+import type { Call } from '../../learner-api/api.ts';
+import type { ClientLink } from '../../protocol/client-messages.ts';
 
 export interface RoleContext {
   readonly name: string;
@@ -16,4 +16,4 @@ export interface RoleContext {
 export type Role = Readonly<Record<string, (key: string, value: unknown) => Promise<Outcome>>>;
 
 /** The code exports something else than its role asks for. */
-export class Misfit extends Error {}
+export class InvalidClientError extends Error {}

@@ -1,31 +1,31 @@
 /** Break My Code: searches a lab's plan, then replays the failure so that the learner can watch it and has its history. */
 import { rm } from 'node:fs/promises';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import type { Code } from '../../engine/lookup.ts';
-import { namesOf } from '../../engine/participants.ts';
-import type { Player } from '../../engine/player.ts';
+import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { PlanRunner } from '../../engine/run/plan-runner.ts';
-import { type BreakOptions, breakCode, faultMapFor, type SearchReport } from '../../engine/search/break-code.ts';
-import type { PlaceMap } from '../../engine/search/place-map.ts';
-import { isBroken } from '../../engine/search/tries.ts';
-import type { Workload } from '../../engine/search/workload.ts';
+import type { InjectionCoverage } from '../../engine/search/injection-coverage.ts';
+import { coverageFor, type RunSearchOptions, runSearch, type SearchReport } from '../../engine/search/run-search.ts';
+import { isFailure } from '../../engine/search/schedule-runner.ts';
 import type { SceneInfo } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
-import { brokenScene, brokenSceneInfo, type SearchResult } from '../../protocol/search.ts';
+import { failureSceneInfo, type SearchResult, searchSceneId } from '../../protocol/search-result.ts';
 import { text } from '../../protocol/text.ts';
+import type { Lab, Scene } from '../lab.ts';
 import { runRequestOf, scheduledScene, searchPlanOf } from '../lab-plan.ts';
+import type { LabSearch } from '../lab-search.ts';
+import type { Code } from '../lookup.ts';
+import type { RunPresenter } from './run-presenter.ts';
 
-export interface SearchLimits extends Pick<BreakOptions, 'seconds' | 'seed' | 'most' | 'extent' | 'onRun'> {
+export interface SearchLimits extends Pick<RunSearchOptions, 'seconds' | 'seed' | 'most' | 'extent' | 'onRun'> {
   /** Receives the results so far, before an aborted search rejects. */
   onAborted?(partial: SearchResult): void;
 }
 
-interface Options extends SearchLimits, Pick<BreakOptions, 'signal' | 'progress'> {
+interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progress'> {
   readonly lab: Lab;
-  readonly search: Workload;
+  readonly search: LabSearch;
   readonly code: Code;
   /** Receives the map of fault cases before the search fills it. */
-  onStart(map: PlaceMap): void;
+  onStart(map: InjectionCoverage): void;
   /** Receives the scene that reproduces the failure, before it is replayed. */
   onFound(scene: Scene, info: SceneInfo): void;
 }
@@ -33,15 +33,15 @@ interface Options extends SearchLimits, Pick<BreakOptions, 'signal' | 'progress'
 /** Timing varies between runs, so a failure may need several replays to recur. */
 const maxReplays = 8;
 
-export async function breakMyCode(runner: PlanRunner, player: Player, options: Options): Promise<SearchResult> {
+export async function breakMyCode(runner: PlanRunner, player: RunPresenter, options: Options): Promise<SearchResult> {
   const { lab, search, code, extent, signal } = options;
   const plan = searchPlanOf(lab, search, code);
-  const label = { lab: lab.id, scene: brokenScene, client: code.id };
-  const map = faultMapFor(plan);
+  const label = { lab: lab.id, scene: searchSceneId, client: code.id };
+  const map = coverageFor(plan);
   options.onStart(map);
   const onAborted = async (partial: SearchReport): Promise<void> =>
     options.onAborted?.(await replay(player, options, partial, 0));
-  const report = await breakCode(runner, { ...options, plan, label, map, onAborted });
+  const report = await runSearch(runner, { ...options, plan, label, map, onAborted });
   try {
     return await replay(player, options, report, extent === 'brief' ? 0 : maxReplays);
   } catch (error) {
@@ -51,21 +51,26 @@ export async function breakMyCode(runner: PlanRunner, player: Player, options: O
 }
 
 /** Stops at the first replay that fails. If none does, shows and saves the search's own failing run. */
-async function replay(player: Player, options: Options, report: SearchReport, times: number): Promise<SearchResult> {
+async function replay(
+  player: RunPresenter,
+  options: Options,
+  report: SearchReport,
+  times: number,
+): Promise<SearchResult> {
   if (!report.found) return report;
   const { lab, search, code, signal, progress } = options;
   const { minimized, run, ...result } = report;
   const scene = scheduledScene(search, minimized);
-  options.onFound(scene, brokenSceneInfo(namesOf(scene.processes), result.shrunk));
+  options.onFound(scene, failureSceneInfo(namesOf(scene.processes), result.shrunk));
   for (let of = 1; of <= times; of++) {
     progress?.(text(`Playback ${of}.`, `第 ${of} 次重放。`), 1);
-    const { verdict, file } = await player.play({ ...runRequestOf(lab, scene, code), signal });
-    if (!isBroken(verdict)) await rm(file, { force: true });
+    const { verdict, file } = await player.runLive({ ...runRequestOf(lab, scene, code), signal });
+    if (!isFailure(verdict)) await rm(file, { force: true });
     signal.throwIfAborted();
     if (verdict.reason === 'cancelled') throw new HumanError('cancelled', verdict.sentence);
-    if (isBroken(verdict)) return { ...result, playbacks: { of, failed: 1 }, verdict, file };
+    if (isFailure(verdict)) return { ...result, playbacks: { of, failed: 1 }, verdict, file };
   }
   player.show(run);
-  const { file } = await player.keep(run);
+  const { file } = await player.save(run);
   return { ...result, playbacks: { of: times, failed: 0 }, verdict: run.verdict, file };
 }

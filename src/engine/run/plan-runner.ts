@@ -1,13 +1,13 @@
 /** The engine's entry point. Starts the servers that test plans need and runs the plans, in parallel as far as the machine allows. */
 import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts';
 import type { Runtime } from '../../runtimes/runtime.ts';
-import { KeptClients } from '../kept-clients.ts';
-import { thisMachine } from '../pace.ts';
-import { Run, type RunRequest } from '../run.ts';
-import { Services, type ServicesOptions } from '../services.ts';
-import { type Company, SideBySide } from '../side-by-side.ts';
+import { ProcessPool } from '../processes/process-pool.ts';
+import { thisMachine } from '../scheduling/concurrency-limit.ts';
+import { type Parallelism, RunScheduler } from '../scheduling/run-scheduler.ts';
+import { ServerSet, type ServerSetOptions } from '../servers/server-set.ts';
+import { Run, type RunRequest } from './run.ts';
 
-export interface Evidence {
+export interface RunResult {
   readonly verdict: Verdict;
   readonly header: RunHeader;
   readonly events: readonly HistoryEvent[];
@@ -15,18 +15,18 @@ export interface Evidence {
 
 export class PlanRunner {
   /** The primary server set, whose status `options.changed` receives. Parallel runs get additional sets. */
-  readonly servers: Services;
-  readonly scheduler: SideBySide;
+  readonly servers: ServerSet;
+  readonly scheduler: RunScheduler;
   readonly #log: (line: string) => void;
-  readonly #trusted = new KeptClients();
+  readonly #trusted = new ProcessPool();
 
   /** @param newRuntime called once for each server set */
-  constructor(newRuntime: () => Promise<Runtime>, options: ServicesOptions = { log: () => {} }) {
+  constructor(newRuntime: () => Promise<Runtime>, options: ServerSetOptions = { log: () => {} }) {
     const { log } = options;
-    const more = (): Services => new Services({ ...options, changed: () => {} });
+    const more = (): ServerSet => new ServerSet({ ...options, changed: () => {} });
     this.#log = log;
-    this.servers = new Services(options);
-    this.scheduler = new SideBySide({ machine: thisMachine, first: this.servers, more, another: newRuntime, log });
+    this.servers = new ServerSet(options);
+    this.scheduler = new RunScheduler({ machine: thisMachine, first: this.servers, more, another: newRuntime, log });
   }
 
   /**
@@ -34,9 +34,9 @@ export class PlanRunner {
    * @param searched a pool through which processes under test are reused
    * @throws HumanError if the servers cannot start; the signal's reason if it aborts before the run begins
    */
-  run(request: RunRequest, company?: Company, searched?: KeptClients): Promise<Evidence & { duration: number }> {
+  run(request: RunRequest, company?: Parallelism, searched?: ProcessPool): Promise<RunResult & { duration: number }> {
     const options = { ...request, kept: { ours: this.#trusted, searched }, log: this.#log };
-    return this.scheduler.play(
+    return this.scheduler.schedule(
       request.plan.servers,
       request.signal,
       async (services, alone) => {
@@ -44,8 +44,14 @@ export class PlanRunner {
         const { promise: header, resolve: onHeader } = Promise.withResolvers<RunHeader>();
         const events: HistoryEvent[] = [];
         const run = new Run({ ...options, services, alone, onHeader, onEvents: (batch) => events.push(...batch) });
-        const verdict = await run.play();
-        return { verdict, header: await header, events, duration: Math.round(performance.now() - began), ...run.ended };
+        const verdict = await run.execute();
+        return {
+          verdict,
+          header: await header,
+          events,
+          duration: Math.round(performance.now() - began),
+          ...run.timing,
+        };
       },
       company,
     );

@@ -1,8 +1,8 @@
 /** Workloads tolerate errors, because faults cause them. An operation that never works without faults is a bug. */
 import type { Completion, Unrecorded } from '../../protocol/history.ts';
-import type { Stage } from '../stage.ts';
-import { isStuck } from '../stuck.ts';
-import { type TroubleError, troubleError } from '../trouble.ts';
+import { type ClientError, clientError } from '../processes/client-errors.ts';
+import { isWaitTimeout } from '../recording/wait-timeout.ts';
+import type { Stage } from '../stage/stage.ts';
 
 /**
  * Runs a workload. A fault, or a command without a response, excuses all errors in it.
@@ -20,12 +20,12 @@ export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, play: () 
     else if (event.type === 'invoke') calls.push(event.operation);
     else errors.push(event);
   });
-  const failure = (): TroubleError | undefined => (excused ? undefined : persistentError(calls, errors));
+  const failure = (): ClientError | undefined => (excused ? undefined : persistentError(calls, errors));
   try {
     await play();
   } catch (error) {
     // The workload may be waiting for an effect of the operation that threw.
-    throw (isStuck(error) && failure()) || error;
+    throw (isWaitTimeout(error) && failure()) || error;
   } finally {
     unlisten();
   }
@@ -33,14 +33,11 @@ export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, play: () 
   if (error) throw error;
 }
 
-function persistentError(
-  calls: readonly string[],
-  errors: readonly Unrecorded<Completion>[],
-): TroubleError | undefined {
+function persistentError(calls: readonly string[], errors: readonly Unrecorded<Completion>[]): ClientError | undefined {
   for (const { process, operation, error = '', line } of errors) {
     const thrown = errors.filter((each) => each.operation === operation).length;
     if (thrown > 1 && thrown === calls.filter((name) => name === operation).length) {
-      return troubleError({ kind: 'threw', process, operation, error, stack: '', line });
+      return clientError({ kind: 'threw', process, operation, error, stack: '', line });
     }
   }
   return undefined;

@@ -1,23 +1,23 @@
 /** A test plan with a space of fault schedules to explore. Each schedule yields an ordinary test plan. */
 
-import type { Judgement } from '../../checkers/judgement.ts';
-import { namesOf } from '../participants.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
 import type { Checker, TestPlan } from '../plan.ts';
-import type { Stage } from '../stage.ts';
+import { namesOf } from '../processes/process-spec.ts';
+import type { Stage } from '../stage/stage.ts';
 import { failIfAlwaysThrows } from './always-throws.ts';
-import { playInOrder } from './ordering.ts';
-import type { Race } from './race.ts';
+import type { FaultCasePlan } from './fault-case-plan.ts';
+import type { FaultRange, PlannedFault, Schedule } from './fault-schedule.ts';
+import type { Race } from './interleavings.ts';
 import { type Random, randomFrom } from './random.ts';
-import type { FaultRange, PlannedFault, Schedule } from './schedule.ts';
-import { injectorOf } from './scheduled-scene.ts';
-import type { Situation } from './situation.ts';
-import type { Trials } from './trial.ts';
+import { runInterleaving } from './run-interleaving.ts';
+import type { Scenario } from './scenario.ts';
+import { injectorOf } from './schedule-injector.ts';
 
 export interface SearchSpace {
   /** Scripted scenarios. They run first, once each. */
-  readonly situations?: readonly Situation[];
+  readonly situations?: readonly Scenario[];
   /** The fault cases to run at each injection point. */
-  readonly trials?: Trials;
+  readonly trials?: FaultCasePlan;
   /** Two concurrent clients whose commands run in every interleaving. */
   readonly race?: Race;
   /** The faults of random schedules. List only those that the code must tolerate. */
@@ -49,13 +49,13 @@ export function applySchedule(
   { seed, faults: scheduled, situation, order }: Schedule,
 ): Pick<TestPlan, 'workload' | 'faults' | 'checkers'> {
   if (situation) {
-    const check: Checker<Judgement | undefined> = (events) => {
+    const check: Checker<CheckResult | undefined> = (events) => {
       const result = situation.judge?.(events);
       return result?.outcome === 'violated' ? result : undefined;
     };
     return { workload: (stage) => situation.play(stage), faults, checkers: [...checkers, check] };
   }
-  if (race && order) return { workload: (stage) => playInOrder(stage, race, order), faults, checkers };
+  if (race && order) return { workload: (stage) => runInterleaving(stage, race, order), faults, checkers };
   const seeded = (stage: Stage): Promise<void> => workload(stage, randomFrom(seed), scheduled);
   if (scheduled.length > 0)
     return { workload: seeded, faults: [...faults, injectorOf(scheduled, supervised)], checkers };

@@ -1,11 +1,11 @@
 /** How test plans and the Inspector's sandbox declare their servers. */
-import type { ServiceKind } from '../../protocol/servers.ts';
+import type { ServerKind } from '../../protocol/server-kinds.ts';
 import type { ServerNode, StartOptions } from '../../runtimes/runtime.ts';
-import type { Service } from '../../servers/service.ts';
+import type { ServerAdmin } from '../../servers/core/admin.ts';
 
-export interface LabService extends Pick<StartOptions, 'purpose' | 'password'> {
+export interface ServerSpec extends Pick<StartOptions, 'purpose' | 'password'> {
   readonly id: string;
-  readonly kind: ServiceKind;
+  readonly kind: ServerKind;
   /** The minimum version, if it is higher than the oldest supported one. The caller checks it. */
   readonly version?: string;
   /** Servers with the same group form a cluster, in the listed order, on a network that can be partitioned. */
@@ -18,10 +18,10 @@ export interface LabService extends Pick<StartOptions, 'purpose' | 'password'> {
   readonly sessionTimeout?: number;
 }
 
-export interface RunningService {
+export interface RunningServer {
   readonly node: ServerNode;
-  readonly service: Service;
+  readonly service: ServerAdmin;
 }
 
 /** The servers of a run by ID, in the plan's order. */
-export type RunServers = ReadonlyMap<string, LabService & RunningService>;
+export type RunServers = ReadonlyMap<string, ServerSpec & RunningServer>;

@@ -1,10 +1,10 @@
 /** Finds the line of the user's code that is calling a driver. */
 import { isAbsolute } from 'node:path';
 import type { Origin } from '../channel.ts';
-import { budget } from './budget.ts';
 import { safely } from './patch.ts';
+import { currentTask } from './request-context.ts';
 import { isLibrary, type Position, positionOf } from './source-position.ts';
-import { currentTask } from './tasks.ts';
+import { budget } from './token-bucket.ts';
 
 const maxFrames = 40;
 

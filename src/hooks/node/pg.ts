@@ -2,8 +2,8 @@
 import type { Origin } from '../channel.ts';
 import { captureOrigin } from './capture.ts';
 import { beforeMethod, type Class, type Method, type ModuleHook, safely, wrapMethod } from './patch.ts';
+import { boundToTask } from './request-context.ts';
 import { type Chunk, describingWrites } from './sockets.ts';
-import { boundToTask } from './tasks.ts';
 
 interface Client {
   readonly _queryQueue?: object[];

@@ -8,9 +8,9 @@ import { ioredisHooks } from './ioredis.ts';
 import { nodeRedisHooks } from './node-redis.ts';
 import { afterMethod, beforeMethod } from './patch.ts';
 import { pgHooks } from './pg.ts';
+import { hookRequests } from './request-context.ts';
 import { hookSockets } from './sockets.ts';
 import { noteCompiled } from './source-position.ts';
-import { hookRequests } from './tasks.ts';
 import { zooKeeperHooks } from './zookeeper.ts';
 
 const hooks = [...ioredisHooks, ...nodeRedisHooks, ...pgHooks, ...zooKeeperHooks];

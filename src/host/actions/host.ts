@@ -1,32 +1,32 @@
 /** The parts of the extension that user actions work on. extension.ts creates them. */
 import type * as vscode from 'vscode';
 import type { LabInfo } from '../../protocol/catalogue.ts';
-import type { Code } from '../code.ts';
-import type { Exercises } from '../exercise.ts';
-import type { FaultMap } from '../fault-map.ts';
-import type { LabProcess } from '../lab-process.ts';
-import type { Learning } from '../learning.ts';
-import type { Opening } from '../opening.ts';
-import type { Panel } from '../panel.ts';
-import type { PastRuns } from '../past-runs.ts';
-import type { Session } from '../session.ts';
+import type { DocumentViewer } from '../editor/document-viewer.ts';
+import type { ExerciseFiles } from '../exercises/exercise-files.ts';
+import type { ProgressTracker } from '../exercises/progress-tracker.ts';
+import type { LabStarter } from '../labs/lab-starter.ts';
+import type { WindowSession } from '../labs/window-session.ts';
+import type { LabPanel } from '../panel/lab-panel.ts';
+import type { PastRuns } from '../panel/past-runs.ts';
+import type { LabProcess } from '../processes/lab-process.ts';
+import type { SearchDecorations } from '../search/gutter-decorations.ts';
 
 export interface Host {
   readonly catalogue: () => Promise<readonly LabInfo[]>;
-  readonly session: Session;
+  readonly session: WindowSession;
   readonly process: LabProcess;
-  readonly opening: Opening;
-  readonly panel: Panel;
-  readonly code: Code;
-  readonly exercises: Exercises;
-  readonly learning: Learning;
+  readonly starter: LabStarter;
+  readonly panel: LabPanel;
+  readonly viewer: DocumentViewer;
+  readonly exercises: ExerciseFiles;
+  readonly progress: ProgressTracker;
   readonly pastRuns: PastRuns;
-  readonly faultMap: FaultMap;
+  readonly faultMap: SearchDecorations;
   readonly log: vscode.LogOutputChannel;
   /** The package's dist folder. */
   readonly dist: string;
   /** Remembers the lab over a reload of the window. */
-  readonly memory: vscode.Memento;
+  readonly workspaceState: vscode.Memento;
 }
 
 /** What an action applies to. Omitted fields default to the current selection. */

@@ -1,17 +1,17 @@
 /** Builds the selected client's code and runs a scene with it. */
 import * as vscode from 'vscode';
-import { extensionOf, isModule } from '../../languages.ts';
+import { extensionOf, isModule } from '../../platform/programming-languages.ts';
 import { type LabInfo, mine } from '../../protocol/catalogue.ts';
-import { libraryIn } from '../../protocol/libraries.ts';
-import { lastLabKey, leaveReplay, resolveLab, setSelection, showLab, startServers } from '../actions.ts';
-import type { Judged } from '../checks.ts';
-import { commands, contexts } from '../ids.ts';
-import type { Ask, AskOptions } from '../lab-process.ts';
-import { offerCommand, say } from '../messages.ts';
-import { pickScene } from '../pick.ts';
-import { withProgress } from '../progress.ts';
-import { editorPython } from '../selected-python.ts';
+import { libraryIn } from '../../protocol/library-list.ts';
+import { commands, contexts } from '../manifest-ids.ts';
+import type { LabRequest, LabRequestOptions } from '../processes/lab-process.ts';
+import type { RunResponse } from '../processes/message-validation.ts';
+import { editorPython } from '../settings/python-interpreter.ts';
+import { localize, offerCommand } from '../ui/notifications.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
+import { lastLabKey, leaveReplay, resolveLab, setSelection, showLab, startServers } from './lab-actions.ts';
+import { pickScene } from './quick-picks.ts';
 
 export interface SceneOptions {
   /** Asks for the scene if none is named. */
@@ -22,11 +22,15 @@ export interface SceneOptions {
   /** Runs in the background, in parallel with other scenes. */
   readonly aside?: boolean;
   /** The client that waits for a debugger. */
-  readonly debug?: { readonly process: string; readonly onReady: NonNullable<AskOptions['debugger']> };
+  readonly debug?: { readonly process: string; readonly onReady: NonNullable<LabRequestOptions['debugger']> };
 }
 
 /** Starts the lab if necessary, and runs a scene. Resolves with undefined if the user cancels a prompt. */
-export async function runScene(host: Host, target: Target, options: SceneOptions = {}): Promise<Judged | undefined> {
+export async function runScene(
+  host: Host,
+  target: Target,
+  options: SceneOptions = {},
+): Promise<RunResponse | undefined> {
   const { session, process, panel } = host;
   const { ask, quiet, aside, signal, debug } = options;
   const lab = await resolveLab(host, target.lab);
@@ -37,24 +41,24 @@ export async function runScene(host: Host, target: Target, options: SceneOptions
   const client = target.client ?? chosen.client;
   const code = await (client === mine ? prepareExercise(host, lab) : prepareLibrary(host, lab, client));
   await leaveReplay(host);
-  await host.memory.update(lastLabKey, lab.id);
-  if (!quiet && (!panel.page.visible || session.standing.lab?.id !== lab.id)) await showLab(host, lab, client);
+  await host.workspaceState.update(lastLabKey, lab.id);
+  if (!quiet && (!panel.page.visible || session.state.lab?.id !== lab.id)) await showLab(host, lab, client);
   await startServers(host, lab);
   // A scene takes only seconds, so the user would miss much of it while the panel loads.
   if (!aside) await panel.drawn();
   setSelection(host, aside ? code : { scene, client, ...code });
   const request = { method: 'run', scene, client, ...code, debug: debug?.process, ...(aside && { aside }) } as const;
-  const response = await process.ask(request, { signal, debugger: debug?.onReady });
-  const result = (await import('../checks.ts')).readJudged(response);
+  const response = await process.request(request, { signal, debugger: debug?.onReady });
+  const result = (await import('../processes/message-validation.ts')).readRunResponse(response);
   await setLatestHistory(host, result.file);
   if (!panel.page.visible && !quiet && session.verdict) {
-    offerCommand(say(session.verdict.sentence), vscode.l10n.t('Open Panel'), commands.openPanel);
+    offerCommand(localize(session.verdict.sentence), vscode.l10n.t('Open Panel'), commands.openPanel);
   }
   return result;
 }
 
 export async function abortScene({ session, process }: Host): Promise<void> {
-  if (session.live) await process.ask({ method: 'abort' });
+  if (session.live) await process.request({ method: 'abort' });
 }
 
 export async function setLatestHistory({ session }: Host, file: string): Promise<void> {
@@ -85,9 +89,13 @@ async function prepareLibrary(host: Host, lab: LabInfo, client: string): Promise
   return { program };
 }
 
-async function build({ opening, process }: Host, title: string, request: () => Promise<Ask>): Promise<string> {
+async function build(
+  { starter: opening, process }: Host,
+  title: string,
+  request: () => Promise<LabRequest>,
+): Promise<string> {
   await opening.configure();
   return withProgress(title, vscode.ProgressLocation.Notification, async (options) =>
-    String(await process.ask(await request(), options)),
+    String(await process.request(await request(), options)),
   );
 }

@@ -5,9 +5,9 @@ import { serialQueue } from '../../platform/serial-queue.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import { parseServerUrl, withoutPassword, withPassword } from '../../protocol/inspector/server-url.ts';
 import { text } from '../../protocol/text.ts';
-import { currentSettings } from '../current-settings.ts';
-import { say } from '../messages.ts';
-import { withProgress } from '../progress.ts';
+import { currentSettings } from '../settings/current-settings.ts';
+import { localize } from '../ui/notifications.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
 import type { InspectorPanel } from './panel.ts';
 import type { SavedServers } from './saved-servers.ts';
 import { askForPassword, askForServer } from './server-prompts.ts';
@@ -70,7 +70,7 @@ export class AttachActions {
     const request = { method: 'attach', url, patterns: currentSettings()['inspector'] } as const;
     // The server is reconnecting, perhaps because its password has changed.
     if (existing) await this.stop(existing.id);
-    const title = say(text(`Connecting to ${address}`, `正在连接 ${address}`));
+    const title = localize(text(`Connecting to ${address}`, `正在连接 ${address}`));
     const server = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
       session.live ? session.ask(request, options) : session.start(request, options),
     );

@@ -6,19 +6,20 @@ import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { HumanError } from '../../protocol/errors.ts';
 import type { SourceLine } from '../../protocol/history.ts';
-import { type Lesson, lessons } from '../../protocol/inspector/lessons.ts';
-import type { InspectorAction } from '../../protocol/inspector/panel.ts';
+import type { InspectorAction } from '../../protocol/inspector/panel-messages.ts';
 import { inspectionHeader } from '../../protocol/inspector/state.ts';
+import { type Lesson, lessons } from '../../protocol/inspector/warning-lessons.ts';
 import { text } from '../../protocol/text.ts';
-import type { Code } from '../code.ts';
-import { currentSettings } from '../current-settings.ts';
-import { contexts, type InspectorCommand } from '../ids.ts';
-import { labProcessOptions } from '../lab-process-options.ts';
-import { onLanguageChange } from '../language.ts';
-import { say, showError } from '../messages.ts';
-import { withProgress } from '../progress.ts';
-import { Annotations } from './annotations.ts';
+import type { DocumentViewer } from '../editor/document-viewer.ts';
+import { contexts, type InspectorCommand } from '../manifest-ids.ts';
+import { forkOptions } from '../processes/fork-options.ts';
+import { currentSettings } from '../settings/current-settings.ts';
+import { onLanguageChange } from '../ui/display-language.ts';
+import { localize, showError } from '../ui/notifications.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
 import { AttachActions } from './attach.ts';
+import { Annotations } from './editor-annotations.ts';
+import { editPatterns, ignoreKey, patternSettings } from './key-pattern-settings.ts';
 import { InspectorPanel, type PanelRequest } from './panel.ts';
 import { ReportedLines } from './reported-lines.ts';
 import { SandboxActions } from './sandbox.ts';
@@ -26,12 +27,11 @@ import { SavedServers } from './saved-servers.ts';
 import { forgetServer } from './server-prompts.ts';
 import { InspectorSession, type Mode } from './session.ts';
 import { shareInspection } from './share.ts';
-import { editPatterns, ignoreKey, patternSettings } from './workspace.ts';
 
 export interface InspectorParts {
   readonly context: vscode.ExtensionContext;
   readonly log: vscode.LogOutputChannel;
-  readonly code: Code;
+  readonly code: DocumentViewer;
   readonly openLesson: (lesson: Lesson) => Promise<void>;
   /** The package's dist folder. */
   readonly dist: string;
@@ -110,7 +110,7 @@ export class InspectorController {
     const { context, dist, log } = this.#parts;
     const session = new InspectorSession(
       mode,
-      () => fork(join(dist, 'inspector-process.mjs'), [], labProcessOptions(dist, randomUUID())),
+      () => fork(join(dist, 'inspector-process.mjs'), [], forkOptions(dist, randomUUID())),
       (level, line) => log[level](line),
     );
     session.on('crash', (error) => showError(error, log));
@@ -135,7 +135,7 @@ export class InspectorController {
       case 'action':
         return this.#act(session, request.action);
       case 'fault':
-        return withProgress(say(text('Injecting the fault', '正在注入故障')), vscode.ProgressLocation.Window, () =>
+        return withProgress(localize(text('Injecting the fault', '正在注入故障')), vscode.ProgressLocation.Window, () =>
           session.ask({ method: 'fault', fault: request.fault }),
         );
       case 'goto':

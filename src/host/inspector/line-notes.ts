@@ -1,8 +1,8 @@
 /** What the editor shows beside source lines, such as "holds lock:x, 25 s left". */
 import { formatDuration } from '../../protocol/duration.ts';
 import type { SourceLine } from '../../protocol/history.ts';
+import { expiryText, transactionText } from '../../protocol/inspector/labels.ts';
 import type { Holder, LockRecord, Snapshot } from '../../protocol/inspector/records.ts';
-import { expiryText, transactionText } from '../../protocol/inspector/words.ts';
 import { type Language, type Text, text } from '../../protocol/text.ts';
 
 export interface LineNote {

@@ -2,14 +2,18 @@
 import * as v from 'valibot';
 import type * as vscode from 'vscode';
 import type { HistoryEvent } from '../../protocol/history.ts';
-import { type FromInspectorPanel, fromInspectorPanel, type ToInspectorPanel } from '../../protocol/inspector/panel.ts';
-import type { EventBatch } from '../../protocol/inspector/process.ts';
-import { windowLimits } from '../../protocol/inspector/window.ts';
+import { windowLimits } from '../../protocol/inspector/event-window.ts';
+import {
+  type FromInspectorPanel,
+  fromInspectorPanel,
+  type ToInspectorPanel,
+} from '../../protocol/inspector/panel-messages.ts';
+import type { EventBatch } from '../../protocol/inspector/process-messages.ts';
 import { text } from '../../protocol/text.ts';
-import { inspectorPanelTypes } from '../ids.ts';
-import { languageNow } from '../language.ts';
-import { say } from '../messages.ts';
-import { WebviewPage } from '../webview-page.ts';
+import { inspectorPanelTypes } from '../manifest-ids.ts';
+import { WebviewPage } from '../panel/webview-page.ts';
+import { displayLanguage } from '../ui/display-language.ts';
+import { localize } from '../ui/notifications.ts';
 import type { InspectorSession } from './session.ts';
 
 export type PanelRequest = Exclude<FromInspectorPanel, { type: 'ready' }>;
@@ -38,7 +42,7 @@ export class InspectorPanel {
       extension,
       viewType: inspectorPanelTypes[session.mode],
       bundle: 'inspector',
-      title: () => say(titles[session.mode]),
+      title: () => localize(titles[session.mode]),
       retainContextWhenHidden: true,
       onVisible: () => this.refresh(),
       onMessage: (raw) => {
@@ -58,7 +62,7 @@ export class InspectorPanel {
   refresh(): void {
     this.page.updateTitle();
     if (!this.page.listening) return;
-    this.#post({ type: 'hello', language: languageNow() });
+    this.#post({ type: 'hello', language: displayLanguage() });
     this.#post({ type: 'status', status: this.#session.status });
   }
 

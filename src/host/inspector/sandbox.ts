@@ -2,14 +2,14 @@
 import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { HumanError } from '../../protocol/errors.ts';
-import { environment, type SandboxAccess, sandboxAccess } from '../../protocol/inspector/process.ts';
-import { serviceName } from '../../protocol/servers.ts';
+import { environment, type SandboxAccess, sandboxAccess } from '../../protocol/inspector/process-messages.ts';
+import { serverName } from '../../protocol/server-kinds.ts';
 import { text } from '../../protocol/text.ts';
-import { redact, registerPasswordsIn } from '../../redaction/secrets.ts';
-import { copySecret } from '../clipboard.ts';
-import { currentSettings, localFolders } from '../current-settings.ts';
-import { say, withoutLinks } from '../messages.ts';
-import { withProgress } from '../progress.ts';
+import { redact, registerPasswordsIn } from '../../redaction/process-secrets.ts';
+import { currentSettings, localFolders } from '../settings/current-settings.ts';
+import { copySecret } from '../ui/clipboard.ts';
+import { localize, withoutLinks } from '../ui/notifications.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
 import type { InspectorPanel } from './panel.ts';
 import type { InspectorSession } from './session.ts';
 
@@ -38,7 +38,7 @@ export class SandboxActions {
   /** Stops the sandbox after the user has confirmed that its data is discarded. */
   async stop(): Promise<void> {
     if (!this.session.active || (this.session.live && !(await confirmStop()))) return;
-    const title = say(text('Stopping the sandbox', '正在停止沙箱'));
+    const title = localize(text('Stopping the sandbox', '正在停止沙箱'));
     await withProgress(title, vscode.ProgressLocation.Window, () => this.session.stop());
   }
 
@@ -67,9 +67,9 @@ export class SandboxActions {
     );
     vscode.window
       .createTerminal({
-        name: say(text('Sandbox', '沙箱')),
+        name: localize(text('Sandbox', '沙箱')),
         iconPath: new vscode.ThemeIcon('database'),
-        message: say(message),
+        message: localize(message),
         env,
         // VS Code would otherwise store the passwords and restore the terminal without its sandbox.
         isTransient: true,
@@ -83,7 +83,7 @@ export class SandboxActions {
     if (url) return url;
     throw new HumanError(
       'bad-setting',
-      text(`The sandbox has no ${serviceName(server)} server.`, `沙箱中没有 ${serviceName(server)} 服务器。`),
+      text(`The sandbox has no ${serverName(server)} server.`, `沙箱中没有 ${serverName(server)} 服务器。`),
       text(
         'Add it to the setting distributedLab.sandbox.servers, then stop and start the sandbox.',
         '请将它加入设置项 distributedLab.sandbox.servers，然后停止并重新启动沙箱。',
@@ -100,17 +100,17 @@ export class SandboxActions {
   async #pickUrl(): Promise<string | undefined> {
     const { connections, variables } = await this.#started();
     const urls = connections.flatMap(({ server, url, jdbcUrl }) => [
-      { label: `${serviceName(server)} URL`, value: url },
-      ...(jdbcUrl ? [{ label: `${serviceName(server)} JDBC URL`, value: jdbcUrl }] : []),
+      { label: `${serverName(server)} URL`, value: url },
+      ...(jdbcUrl ? [{ label: `${serverName(server)} JDBC URL`, value: jdbcUrl }] : []),
     ]);
     const all = {
-      label: say(text('All environment variables', '全部环境变量')),
-      description: say(text('NAME=value lines for an .env file', 'NAME=value 格式，可用于 .env 文件')),
+      label: localize(text('All environment variables', '全部环境变量')),
+      description: localize(text('NAME=value lines for an .env file', 'NAME=value 格式，可用于 .env 文件')),
       value: Object.entries(variables)
         .map(([name, value]) => `${name}=${value}\n`)
         .join(''),
     };
-    const placeHolder = say(text('Choose what to copy. Passwords are included.', '选择要复制的内容（包含密码）'));
+    const placeHolder = localize(text('Choose what to copy. Passwords are included.', '选择要复制的内容（包含密码）'));
     return (await vscode.window.showQuickPick([...urls, all], { placeHolder }))?.value;
   }
 
@@ -121,7 +121,7 @@ export class SandboxActions {
 
   async #start(): Promise<SandboxAccess> {
     this.panel.page.show();
-    const title = say(text('Starting the sandbox', '正在启动沙箱'));
+    const title = localize(text('Starting the sandbox', '正在启动沙箱'));
     const result = await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
       const settings = currentSettings();
       if (settings['runtime'] !== 'processes') await this.panel.page.loaded();
@@ -130,7 +130,7 @@ export class SandboxActions {
     const access = v.parse(sandboxAccess, result);
     registerPasswordsIn(access.variables);
     if (access.notices.length > 0)
-      void vscode.window.showWarningMessage(withoutLinks(access.notices.map(say).map(redact).join(' ')));
+      void vscode.window.showWarningMessage(withoutLinks(access.notices.map(localize).map(redact).join(' ')));
     return access;
   }
 }
@@ -141,8 +141,11 @@ async function confirmStop(): Promise<boolean> {
     'All keys, nodes and tables in the sandbox servers will be deleted, and connected programs will be disconnected.',
     '沙箱服务器中的所有键、节点和表都会被删除，已连接的程序会断开。',
   );
-  const stop = say(text('Stop Sandbox', '停止沙箱'));
-  return (await vscode.window.showWarningMessage(say(question), { modal: true, detail: say(detail) }, stop)) === stop;
+  const stop = localize(text('Stop Sandbox', '停止沙箱'));
+  return (
+    (await vscode.window.showWarningMessage(localize(question), { modal: true, detail: localize(detail) }, stop)) ===
+    stop
+  );
 }
 
 function untrusted(): HumanError {

@@ -3,7 +3,7 @@ import * as vscode from 'vscode';
 import { reportOf } from '../../protocol/errors.ts';
 import { parseServerUrl, withoutPassword } from '../../protocol/inspector/server-url.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { errorSentences, say, withoutLinks } from '../messages.ts';
+import { errorSentences, localize, withoutLinks } from '../ui/notifications.ts';
 import type { SavedServers } from './saved-servers.ts';
 
 const title = text('Inspect a Server (read-only)', '检查服务器（只读）');
@@ -11,11 +11,11 @@ const title = text('Inspect a Server (read-only)', '检查服务器（只读）'
 /** @param draft the URL of the last failed attempt, so that the user can correct it */
 export async function askForServer(saved: SavedServers, draft: string): Promise<string | undefined> {
   if (saved.list().length === 0) return askForUrl(draft);
-  const enter = { label: say(text('Enter a server URL…', '输入服务器 URL…')), alwaysShow: true };
-  const forget = { label: say(text('Forget a server…', '移除已保存的服务器…')) };
+  const enter = { label: localize(text('Enter a server URL…', '输入服务器 URL…')), alwaysShow: true };
+  const forget = { label: localize(text('Forget a server…', '移除已保存的服务器…')) };
   const picker = vscode.window.createQuickPick();
-  picker.title = say(title);
-  picker.placeholder = say(text('Choose a saved server or type a URL', '选择已保存的服务器，或输入 URL'));
+  picker.title = localize(title);
+  picker.placeholder = localize(text('Choose a saved server or type a URL', '选择已保存的服务器，或输入 URL'));
   picker.ignoreFocusOut = true;
   picker.items = [...saved.list().map((label) => ({ label })), enter, forget];
   const picked = await new Promise<vscode.QuickPickItem | undefined>((resolve) => {
@@ -40,8 +40,8 @@ function askForUrl(value: string): Thenable<string | undefined> {
     '请输入 Redis、Postgres、MariaDB 或 ZooKeeper 的 URL。如需密码，下一步会提示输入。',
   );
   return vscode.window.showInputBox({
-    title: say(title),
-    prompt: say(prompt),
+    title: localize(title),
+    prompt: localize(prompt),
     placeHolder: 'redis://localhost:6379, postgresql://user@localhost:5432/db',
     value,
     ignoreFocusOut: true,
@@ -63,8 +63,8 @@ export function askForPassword(url: string, rejection: Text | undefined): Thenab
   const server = withoutPassword(url);
   const storage = text("The password is kept in VS Code's secret storage.", '密码保存在 VS Code 的机密存储中。');
   return vscode.window.showInputBox({
-    title: say(text(`Password for ${server}`, `${server} 的密码`)),
-    prompt: withoutLinks(say(rejection ?? storage)),
+    title: localize(text(`Password for ${server}`, `${server} 的密码`)),
+    prompt: withoutLinks(localize(rejection ?? storage)),
     password: true,
     ignoreFocusOut: true,
   });
@@ -72,14 +72,17 @@ export function askForPassword(url: string, rejection: Text | undefined): Thenab
 
 export async function forgetServer(saved: SavedServers): Promise<void> {
   if (saved.list().length === 0) {
-    void vscode.window.showInformationMessage(say(text('There are no saved servers.', '没有已保存的服务器。')));
+    void vscode.window.showInformationMessage(localize(text('There are no saved servers.', '没有已保存的服务器。')));
     return;
   }
-  const placeHolder = say(
+  const placeHolder = localize(
     text('Choose the server to forget, with its password', '选择要移除的服务器（密码会一并删除）'),
   );
   const url = await vscode.window.showQuickPick(saved.list(), { placeHolder, ignoreFocusOut: true });
   if (url === undefined) return;
   await saved.forget(url);
-  vscode.window.setStatusBarMessage(say(text('Removed the server and its password', '已移除该服务器及其密码')), 5_000);
+  vscode.window.setStatusBarMessage(
+    localize(text('Removed the server and its password', '已移除该服务器及其密码')),
+    5_000,
+  );
 }

@@ -3,14 +3,14 @@ import type { ChildProcess } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import * as v from 'valibot';
 import { cancelledError, HumanError, reportOf } from '../../protocol/errors.ts';
-import type { InspectorStatus } from '../../protocol/inspector/panel.ts';
-import { type EventBatch, eventBatch, type InspectorRequest } from '../../protocol/inspector/process.ts';
+import { EventWindow } from '../../protocol/inspector/event-window.ts';
+import type { InspectorStatus } from '../../protocol/inspector/panel-messages.ts';
+import { type EventBatch, eventBatch, type InspectorRequest } from '../../protocol/inspector/process-messages.ts';
 import type { ServerRecord, Snapshot } from '../../protocol/inspector/records.ts';
 import type { Inspection, InspectionHeader } from '../../protocol/inspector/state.ts';
-import { EventWindow } from '../../protocol/inspector/window.ts';
-import { type LogLevel, response } from '../../protocol/requests.ts';
+import { type LogLevel, response } from '../../protocol/ipc-responses.ts';
 import { text } from '../../protocol/text.ts';
-import { defaultLimits, type RequestOptions, RequestProcess, type WithoutId } from '../request-process.ts';
+import { defaultLimits, type RequestOptions, RequestProcess, type WithoutId } from '../processes/request-process.ts';
 
 export type Mode = InspectorStatus['mode'];
 type Ask = WithoutId<InspectorRequest>;
@@ -88,7 +88,7 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
     await this.#stopping;
     this.#setStatus({ phase: 'starting' });
     try {
-      const result = await this.#process.ask(request, {
+      const result = await this.#process.request(request, {
         ...options,
         progress: (progress, fraction) => {
           this.#setStatus({ phase: 'starting', progress });
@@ -110,7 +110,7 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
   /** @throws HumanError 'inspector-stopped' unless the session is live */
   async ask(request: Ask, options?: RequestOptions): Promise<unknown> {
     if (!this.live) throw this.#notRunning();
-    return this.#process.ask(request, options).catch((error: unknown) => {
+    return this.#process.request(request, options).catch((error: unknown) => {
       throw this.live ? error : this.#notRunning();
     });
   }
@@ -144,7 +144,7 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
 
   async #readBatch(): Promise<void> {
     if (!this.#process.running) throw this.#notRunning();
-    const batch = v.parse(eventBatch, await this.#process.ask({ method: 'events' }));
+    const batch = v.parse(eventBatch, await this.#process.request({ method: 'events' }));
     if (batch.reset) {
       this.#header = batch.reset.header;
       this.#window = new EventWindow(batch.reset.from);

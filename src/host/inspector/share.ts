@@ -3,11 +3,11 @@ import * as vscode from 'vscode';
 import { HumanError } from '../../protocol/errors.ts';
 import type { Inspection } from '../../protocol/inspector/state.ts';
 import { text } from '../../protocol/text.ts';
-import { writePage } from '../../sharing/document.ts';
 import { inspectionPage } from '../../sharing/inspection-page.ts';
-import { localFolders } from '../current-settings.ts';
-import { languageNow } from '../language.ts';
-import { say } from '../messages.ts';
+import { writePage } from '../../sharing/offline-page.ts';
+import { localFolders } from '../settings/current-settings.ts';
+import { displayLanguage } from '../ui/display-language.ts';
+import { localize } from '../ui/notifications.ts';
 import { announcePage, askWhereToSave } from '../ui/save-page-dialogs.ts';
 
 export async function shareInspection(inspection: Inspection | undefined, dist: string): Promise<void> {
@@ -18,18 +18,18 @@ export async function shareInspection(inspection: Inspection | undefined, dist: 
       text('Run Start Services or Inspect a Server… first.', '请先运行“启动服务”或“检查服务器…”。'),
     );
   }
-  const title = say(text('Share the timeline', '分享时间线'));
+  const title = localize(text('Share the timeline', '分享时间线'));
   const choices = [
     {
-      label: say(text('Omit application values', '不包含应用数据')),
-      detail: say(
+      label: localize(text('Omit application values', '不包含应用数据')),
+      detail: localize(
         text('The page still names locks, keys, tables and clients.', '页面仍会显示锁、键、表和客户端的名称。'),
       ),
       includeValues: false,
     },
     {
-      label: say(text('Include application values', '包含应用数据')),
-      detail: say(
+      label: localize(text('Include application values', '包含应用数据')),
+      detail: localize(
         text(
           'Adds lock tokens, command arguments, replies and SQL literals.',
           '额外包含锁令牌、命令参数、响应和 SQL 字面量。',
@@ -46,7 +46,7 @@ export async function shareInspection(inspection: Inspection | undefined, dist: 
     inspection,
     includeValues,
     dist,
-    language: languageNow(),
+    language: displayLanguage(),
     folders: localFolders(),
   });
   await writePage(page.fsPath, html);

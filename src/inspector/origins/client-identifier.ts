@@ -1,9 +1,9 @@
 /** Maps connections to the local processes that opened them, so that all connections of a program are one client. */
 import { setImmediate } from 'node:timers/promises';
 import type { ClientIdentity } from '../traffic.ts';
-import { findOwnersWithLsof, windowsOwnerFinder } from './command-owners.ts';
-import { findOwnersInProc } from './proc-owners.ts';
 import { type FindOwners, type ProcessInfo, portPair } from './process-table.ts';
+import { findOwnersInProc } from './socket-owners-linux.ts';
+import { findOwnersWithLsof, windowsOwnerFinder } from './socket-owners-macos-windows.ts';
 
 const maxProcesses = 4096;
 const maxNames = 4096;

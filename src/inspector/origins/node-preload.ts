@@ -4,8 +4,8 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { channelVersion } from '../../hooks/channel.ts';
-import { preloadBundle } from '../../hooks/node/bundle.ts';
-import { nodePreloadEntry } from '../../paths.ts';
+import { preloadBundle } from '../../hooks/node/bundle-options.ts';
+import { nodePreloadEntry } from '../../platform/package-paths.ts';
 
 async function preloadCode(): Promise<string> {
   if (!nodePreloadEntry.endsWith('.ts')) return readFile(nodePreloadEntry, 'utf8');

@@ -1,8 +1,8 @@
 /** Joins the records of driver hooks to the commands that pass through the sandbox proxies. */
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { cacheFolder } from '../../cache.ts';
 import { channelVariable } from '../../hooks/channel.ts';
+import { cacheFolder } from '../../platform/files/cache-folder.ts';
 import type { Connection, TrafficSink } from '../traffic.ts';
 import { installNodePreload, withPreload } from './node-preload.ts';
 import { OriginReader } from './origin-reader.ts';

@@ -1,7 +1,7 @@
 /** Reads the thread ID from MariaDB's handshake. Source: https://mariadb.com/kb/en/connection/ */
-import type { Decoder } from '../../clients/programs/decoder.ts';
-import { Fields } from '../../clients/programs/fields.ts';
-import { type Framing, MessageSplitter } from '../../clients/programs/message-splitter.ts';
+import type { Decoder } from '../../instrumentation/wire/decoder.ts';
+import { FieldReader } from '../../instrumentation/wire/field-reader.ts';
+import { type Framing, MessageSplitter } from '../../instrumentation/wire/message-splitter.ts';
 
 const headerLength = 4;
 const protocolVersion = 10;
@@ -30,7 +30,7 @@ export class MariaDbDecoder implements Pick<Decoder, 'fromClient' | 'fromServer'
     this.#listener = listener;
     this.#handshake = new MessageSplitter(framing, (bytes, start, end) => {
       this.#handshake = undefined;
-      const fields = new Fields(bytes, start + headerLength, end);
+      const fields = new FieldReader(bytes, start + headerLength, end);
       if (fields.int(1) !== protocolVersion) return;
       fields.terminated();
       listener.session(String(fields.take(4).readUInt32LE()));

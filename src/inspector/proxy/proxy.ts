@@ -5,9 +5,9 @@ import { type Address, Link } from '../../network/link.ts';
 import { reset } from '../../network/pipe.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import type { ClientIdentity, TrafficSink } from '../traffic.ts';
-import { Budget, limits } from './budget.ts';
 import type { ClientFaults } from './client-faults.ts';
-import { Reporter } from './reporter.ts';
+import { Budget, limits } from './decoding-budget.ts';
+import { Reporter } from './traffic-reporter.ts';
 
 export interface ProxyOptions {
   readonly server: string;

@@ -2,11 +2,11 @@
 import { hasLockWord } from '../key-patterns.ts';
 import { type Actor, second } from '../locks/actors.ts';
 import { areDifferentTasks, type Contender } from '../locks/contenders.ts';
-import { lockWithoutExpiry, releasedByNonOwner } from '../locks/findings.ts';
+import { lockWithoutExpiry, releasedByNonOwner } from '../locks/warning-messages.ts';
 import type { Connection } from '../traffic.ts';
-import { isLockAcquisition, isLockContent, judgeName, stringOwner } from './content.ts';
-import type { Effect, EffectOf } from './effects.ts';
+import type { Effect, EffectOf } from './command-effects.ts';
 import { type Hold, holderOf, type RedisLock } from './lock.ts';
+import { classifyName, isLockAcquisition, isLockContent, stringOwner } from './lock-detection.ts';
 
 export interface Call {
   readonly actor: Actor;
@@ -108,7 +108,7 @@ function write(lock: RedisLock, { key, owner, ttlMs }: EffectOf<'write'>, call: 
 
 /** Only locks are released or renewed after a comparison of their token. */
 function confirm(lock: RedisLock, hold: Hold): void {
-  if (lock.isLock || hold.owner.kind === 'semaphore' || judgeName(lock.name) === 'data') return;
+  if (lock.isLock || hold.owner.kind === 'semaphore' || classifyName(lock.name) === 'data') return;
   if (hold.owner.kind === 'hash' && (!lock.lease || lock.holds.length > 1 || hold.owner.token === '')) return;
   lock.looksLikeLock = true;
   lock.isData = false;
@@ -188,7 +188,7 @@ function miss(lock: RedisLock, tokens: readonly string[] | undefined, call: Call
     ({ actor, token }) => actor.client === call.actor.client && token === lost?.owner.token,
   );
   if (lost) {
-    if (tokens && lost.owner.kind === 'string') lock.looksLikeLock ||= judgeName(lock.name) !== 'data';
+    if (tokens && lost.owner.kind === 'string') lock.looksLikeLock ||= classifyName(lock.name) !== 'data';
     if (!wasRefused.some(({ last }) => last > lost.since)) lock.reportLoss(lost, call);
     lock.remove(lost, 'seen', call.time);
   }

@@ -1,10 +1,10 @@
 /** Corrects a Redis lock with a sample that is newer than all traffic on its key. */
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import { type Actor, millisecond, second } from '../locks/actors.ts';
-import { lockWithoutExpiry } from '../locks/findings.ts';
+import { lockWithoutExpiry } from '../locks/warning-messages.ts';
 import type { SampleTime } from '../tracker.ts';
-import { type Content, ownersOf } from './content.ts';
 import { holderOf, type RedisLock } from './lock.ts';
+import { type Content, ownersOf } from './lock-detection.ts';
 
 /** The time that a program gets for the EXPIRE after its SETNX. */
 const expireGrace = second;

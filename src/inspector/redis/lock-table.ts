@@ -1,5 +1,5 @@
 /** The bounded set of Redis keys that the tracker follows. */
-import type { RedisKey } from '../../servers/sample.ts';
+import type { RedisKey } from '../../servers/core/sample-types.ts';
 import { type Coverage, lockLimits, second } from '../locks/actors.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { TrackerContext } from '../tracker.ts';

@@ -4,10 +4,10 @@ import type { ChangeCause } from '../../protocol/inspector/state.ts';
 import { overrideFor } from '../key-patterns.ts';
 import { type Actor, type Coverage, lockLimits, millisecond } from '../locks/actors.ts';
 import { Contenders } from '../locks/contenders.ts';
-import { expiredWhileHeld, type Loss } from '../locks/findings.ts';
+import { expiredWhileHeld, type Loss } from '../locks/warning-messages.ts';
 import type { Finding, TrackerContext } from '../tracker.ts';
 import type { Connection } from '../traffic.ts';
-import { type Content, expectsRelease, type Owner } from './content.ts';
+import { type Content, expectsRelease, type Owner } from './lock-detection.ts';
 
 export interface Hold {
   owner: Owner;

@@ -1,8 +1,8 @@
 /** Counts the unanswered commands of each lock. A sample could show their result before the reply explains it. */
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Command } from '../traffic.ts';
+import { translations } from './command-effects.ts';
 import { argsOf, databaseOf, isNx, nameOf, scriptCalls } from './command-fields.ts';
-import { translations } from './effects.ts';
 import type { RedisLock } from './lock.ts';
 import type { LockTable } from './lock-table.ts';
 import { keysOfCall } from './scripts.ts';

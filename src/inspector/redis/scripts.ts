@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import luaparse, { type Chunk } from 'luaparse';
 import { BoundedMap } from '../locks/bounded-map.ts';
-import { type Content, tokenOf } from './content.ts';
-import type { Effect } from './effects.ts';
+import type { Effect } from './command-effects.ts';
+import { type Content, tokenOf } from './lock-detection.ts';
 import { simulate } from './lua/simulation.ts';
 
 const limits = { scripts: 256, characters: 16_384 } as const;

@@ -1,7 +1,7 @@
 /** Derives the locks of a Redis server from its traffic and samples. */
 import type { KeyPatterns } from '../../protocol/inspector/controls.ts';
 import type { LockRecord } from '../../protocol/inspector/records.ts';
-import type { Sample, SampleScope } from '../../servers/sample.ts';
+import type { Sample, SampleScope } from '../../servers/core/sample-types.ts';
 import { hasLockWord, overrideFor } from '../key-patterns.ts';
 import { actorOf, Coverage, type GapReason, lockLimits, second } from '../locks/actors.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
@@ -9,10 +9,10 @@ import type { SampleTime, Tracker, TrackerContext } from '../tracker.ts';
 import type { Command, Connection, Reply } from '../traffic.ts';
 import { applyEffect, park } from './apply-effect.ts';
 import { applySample } from './apply-sample.ts';
+import { type Effect, translations } from './command-effects.ts';
 import { argsOf, databaseOf, isNx, nameOf, scriptCalls } from './command-fields.ts';
-import { isCacheFill, isLockContent, isRedissonField, judgeName } from './content.ts';
-import { type Effect, translations } from './effects.ts';
 import type { RedisLock } from './lock.ts';
+import { classifyName, isCacheFill, isLockContent, isRedissonField } from './lock-detection.ts';
 import { LockTable } from './lock-table.ts';
 import { PendingCommands } from './pending-commands.ts';
 import { keysOfCall, Scripts } from './scripts.ts';
@@ -139,7 +139,7 @@ export class RedisTracker implements Tracker {
   }
 
   #mayBeLock(key: string): boolean {
-    return judgeName(key) !== 'data' || this.isLockKey(key);
+    return classifyName(key) !== 'data' || this.isLockKey(key);
   }
 
   #effects(name: string, args: string[], reply: unknown, database: number, sent: number): Effect[] {

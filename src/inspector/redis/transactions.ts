@@ -1,8 +1,8 @@
 /** Follows MULTI and WATCH on each connection. */
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Command, Connection } from '../traffic.ts';
-import { tokenOf } from './content.ts';
-import type { Effect } from './effects.ts';
+import type { Effect } from './command-effects.ts';
+import { tokenOf } from './lock-detection.ts';
 
 const maxQueued = 1000;
 

@@ -1,12 +1,12 @@
 /** Opens a sampler on the first of a server's hosts that accepts it. */
 import type { HumanError } from '../../protocol/errors.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
-import { factsOf } from '../../protocol/servers.ts';
+import { serverKindInfo } from '../../protocol/server-kinds.ts';
+import type { OpenSampler, Sampler, SamplerOptions } from '../../servers/core/sampler.ts';
+import { openSocket, type SecureEndpoint } from '../../servers/core/tls-socket.ts';
 import { openMariaDbSampler } from '../../servers/mariadb/sampler.ts';
 import { openPostgresSampler } from '../../servers/postgres/sampler.ts';
 import { openRedisSampler } from '../../servers/redis/sampler.ts';
-import type { OpenSampler, Sampler, SamplerOptions } from '../../servers/sampler.ts';
-import { openSocket, type SecureEndpoint } from '../../servers/socket.ts';
 import { openZooKeeperSampler } from '../../servers/zookeeper/sampler.ts';
 import { explain, type Failure, failureOf } from './errors.ts';
 
@@ -56,7 +56,7 @@ function probe({ host, port }: SecureEndpoint): Promise<'unreachable' | 'plain' 
 /** Redis and ZooKeeper do not negotiate TLS, so a mismatch shows only as a closed or silent connection. */
 async function diagnose(kind: InspectedKind, endpoint: SecureEndpoint, error: unknown): Promise<Failure> {
   const failure = failureOf(error);
-  if (factsOf[kind].database || !['closed', 'silent', 'other'].includes(failure)) return failure;
+  if (serverKindInfo[kind].database || !['closed', 'silent', 'other'].includes(failure)) return failure;
   const port = await probe(endpoint);
   if (!endpoint.tls) return port === 'tls' ? 'tlsRequired' : failure;
   if (port === 'plain') return 'tlsUnavailable';

@@ -2,11 +2,11 @@
 import { errorMessage, HumanError } from '../../protocol/errors.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { hostAndPort } from '../../protocol/inspector/server-url.ts';
-import { factsOf } from '../../protocol/servers.ts';
+import { serverKindInfo } from '../../protocol/server-kinds.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { redactOutput, registerPassword } from '../../redaction/secrets.ts';
+import { redactOutput, registerPassword } from '../../redaction/process-secrets.ts';
+import type { SecureEndpoint } from '../../servers/core/tls-socket.ts';
 import { aclCommand } from '../../servers/redis/sampler-commands.ts';
-import type { SecureEndpoint } from '../../servers/socket.ts';
 
 export const passwordVariables: Partial<Record<InspectedKind, string>> = {
   redis: 'REDISCLI_AUTH',
@@ -83,7 +83,7 @@ export function explain(
   failure: Failure = failureOf(error),
 ): HumanError {
   if (error instanceof HumanError) return error;
-  const { name } = factsOf[kind];
+  const { name } = serverKindInfo[kind];
   const { host, password, database = 'postgres' } = endpoint;
   const en = `${name} at ${hostAndPort(endpoint)}`;
   const zh = `${name}（${hostAndPort(endpoint)}）`;

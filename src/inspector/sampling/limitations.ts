@@ -1,7 +1,7 @@
 /** What sampling cannot reveal about an attached server, whatever the account's privileges. */
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { text } from '../../protocol/text.ts';
-import type { Limitation } from '../../servers/sampler.ts';
+import type { Limitation } from '../../servers/core/sampler.ts';
 
 const byKind: Record<InspectedKind, readonly Limitation[]> = {
   redis: [

@@ -5,8 +5,8 @@ import { createSecureContext } from 'node:tls';
 import { HumanError } from '../../protocol/errors.ts';
 import type { ServerUrl } from '../../protocol/inspector/server-url.ts';
 import { text } from '../../protocol/text.ts';
-import { registerPassword } from '../../redaction/secrets.ts';
-import type { SecureEndpoint, TlsSettings } from '../../servers/socket.ts';
+import { registerPassword } from '../../redaction/process-secrets.ts';
+import type { SecureEndpoint, TlsSettings } from '../../servers/core/tls-socket.ts';
 import type { Target } from './connect.ts';
 import { explain, passwordVariables } from './errors.ts';
 

@@ -1,9 +1,9 @@
 /** The accounts that applications use. They are the same on every runtime, unlike the runtimes' own SQL accounts. */
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
-import { registerPassword } from '../../redaction/secrets.ts';
+import { registerPassword } from '../../redaction/process-secrets.ts';
+import type { Endpoint } from '../../servers/core/admin.ts';
 import { rowsOf, withMariaDb } from '../../servers/mariadb/connection.ts';
 import { withPostgres } from '../../servers/postgres/connection.ts';
-import type { Endpoint } from '../../servers/service.ts';
 
 const user = 'sandbox';
 

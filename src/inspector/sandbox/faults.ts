@@ -6,7 +6,7 @@ import { text } from '../../protocol/text.ts';
 import type { Inspector } from '../inspector.ts';
 import { ClientFaults } from '../proxy/client-faults.ts';
 import type { SandboxProxy } from '../proxy/proxy.ts';
-import { expireLock, lockGone } from './expire.ts';
+import { expireLock, lockGone } from './expire-lock.ts';
 import type { SandboxServer } from './servers.ts';
 
 export class FaultInjector {

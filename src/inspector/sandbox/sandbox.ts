@@ -1,20 +1,20 @@
 /** A sandbox: disposable servers behind proxies that report every client's traffic to an Inspector. */
-import { Services } from '../../engine/services.ts';
+import { ServerSet } from '../../engine/servers/server-set.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import type { Endpoint } from '../../servers/service.ts';
-import { connectionUrl, jdbcUrl } from '../../servers/url.ts';
+import type { Endpoint } from '../../servers/core/admin.ts';
+import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
 import { Inspector } from '../inspector.ts';
-import { monitorServer } from '../monitor.ts';
 import { ClientIdentifier } from '../origins/client-identifier.ts';
 import { SourceLines } from '../origins/source-lines.ts';
 import { SandboxProxy } from '../proxy/proxy.ts';
+import { monitorServer } from '../server-monitor.ts';
 import type { Sandbox } from '../session.ts';
 import { applicationAccount } from './accounts.ts';
+import { connectionVariables } from './environment-variables.ts';
 import { FaultInjector } from './faults.ts';
 import { accessFor } from './saved-access.ts';
 import { type ServerOptions, startServers } from './servers.ts';
-import { connectionVariables } from './variables.ts';
 
 const host = '127.0.0.1';
 
@@ -71,7 +71,7 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
   const wanted = await Promise.all(
     [...new Set(kinds)].map(async (kind) => ({ kind, ...(await accessFor(workspace, kind, notify)) })),
   );
-  const services = own(new Services({ log }));
+  const services = own(new ServerSet({ log }));
   const servers = await startServers(services, wanted, options);
 
   progress({ text: text('Connecting the Inspector', '正在连接检查器') });

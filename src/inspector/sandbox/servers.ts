@@ -1,14 +1,15 @@
 /** Starts the sandbox's servers on a runtime that no lab shares. */
-import type { LabService } from '../../engine/servers/server-spec.ts';
-import type { Services } from '../../engine/services.ts';
+
+import type { ServerSet } from '../../engine/servers/server-set.ts';
+import type { ServerSpec } from '../../engine/servers/server-spec.ts';
+import type { Owner } from '../../platform/processes/process-identity.ts';
+import { unlessAborted } from '../../platform/timeouts.ts';
 import type { InspectedKind } from '../../protocol/inspector/records.ts';
 import type { Settings } from '../../protocol/settings.ts';
 import { text } from '../../protocol/text.ts';
-import { chooseRuntime } from '../../runtimes/choose.ts';
-import { sweep } from '../../runtimes/leftovers.ts';
-import type { Owner } from '../../runtimes/owner.ts';
+import { chooseRuntime } from '../../runtimes/choose-runtime.ts';
+import { sweep } from '../../runtimes/cleanup/sweep.ts';
 import type { Progress, ServerNode } from '../../runtimes/runtime.ts';
-import { unlessAborted } from '../../servers/limit.ts';
 import type { Access } from './saved-access.ts';
 
 export interface ServerOptions {
@@ -30,7 +31,7 @@ export interface SandboxServer extends WantedServer {
 }
 
 export async function startServers(
-  services: Services,
+  services: ServerSet,
   wanted: readonly WantedServer[],
   { settings, owner, signal, progress, log }: ServerOptions,
 ): Promise<SandboxServer[]> {
@@ -42,7 +43,7 @@ export async function startServers(
   // It stores no histories either, so their folder need not be writable.
   const applied: Settings = { ...settings, runtime: choice, historyFolder: '' };
   const runtime = await unlessAborted(signal, chooseRuntime(applied, owner, kinds));
-  const specs = wanted.map((server) => ({ ...server, id: server.kind, purpose: 'sandbox' }) satisfies LabService);
+  const specs = wanted.map((server) => ({ ...server, id: server.kind, purpose: 'sandbox' }) satisfies ServerSpec);
   await services.start(runtime, specs, signal, progress);
   return [...services.pick(specs).values()];
 }

@@ -1,7 +1,7 @@
 /** Tracks Postgres advisory locks. Traffic gives exact times and source lines; samples give waiters and computed keys. */
 import { type Holder, recordId } from '../../protocol/inspector/records.ts';
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
-import type { SampledAdvisoryLock } from '../../servers/sample.ts';
+import type { SampledAdvisoryLock } from '../../servers/core/sample-types.ts';
 import type { SampleTime, TrackerContext } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';
 import { type AdvisoryCall, isNumericKey } from './statements.ts';

@@ -1,6 +1,6 @@
 /** Follows the transactions of one database session: from its traffic where that is complete, and otherwise from samples. */
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
-import type { SampledSession } from '../../servers/sample.ts';
+import type { SampledSession } from '../../servers/core/sample-types.ts';
 import { gapDuration, type SampleTime } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';
 import type { PreparedTransactions } from './prepared.ts';

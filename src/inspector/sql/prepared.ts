@@ -1,7 +1,7 @@
 /** Tracks prepared transactions, which outlive their sessions. */
 import type { TransactionRecord } from '../../protocol/inspector/records.ts';
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
-import type { SampledPrepared } from '../../servers/sample.ts';
+import type { SampledPrepared } from '../../servers/core/sample-types.ts';
 import type { SampleTime } from '../tracker.ts';
 import { preparedId, type SqlTrackerContext } from './transaction.ts';
 

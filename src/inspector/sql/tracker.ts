@@ -1,6 +1,6 @@
 /** Tracks the transactions and advisory locks of a Postgres or MariaDB server. */
 import type { Holder } from '../../protocol/inspector/records.ts';
-import type { Sample, SampledAdvisoryLock } from '../../servers/sample.ts';
+import type { Sample, SampledAdvisoryLock } from '../../servers/core/sample-types.ts';
 import type { SampleTime, Tracker } from '../tracker.ts';
 import type { Command, Connection, Reply } from '../traffic.ts';
 import { AdvisoryLocks } from './advisory-locks.ts';

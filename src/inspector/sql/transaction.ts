@@ -1,7 +1,7 @@
 /** An open or prepared transaction, as the SQL tracker accumulates it. */
 import { recordId, type TransactionRecord } from '../../protocol/inspector/records.ts';
 import type { ChangeCause } from '../../protocol/inspector/state.ts';
-import type { SampledSession } from '../../servers/sample.ts';
+import type { SampledSession } from '../../servers/core/sample-types.ts';
 import type { TrackerContext } from '../tracker.ts';
 import type { Command } from '../traffic.ts';
 

@@ -3,7 +3,7 @@ import type { Snapshot } from '../../protocol/inspector/records.ts';
 import { serverOf, stateSince, type WaitEdge, waitCycles, waitEdges } from '../../protocol/inspector/wait-graph.ts';
 import type { Finding } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';
-import { deadlock, deadlockVictim, idleBlocker, preparedInDoubt } from './blocking-findings.ts';
+import { deadlock, deadlockVictim, idleBlocker, preparedInDoubt } from './blocking-messages.ts';
 
 /** How long each condition must last, in nanoseconds. Correct programs pass through all of these states briefly. */
 export const thresholds = { idle: 2e9, prepared: 5e9, observedCycle: 0.3e9, inferredCycle: 2e9 } as const;

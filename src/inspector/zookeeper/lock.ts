@@ -5,7 +5,7 @@ import { overrideFor } from '../key-patterns.ts';
 import { type Actor, lockLimits } from '../locks/actors.ts';
 import { Contenders } from '../locks/contenders.ts';
 import type { TrackerContext } from '../tracker.ts';
-import { isShared, judgePath, leafOf } from './paths.ts';
+import { classifyPath, isShared, leafOf } from './paths.ts';
 
 export interface LockNode {
   readonly path: string;
@@ -47,14 +47,14 @@ export class ZooKeeperLock {
   /** Sessions have competed for it, which makes a node with a neutral name a lock. */
   contended = false;
   readonly #firstPath: string;
-  readonly #judgement: ReturnType<typeof judgePath>;
+  readonly #judgement: ReturnType<typeof classifyPath>;
   readonly #context: TrackerContext;
 
   /** @param path the path of a node, which differs from `name` in a queue */
   constructor(context: TrackerContext, name: string, path: string) {
     this.#context = context;
     this.#firstPath = path;
-    this.#judgement = judgePath(path);
+    this.#judgement = classifyPath(path);
     this.server = context.server;
     this.name = name;
     this.id = recordId(this.server, name);

@@ -14,7 +14,7 @@ export const isShared = (path: string): boolean => /(__READ__|__rlock__|\bread-|
 const registryWord =
   /\b(services?|registry|discovery|instances?|providers?|consumers?|brokers?|members?|workers|servers|nodes|endpoints?|dubbo|party|barriers?|live|online)\b/;
 
-export function judgePath(path: string): 'lock' | 'neutral' | 'registration' {
+export function classifyPath(path: string): 'lock' | 'neutral' | 'registration' {
   if (/(lock[-_]*|__READ__|__WRIT__|latch-)\d{10}$|\/(locks?|mutex|leader)(\/|$)|[-_.]lock$/.test(path)) return 'lock';
   if (registryWord.test(wordsOf(parentOf(path))) || /:\d{2,5}$|__party__/.test(path)) return 'registration';
   return hasLockWord(path) || hasJobWord(path) || /\belection\b|\/(read|write)-\d{10}$/.test(path) ? 'lock' : 'neutral';

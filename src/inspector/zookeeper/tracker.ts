@@ -1,17 +1,17 @@
 /** Derives the locks of a ZooKeeper server from its traffic and samples. */
 import type { KeyPatterns } from '../../protocol/inspector/controls.ts';
 import type { LockRecord } from '../../protocol/inspector/records.ts';
-import type { Sample, SampledZnode, SampleScope } from '../../servers/sample.ts';
+import type { Sample, SampledZnode, SampleScope } from '../../servers/core/sample-types.ts';
 import { hasLockWord, overrideFor } from '../key-patterns.ts';
 import { type Actor, actorOf, Coverage, type GapReason, lockLimits, second } from '../locks/actors.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
-import { expiredWhileHeld, type Loss, lockWithoutExpiry, releasedByNonOwner } from '../locks/findings.ts';
+import { expiredWhileHeld, type Loss, lockWithoutExpiry, releasedByNonOwner } from '../locks/warning-messages.ts';
 import { isRunning } from '../origins/client-identifier.ts';
 import type { SampleTime, Tracker, TrackerContext } from '../tracker.ts';
 import type { ClientIdentity, Command, Connection, Reply } from '../traffic.ts';
 import { holderOf, type LockNode, type ZooKeeperLock } from './lock.ts';
 import { NodeTable } from './node-table.ts';
-import { judgePath, looksSequential, parentOf } from './paths.ts';
+import { classifyPath, looksSequential, parentOf } from './paths.ts';
 
 type Step = Pick<Command, 'operation' | 'args'>;
 const stepsOf = (command: Command): readonly Step[] =>
@@ -237,7 +237,8 @@ export class ZooKeeperTracker implements Tracker {
     const sequential = looksSequential(path);
     const name = sequential ? parentOf(path) : path;
     const priorities = [path, name].map(this.scope.priority);
-    const isWanted = priorities.includes('declared') || judgePath(path) === 'lock' || this.#table.lock(name)?.contended;
+    const isWanted =
+      priorities.includes('declared') || classifyPath(path) === 'lock' || this.#table.lock(name)?.contended;
     if (!isWanted || priorities.includes('ignored') || (session === undefined && this.#folders.has(path)))
       return undefined;
     const createdAt = time - Math.max(0, age);

@@ -1,13 +1,13 @@
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
-import type { CrashPoint, Where } from '../../engine/crash-point.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import { text } from '../../protocol/text.ts';
-import { Desk, link, receiver, sender } from './desk.ts';
-import { judge, judgeWithTries } from './judge.ts';
-import { meanings } from './meanings.ts';
-import { payment, services, watch } from './payments.ts';
-import { noticeSearch } from './search.ts';
+import { checkNotifications, checkWithRetries } from './checker.ts';
+import { meanings } from './display-hints.ts';
+import { link, NotificationHarness, receiver, sender } from './harness.ts';
+import { notificationSearch } from './search.ts';
+import { payment, services, watch } from './tables.ts';
 
 /** More tries than two notices may take together, whoever gives up after ten of each. */
 const manyTries = 30;
@@ -28,14 +28,14 @@ const processes = [
   }),
 ];
 
-const tellingScene = { processes, watch, judge } as const;
+const tellingScene = { processes, watch, judge: checkNotifications } as const;
 
 /** Ann pays for these. */
 const [first, second] = [payment(1), payment(2)];
 
 /** Whether a process comes to stand at one of these crash points before `over`. */
 async function stands(points: readonly CrashPoint[], over: Promise<void>): Promise<boolean> {
-  return Promise.race([...points.map(({ there }) => there), over.then(() => false)]);
+  return Promise.race([...points.map(({ hit: there }) => there), over.then(() => false)]);
 }
 
 const receiverDown: Scene = {
@@ -43,8 +43,8 @@ const receiverDown: Scene = {
   id: 'receiver-down',
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
   async play(stage) {
-    const harness = new Desk(stage);
-    harness.run(sender);
+    const harness = new NotificationHarness(stage);
+    harness.startService(sender);
     const halves = ['into received', 'update orders'].map(
       (words) => ({ side: 'after', service: 'orders', words }) as const,
     );
@@ -52,11 +52,11 @@ const receiverDown: Scene = {
     const over = harness.pay(first).then(() => harness.settled());
     if (await stands(points, over)) {
       // The first try fails halfway and is answered with an error, the second is not answered at all.
-      const refused = harness.tried();
+      const refused = harness.waitForAttempts();
       await stage.fault('sever', `${receiver}>orders`);
-      for (const point of points) point.letGo();
+      for (const point of points) point.release();
       await Promise.race([refused, over]);
-      const unanswered = harness.tried();
+      const unanswered = harness.waitForAttempts();
       await stage.fault('cut', link);
       await Promise.race([unanswered, over]);
       // What waited in the link is lost; only what is sent from now on arrives.
@@ -64,12 +64,12 @@ const receiverDown: Scene = {
       await stage.heal('cut', link);
     }
     await over;
-    await harness.quiet();
+    await harness.waitUntilIdle();
   },
 };
 
 /** It dies where the payment is written, but not what is to be told; and where that is written, but not sent. */
-const deaths: readonly (readonly Where[])[] = [
+const deaths: readonly (readonly CrashPointFilter[])[] = [
   [{ side: 'after', service: 'accounts', words: 'into payment' }],
   [
     { side: 'after', service: 'accounts', words: 'commit' },
@@ -82,8 +82,8 @@ const senderDies: Scene = {
   id: 'sender-dies',
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
   async play(stage) {
-    const harness = new Desk(stage);
-    harness.run(sender);
+    const harness = new NotificationHarness(stage);
+    harness.startService(sender);
     for (const [i, paying] of [first, second].entries()) {
       const points = await Promise.all((deaths[i] ?? []).map((where) => stage.crashPoint(sender, where)));
       const over = harness.pay(paying).then(() => harness.settled());
@@ -91,11 +91,11 @@ const senderDies: Scene = {
         await harness.restartSender();
         // Ann sees that it was not paid, and pays again.
         if (!harness.isPaid(paying)) await harness.pay(paying);
-        harness.run(sender);
-      } else for (const point of points) point.letGo();
+        harness.startService(sender);
+      } else for (const point of points) point.release();
       await harness.settled();
     }
-    await harness.quiet();
+    await harness.waitUntilIdle();
   },
 };
 
@@ -104,15 +104,15 @@ const lostReply: Scene = {
   id: 'lost-reply',
   expect: { naive: 'holds', endless: 'violated', reference: 'holds' },
   async play(stage) {
-    const harness = new Desk(stage);
-    harness.run(sender);
+    const harness = new NotificationHarness(stage);
+    harness.startService(sender);
     await stage.fault('hold', link);
     const over = harness.pay(first).then(() => harness.settled());
-    await Promise.race([harness.hears(first), over]);
+    await Promise.race([harness.waitUntilNotified(first), over]);
     await stage.fault('sever', link);
     await stage.heal('hold', link);
     await over;
-    await harness.quiet();
+    await harness.waitUntilIdle();
   },
 };
 
@@ -121,8 +121,8 @@ const lateNotice: Scene = {
   id: 'late-notice',
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
   async play(stage) {
-    const harness = new Desk(stage);
-    harness.run(sender);
+    const harness = new NotificationHarness(stage);
+    harness.startService(sender);
     const point = await stage.crashPoint(receiver, { side: 'before', service: 'orders' });
     const paid = harness.pay(first);
     await stands(
@@ -133,8 +133,8 @@ const lateNotice: Scene = {
     await harness.refund(first);
     await harness.settled();
     // The first notice has stood in the receiver all the while.
-    point.letGo();
-    await harness.quiet();
+    point.release();
+    await harness.waitUntilIdle();
   },
 };
 
@@ -143,22 +143,22 @@ const downForLong: Scene = {
   id: 'down-for-long',
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
   async play(stage) {
-    const harness = new Desk(stage);
-    harness.run(sender);
+    const harness = new NotificationHarness(stage);
+    harness.startService(sender);
     await harness.pay(first);
     await harness.settled();
-    await harness.quiet();
+    await harness.waitUntilIdle();
     await stage.fault('kill', receiver);
-    const insisting = harness.tried(manyTries).then(() => true);
+    const insisting = harness.waitForAttempts(manyTries).then(() => true);
     await harness.refund(first);
     await harness.pay(second);
     if (await Promise.race([insisting, harness.settled().then(() => false)])) return;
     await stage.heal('kill', receiver);
     // What it asks for twice is news once.
     for (let i = 0; i < 2; i += 1) await stage.client(receiver).ask('reconcile', {}).done;
-    await stage.look();
+    await stage.refreshState();
   },
-  judge: judgeWithTries,
+  judge: checkWithRetries,
 };
 
 export const bestEffortNotification: Lab = defineLab({
@@ -173,5 +173,5 @@ export const bestEffortNotification: Lab = defineLab({
   ],
   scenes: [receiverDown, senderDies, lostReply, lateNotice, downForLong],
   meanings,
-  search: noticeSearch({ processes, watch }),
+  search: notificationSearch({ processes, watch }),
 });

@@ -1,22 +1,29 @@
 /** The workload on which a sender and a receiver are searched for what breaks them: payments, a refund, and a query at the end. */
 
-import type { Judgement } from '../../checkers/judgement.ts';
-import type { Where } from '../../engine/crash-point.ts';
-import type { Race } from '../../engine/search/race.ts';
-import type { FaultRange } from '../../engine/search/schedule.ts';
-import type { Situation } from '../../engine/search/situation.ts';
-import type { Trial } from '../../engine/search/trial.ts';
-import type { Workload } from '../../engine/search/workload.ts';
-import type { Stage } from '../../engine/stage.ts';
-import { isStuck } from '../../engine/stuck.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import type { LabSearch } from '../../course/lab-search.ts';
+import { isWaitTimeout } from '../../engine/recording/wait-timeout.ts';
+import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
+import type { FaultRange } from '../../engine/search/fault-schedule.ts';
+import type { Race } from '../../engine/search/interleavings.ts';
+import type { Scenario } from '../../engine/search/scenario.ts';
+import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
+import {
+  faultCasesFor,
+  linkTargets,
+  outage,
+  ProcessTracker,
+  selfTargets,
+  succeeds,
+} from '../../workloads/services/service-search.ts';
 import { rowOf } from '../../workloads/services/table-rows.ts';
-import { Attendance, linkTargets, outage, over, selfTargets, trialsOn } from '../service-search.ts';
-import { Desk, link, receiver, sender, telling } from './desk.ts';
-import { failedQuery, judge } from './judge.ts';
+import { checkNotifications, findFailedReconcile } from './checker.ts';
+import { link, NotificationHarness, notifyCall, receiver, sender } from './harness.ts';
 import type { Payment } from './naive.ts';
-import { payment } from './payments.ts';
+import { payment } from './tables.ts';
 
 /** As many boundaries between commands as a sender passes with three notices, or a receiver that takes them in. */
 const boundaries = 30;
@@ -38,24 +45,24 @@ const faults: readonly FaultRange[] = [
 ];
 
 /** Only so the sender comes to give a notice up, and the receiver to find something by its query. */
-const neverTold: Trial = { id: 'cut:discard', targets: [link], until: outage };
+const neverTold: FaultCase = { id: 'cut:discard', targets: [link], until: outage };
 
 /** No later notice makes up for this one. */
-const lastNoticeFails = (id: string, words: Text, where: Where): Situation => ({
+const lastNoticeFails = (id: string, words: Text, where: CrashPointFilter): Scenario => ({
   id,
   words,
   async play(stage) {
-    const desk = new Desk(stage);
+    const harness = new NotificationHarness(stage);
     const begun = await stage.crashPoint(receiver, { ...where, service: 'orders' });
-    void begun.there
+    void begun.hit
       .then(() => stage.fault('sever', `${receiver}>orders`))
       .catch(() => {})
-      .then(() => begun.letGo());
-    desk.run(sender);
-    await desk.pay(payment(1));
-    await desk.settled();
-    await desk.quiet();
-    await over(stage.client(receiver).ask('reconcile', {}));
+      .then(() => begun.release());
+    harness.startService(sender);
+    await harness.pay(payment(1));
+    await harness.settled();
+    await harness.waitUntilIdle();
+    await succeeds(stage.client(receiver).ask('reconcile', {}));
   },
 });
 
@@ -77,20 +84,20 @@ const failsAtCommit = lastNoticeFails(
   { side: 'before', words: 'COMMIT' },
 );
 
-const senderDies: Situation = {
+const senderDies: Scenario = {
   id: 'sender-crash',
   words: text(`${sender} dies just before it sends the last notice.`, `${sender} 正要发出最后一条通知时宕机了。`),
   async play(stage) {
-    const desk = new Desk(stage);
-    const sending = await stage.crashPoint(sender, { side: 'before', operation: telling });
-    desk.run(sender);
-    const paid = desk.pay(payment(1));
-    await Promise.race([sending.there, paid.then(() => desk.settled().catch(unlessStuck))]);
-    await desk.restartSender();
-    desk.run(sender);
-    await desk.settled().catch(unlessStuck);
-    await desk.quiet();
-    await over(stage.client(receiver).ask('reconcile', {}));
+    const harness = new NotificationHarness(stage);
+    const sending = await stage.crashPoint(sender, { side: 'before', operation: notifyCall });
+    harness.startService(sender);
+    const paid = harness.pay(payment(1));
+    await Promise.race([sending.hit, paid.then(() => harness.settled().catch(unlessStuck))]);
+    await harness.restartSender();
+    harness.startService(sender);
+    await harness.settled().catch(unlessStuck);
+    await harness.waitUntilIdle();
+    await succeeds(stage.client(receiver).ask('reconcile', {}));
   },
 };
 
@@ -98,23 +105,23 @@ const senderDies: Situation = {
 const insisting = 12;
 
 /** The receiver has to ask on past an order of which there is no news. @param told what it has heard of before */
-function missed(id: string, words: Text, told: readonly Payment[]): Situation {
+function missed(id: string, words: Text, told: readonly Payment[]): Scenario {
   return {
     id,
     words,
     async play(stage) {
-      const desk = new Desk(stage);
-      desk.run(sender);
-      for (const one of told) await desk.pay(one);
-      await desk.settled().catch(unlessStuck);
-      await desk.quiet();
+      const harness = new NotificationHarness(stage);
+      harness.startService(sender);
+      for (const one of told) await harness.pay(one);
+      await harness.settled().catch(unlessStuck);
+      await harness.waitUntilIdle();
       await stage.fault('kill', receiver);
-      const insists = desk.tried(insisting);
-      await desk.pay(payment(2));
-      await Promise.race([insists, desk.settled().catch(unlessStuck)]);
+      const insists = harness.waitForAttempts(insisting);
+      await harness.pay(payment(2));
+      await Promise.race([insists, harness.settled().catch(unlessStuck)]);
       await stage.heal('kill', receiver);
-      await over(stage.client(receiver).ask('reconcile', {}));
-      await desk.quiet();
+      await succeeds(stage.client(receiver).ask('reconcile', {}));
+      await harness.waitUntilIdle();
     },
   };
 }
@@ -139,31 +146,31 @@ const oneKnown = missed(
 
 /** A notice is taken in while the receiver asks for the same by itself. */
 const race: Race = {
-  rivals: [
+  contenders: [
     { process: receiver, during: 'reconcile' },
     { process: receiver, during: 'notify' },
   ],
   commands: 3,
   start: { side: 'after', operation: 'call payment', words: payment(1).order },
   async play(stage, started) {
-    const desk = new Desk(stage);
-    await desk.pay(payment(1));
-    const asking = over(stage.client(receiver).ask('reconcile', {}));
+    const harness = new NotificationHarness(stage);
+    await harness.pay(payment(1));
+    const asking = succeeds(stage.client(receiver).ask('reconcile', {}));
     await Promise.race([started, asking]);
-    desk.run(sender);
-    await Promise.all([asking, desk.settled()]);
-    await desk.quiet();
+    harness.startService(sender);
+    await Promise.all([asking, harness.settled()]);
+    await harness.waitUntilIdle();
   },
 };
 
-export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workload {
+export function notificationSearch(base: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
   const answers = [...links.map(({ target }) => target), accounts];
   return {
     ...base,
     faults,
     supervised: [sender],
     situations: [failsAtFirst, failsAtCommit, senderDies, oneUnpaid, oneKnown],
-    trials: trialsOn({ first: [neverTold], processes: [sender, receiver], answers }),
+    trials: faultCasesFor({ first: [neverTold], processes: [sender, receiver], answers }),
     race,
     judge: judgeUnderFaults,
     play(stage, _, planned) {
@@ -177,9 +184,9 @@ export function noticeSearch(base: Pick<Workload, 'processes' | 'watch'>): Workl
 }
 
 /** The receiver's query is for what the sender has given up: it does not make up for a notice that was forgotten. */
-function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
-  const judgement = judge(events);
-  const failed = judgement.outcome === 'violated' ? undefined : failedQuery(events);
+function judgeUnderFaults(events: readonly HistoryEvent[]): CheckResult {
+  const judgement = checkNotifications(events);
+  const failed = judgement.outcome === 'violated' ? undefined : findFailedReconcile(events);
   if (failed) return failed;
   const query = events.findIndex((event) => event.type === 'invoke' && event.operation === 'reconcile');
   const before = events.slice(0, query);
@@ -188,27 +195,27 @@ function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
     (event) => event.type === 'state' && rowOf<{ state: string }>('notification', event)?.state === 'given up',
   );
   if (judgement.outcome === 'violated' || query === -1 || !isTold || isGivenUp) return judgement;
-  const told = judge(before);
+  const told = checkNotifications(before);
   return told.name === 'services-disagree' ? told : judgement;
 }
 
 /** A notice that is pending for good is for the judge to see. */
 function unlessStuck(error: unknown): void {
-  if (!isStuck(error)) throw error;
+  if (!isWaitTimeout(error)) throw error;
 }
 
 /** One run: who dies is waited for, and what was struck is asked for again. */
 class Course {
   readonly #stage: Stage;
-  readonly #desk: Desk;
-  readonly #attendance: Attendance;
+  readonly #harness: NotificationHarness;
+  readonly #tracker: ProcessTracker;
   /** The end of the last outage of the sender's database. */
   #outage: PromiseWithResolvers<void> | undefined;
 
   constructor(stage: Stage) {
     this.#stage = stage;
-    this.#desk = new Desk(stage);
-    this.#attendance = new Attendance(stage);
+    this.#harness = new NotificationHarness(stage);
+    this.#tracker = new ProcessTracker(stage);
     stage.listen((event) => {
       if (event.type !== 'fault' || event.fault !== 'cut' || event.target !== accounts) return;
       this.#outage?.resolve();
@@ -217,17 +224,17 @@ class Course {
   }
 
   async play(refunded: Payment): Promise<void> {
-    this.#attendance.keepRunning(sender, () => this.#stage.client(sender).ask('run', {}));
+    this.#tracker.keepRunning(sender, () => this.#stage.client(sender).ask('run', {}));
     for (const one of [payment(1), payment(2)]) await this.#pay(one);
-    if (this.#desk.isPaid(refunded)) {
-      await this.#attendance.back();
-      await this.#desk.refund(refunded).catch(() => {});
+    if (this.#harness.isPaid(refunded)) {
+      await this.#tracker.allUp();
+      await this.#harness.refund(refunded).catch(() => {});
     }
-    await this.#again(() => this.#desk.settled().catch(unlessStuck));
-    await this.#desk.quiet();
+    await this.#again(() => this.#harness.settled().catch(unlessStuck));
+    await this.#harness.waitUntilIdle();
     await this.#again(() => this.#query());
-    await this.#attendance.back();
-    await this.#desk.quiet();
+    await this.#tracker.allUp();
+    await this.#harness.waitUntilIdle();
   }
 
   /** A query may pass over what a fault keeps it from: there is a next one. */
@@ -242,8 +249,8 @@ class Course {
 
   async #pay(one: Payment): Promise<void> {
     await this.#again(async () => {
-      await this.#desk.pay(one);
-      if (!this.#desk.isPaid(one)) throw new Error(`${one.order} is not paid`);
+      await this.#harness.pay(one);
+      if (!this.#harness.isPaid(one)) throw new Error(`${one.order} is not paid`);
     });
   }
 
@@ -251,7 +258,7 @@ class Course {
   async #again(act: () => Promise<void>): Promise<void> {
     for (let i = 0; i < tries; i += 1) {
       await this.#outage?.promise;
-      await this.#attendance.back();
+      await this.#tracker.allUp();
       const [{ status }] = await Promise.allSettled([act()]);
       if (status === 'fulfilled') return;
     }

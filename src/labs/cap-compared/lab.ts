@@ -1,11 +1,11 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
-import { standing } from '../registry.ts';
-import { first, moved, SystemsFloor } from './floor.ts';
-import { judge } from './judge.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import { roleKey } from '../../workloads/registry/registry.ts';
+import { checkRegistries } from './checker.ts';
+import { newAddress, oldAddress, RegistriesHarness } from './harness.ts';
+import { type System, systems } from './registries.ts';
 import { lookupSearch } from './search.ts';
-import { type System, systems } from './systems.ts';
 
 const sameQuestion: Scene = {
   id: 'same-question',
@@ -23,21 +23,21 @@ const sameQuestion: Scene = {
       reaches: systems.flatMap(({ servers }) => servers),
     }),
   ],
-  watch: [...new Set(systems.map(({ registered }) => registered)), standing],
+  watch: [...new Set(systems.map(({ registered }) => registered)), roleKey],
   expect: { naive: 'violated', reference: 'holds' },
-  judge,
+  judge: checkRegistries,
   async play(stage) {
-    const harness = new SystemsFloor(stage);
+    const harness = new RegistriesHarness(stage);
     const inEach = (act: (system: System) => Promise<unknown>): Promise<unknown> => Promise.all(systems.map(act));
-    await inEach((system) => harness.register(system, first, system.servers));
+    await inEach((system) => harness.register(system, oldAddress, system.servers));
     await inEach((system) => harness.lookupUntilAnswered(system));
     await inEach((system) => harness.cut(system));
     await inEach((system) =>
-      harness.register(system, moved, system.servers.slice(0, stage.faultless ? undefined : -1)),
+      harness.register(system, newAddress, system.servers.slice(0, stage.faultless ? undefined : -1)),
     );
     await inEach((system) => harness.lookup(system).done);
     await inEach(({ last }) => stage.heal('cut', last));
-    await inEach((system) => harness.have(system, system.servers, moved));
+    await inEach((system) => harness.waitForAddress(system, system.servers, newAddress));
   },
 };
 

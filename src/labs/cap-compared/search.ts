@@ -1,23 +1,23 @@
 /** The workload on which the exercise, the client of Eureka, is searched for what breaks it. The other two have labs of their own. */
-import type { Workload } from '../../engine/search/workload.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { LabSearch } from '../../course/lab-search.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
-import { isAnswer } from '../registry.ts';
-import { Attendance, faultsOn, maxAttempts, trialsOn } from '../service-search.ts';
-import { first, moved, SystemsFloor } from './floor.ts';
-import { judge } from './judge.ts';
-import { eureka } from './systems.ts';
+import { hasAddress } from '../../workloads/registry/registry.ts';
+import { faultCasesFor, maxAttempts, ProcessTracker, processFaults } from '../../workloads/services/service-search.ts';
+import { checkRegistries } from './checker.ts';
+import { newAddress, oldAddress, RegistriesHarness } from './harness.ts';
+import { eureka } from './registries.ts';
 
 const { client, servers, last } = eureka;
 const links = servers.map((server) => `${client}>${server}`);
 /** As many as it has with two questions. */
 const boundaries = 8;
 
-export function lookupSearch({ processes, watch }: Pick<Workload, 'processes' | 'watch'>): Workload {
+export function lookupSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
   return {
     processes: processes.filter(({ name }) => name === client || name === 'payments'),
     watch,
-    faults: faultsOn(client, { boundaries, links: servers }),
+    faults: processFaults(client, { boundaries, links: servers }),
     situations: [
       {
         id: 'move-during-partition',
@@ -28,16 +28,16 @@ export function lookupSearch({ processes, watch }: Pick<Workload, 'processes' | 
         play: apart,
       },
     ],
-    trials: trialsOn({ processes: [client], answers: links }),
-    judge: (events) => judge(events, [eureka]),
+    trials: faultCasesFor({ processes: [client], answers: links }),
+    judge: (events) => checkRegistries(events, [eureka]),
     async play(stage) {
-      const floor = new SystemsFloor(stage);
-      const attendance = new Attendance(stage);
-      for (const address of [first, moved]) {
-        await floor.register(eureka, address, servers);
+      const harness = new RegistriesHarness(stage);
+      const tracker = new ProcessTracker(stage);
+      for (const address of [oldAddress, newAddress]) {
+        await harness.register(eureka, address, servers);
         for (let i = 0; i < maxAttempts; i += 1) {
-          await attendance.back();
-          if (isAnswer((await floor.lookup(eureka).done).value)) break;
+          await tracker.allUp();
+          if (hasAddress((await harness.lookup(eureka).done).value)) break;
         }
       }
     },
@@ -45,18 +45,18 @@ export function lookupSearch({ processes, watch }: Pick<Workload, 'processes' | 
 }
 
 async function apart(stage: Stage): Promise<void> {
-  const floor = new SystemsFloor(stage);
-  await floor.register(eureka, first, servers);
-  await floor.lookupUntilAnswered(eureka);
-  await floor.cut(eureka);
-  await floor.register(eureka, moved, servers.slice(0, -1));
+  const harness = new RegistriesHarness(stage);
+  await harness.register(eureka, oldAddress, servers);
+  await harness.lookupUntilAnswered(eureka);
+  await harness.cut(eureka);
+  await harness.register(eureka, newAddress, servers.slice(0, -1));
   // First without the server that knows, so that the client cannot have heard of it.
   for (const link of links) {
     await stage.fault('cut', link);
-    await floor.lookup(eureka).done;
+    await harness.lookup(eureka).done;
     await stage.heal('cut', link);
-    await floor.lookup(eureka).done;
+    await harness.lookup(eureka).done;
   }
   await stage.heal('cut', last);
-  await floor.have(eureka, servers, moved);
+  await harness.waitForAddress(eureka, servers, newAddress);
 }

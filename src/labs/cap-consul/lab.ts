@@ -1,9 +1,9 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
+import type { Lab } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
 import { text } from '../../protocol/text.ts';
-import type { Registry } from '../registry.ts';
-import { registryScenes } from '../registry-scenes.ts';
+import { registryScenes } from '../../workloads/registry/partition-scenes.ts';
+import type { Registry } from '../../workloads/registry/registry.ts';
 import { consulSearch } from './search.ts';
 
 const registry: Registry = {

@@ -1,22 +1,22 @@
 /** The search of a registry, and the moment in which a Consul has two leaders. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { blame } from '../../checkers/explanation.ts';
-import { activeFaults } from '../../checkers/history-indexes.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
-import { lastCommandOf, operationsOf } from '../../checkers/operations.ts';
-import { tolerable } from '../../engine/pace.ts';
-import { part } from '../../engine/participants.ts';
-import type { Situation } from '../../engine/search/situation.ts';
-import type { Workload } from '../../engine/search/workload.ts';
+import { blame } from '../../checkers/core/blame.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { activeFaults } from '../../checkers/core/history-indexes.ts';
+import { lastCommandOf, operationsOf } from '../../checkers/core/operations.ts';
+import type { LabSearch } from '../../course/lab-search.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import { maxLag } from '../../engine/scheduling/concurrency-limit.ts';
+import type { Scenario } from '../../engine/search/scenario.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { type Registry, standing } from '../registry.ts';
-import { Ensemble } from '../registry-ensemble.ts';
-import { lookupsOf } from '../registry-history.ts';
-import { moved, type RegistryScene } from '../registry-scenes.ts';
-import { registrySearch } from '../registry-search.ts';
+import { EnsembleHarness } from '../../workloads/registry/ensemble-harness.ts';
+import { lookupsOf } from '../../workloads/registry/lookup-history.ts';
+import { newAddress, type RegistryScene } from '../../workloads/registry/partition-scenes.ts';
+import { type Registry, roleKey } from '../../workloads/registry/registry.ts';
+import { registrySearch } from '../../workloads/registry/registry-search.ts';
 
-/** Longer than a follower waits for a word of its leader, ms: `src/servers/consul/program.ts`. */
+/** Longer than a follower waits for a word of its leader, ms: `src/servers/consul/executable.ts`. */
 const longPause = 4200;
 /** What a server had received before its cut, it has read after so long; no event tells that. ms */
 const toDrain = 150;
@@ -24,18 +24,18 @@ const toDrain = 150;
 /** Whether the old leader had stepped down, or was about to, when its client was asked after the move. */
 function askedTooLate(events: readonly HistoryEvent[]): boolean {
   const said = events.filter((event) => event.type === 'state');
-  const move = said.find(({ value }) => value === moved);
+  const move = said.find(({ value }) => value === newAddress);
   const asked =
     move && events.find((one) => one.type === 'invoke' && one.time > move.time && one.operation === 'lookup');
   if (!asked) return true;
-  const reached = asked.time + tolerable * 1e6;
-  const standings = said.filter(({ key, time }) => key === standing && time < reached);
+  const reached = asked.time + maxLag * 1e6;
+  const standings = said.filter(({ key, time }) => key === roleKey && time < reached);
   const latest = new Map(standings.map(({ service, value }) => [service, value]));
   return [...latest.values()].filter((value) => value === 'leader').length < 2;
 }
 
 /** An answer that was given by the leader's lease alone. Where a restart outlasts that lease, this is all that can be seen. */
-function unvouched(events: readonly HistoryEvent[], registry: Registry): Judgement | undefined {
+function unvouched(events: readonly HistoryEvent[], registry: Registry): CheckResult | undefined {
   const faultAt = activeFaults(events);
   const lookup = lookupsOf(events, registry).find(({ address, server, from, to }) => {
     const cut = faultAt(server, from);
@@ -65,7 +65,7 @@ function unvouched(events: readonly HistoryEvent[], registry: Registry): Judgeme
  * A leader that is cut off leads on for a second, and counts on its followers to vote for nobody else until then. One that is
  * restarted has forgotten that.
  */
-function twoLeaders(registry: Registry): Situation {
+function twoLeaders(registry: Registry): Scenario {
   return {
     id: 'two-leaders',
     words: text(
@@ -73,7 +73,7 @@ function twoLeaders(registry: Registry): Situation {
       '一个 Follower 刚重启，另一个正好从长时间的停顿中醒来。它们选出了新 Leader，而被断开的旧 Leader 还以为自己在任。',
     ),
     async play(stage) {
-      const ensemble = await Ensemble.begin(stage, registry);
+      const ensemble = await EnsembleHarness.begin(stage, registry);
       const { leader: old, followers } = ensemble;
       const [sleeper = '', restarted = ''] = followers;
       // Or it would ask for votes on a connection of an earlier election, which is dead.
@@ -83,26 +83,26 @@ function twoLeaders(registry: Registry): Situation {
       await stage.fault('freeze', sleeper);
       await delay(longPause, undefined, { signal: stage.signal });
       await stage.fault('cut', old);
-      const early = delay(toDrain).then(() => ensemble.ask(old));
+      const early = delay(toDrain).then(() => ensemble.lookup(old));
       early.catch(() => {});
       await stage.heal('cut', sleeper);
       // It counts as back only when it has a leader.
       const back = stage.fault('restart', restarted);
       await Promise.race([stage.client('operator').ask('startedAnew', { server: restarted }).ok(), back]);
       await stage.heal('freeze', sleeper);
-      await ensemble.register(moved, await ensemble.replaced(), [sleeper]);
-      await Promise.all([early, ensemble.ask(old)]);
+      await ensemble.register(newAddress, await ensemble.waitForNewLeader(), [sleeper]);
+      await Promise.all([early, ensemble.lookup(old)]);
       await stage.heal('cut', old);
       await back;
-      await ensemble.has(old, moved);
-      await ensemble.askUntilAnswered(old);
+      await ensemble.waitForAddress(old, newAddress);
+      await ensemble.lookupUntilAnswered(old);
     },
     missed: askedTooLate,
     judge: (events) => unvouched(events, registry),
   };
 }
 
-export function consulSearch(registry: Registry, base: RegistryScene): Workload {
+export function consulSearch(registry: Registry, base: RegistryScene): LabSearch {
   const { processes, situations = [], ...search } = registrySearch(registry, base);
   const operator = part('operator', {
     file: 'cap-consul/operator.ts',

@@ -1,10 +1,10 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
+import type { Lab } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
 import { text } from '../../protocol/text.ts';
-import type { Registry } from '../registry.ts';
-import { registryScenes } from '../registry-scenes.ts';
-import { registrySearch } from '../registry-search.ts';
+import { registryScenes } from '../../workloads/registry/partition-scenes.ts';
+import type { Registry } from '../../workloads/registry/registry.ts';
+import { registrySearch } from '../../workloads/registry/registry-search.ts';
 
 /**
  * After two thirds of it without an answer a client gives its server up, ms: later than an election is over on a busy machine.

@@ -1,8 +1,8 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
-import { instances, RegistryFloor, servers } from './floor.ts';
-import { judge } from './judge.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import { checkPayments } from './checker.ts';
+import { EurekaHarness, instances, servers } from './harness.ts';
 import { checkoutSearch } from './search.ts';
 
 const common = {
@@ -19,25 +19,25 @@ const common = {
   ],
   watch: ['payments', 'overdue/'],
   expect: { naive: 'violated', reference: 'holds' },
-  judge,
+  judge: checkPayments,
 } as const;
 
 const twoLists: Scene = {
   ...common,
   id: 'two-lists',
   async play(stage) {
-    const harness = new RegistryFloor(stage);
+    const harness = new EurekaHarness(stage);
     await harness.start('payments-1');
     await harness.pay(1);
     await stage.fault('cut', 'eureka-2');
-    harness.run('payments-2');
+    harness.startService('payments-2');
     await stage.client('payments-1').ask('leave', {}).done;
-    await stage.look();
-    await harness.lists('eureka-1', ['payments-2']);
+    await stage.refreshState();
+    await harness.waitUntilListed('eureka-1', ['payments-2']);
     await stage.fault('kill', 'payments-1');
     await harness.pay(2);
     await stage.heal('cut', 'eureka-2');
-    await harness.lists('eureka-2', ['payments-2']);
+    await harness.waitUntilListed('eureka-2', ['payments-2']);
   },
 };
 
@@ -45,11 +45,11 @@ const selfPreservation: Scene = {
   ...common,
   id: 'self-preservation',
   async play(stage) {
-    const harness = new RegistryFloor(stage);
+    const harness = new EurekaHarness(stage);
     await harness.start(...instances);
     const favourite = (await harness.pay(1)) ?? 'payments-1';
     await stage.fault('kill', favourite);
-    if (!stage.faultless) await harness.lists('eureka-2', [favourite], 'overdue/payments');
+    if (!stage.faultless) await harness.waitUntilListed('eureka-2', [favourite], 'overdue/payments');
     // Twice, for those who take turns.
     for (const number of [2, 3]) await harness.pay(number);
   },
@@ -59,7 +59,7 @@ const noRegistry: Scene = {
   ...common,
   id: 'no-registry',
   async play(stage) {
-    const harness = new RegistryFloor(stage);
+    const harness = new EurekaHarness(stage);
     await harness.start('payments-1');
     await harness.pay(1);
     for (const server of servers) await stage.fault('cut', `checkout>${server}`);

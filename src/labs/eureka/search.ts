@@ -1,46 +1,46 @@
 /** The workload on which a checkout is searched for what breaks it: payments, while one instance takes the place of the other. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Judgement } from '../../checkers/judgement.ts';
-import { operationsOf } from '../../checkers/operations.ts';
-import type { Situation } from '../../engine/search/situation.ts';
-import type { Workload } from '../../engine/search/workload.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { operationsOf } from '../../checkers/core/operations.ts';
+import type { LabSearch } from '../../course/lab-search.ts';
+import type { Scenario } from '../../engine/search/scenario.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { Attendance, faultsOn, maxAttempts, trialsOn } from '../service-search.ts';
-import { instances, RegistryFloor, servers } from './floor.ts';
-import { judge } from './judge.ts';
+import { faultCasesFor, maxAttempts, ProcessTracker, processFaults } from '../../workloads/services/service-search.ts';
+import { checkPayments } from './checker.ts';
+import { EurekaHarness, instances, servers } from './harness.ts';
 
 /** As many as a checkout has with two payments. */
 const boundaries = 10;
 /** Slow, and well within what a call waits, ms. */
 const slow = 800;
 
-const situations: readonly Situation[] = [
+const situations: readonly Scenario[] = [
   {
     id: 'slow-instances',
     words: text('Both instances are slow.', '两个实例都变慢了。'),
     async play(stage) {
-      const floor = new RegistryFloor(stage);
-      await floor.start(...instances);
+      const harness = new EurekaHarness(stage);
+      await harness.start(...instances);
       for (const instance of instances) await stage.fault('freeze', instance);
       await Promise.all([
-        floor.pay(1),
+        harness.pay(1),
         ...instances.map((instance) => delay(slow).then(() => stage.heal('freeze', instance))),
       ]);
-      await floor.pay(2);
+      await harness.pay(2);
     },
   },
   {
     id: 'rolling-restart',
     words: text('The instances are started anew, one after the other.', '两个实例轮流重启。'),
     async play(stage) {
-      const floor = new RegistryFloor(stage);
-      await floor.start(...instances);
+      const harness = new EurekaHarness(stage);
+      await harness.start(...instances);
       for (const [i, instance] of [...instances, ...instances].entries()) {
         await stage.fault('kill', instance);
-        await floor.pay(i + 1);
+        await harness.pay(i + 1);
         await stage.heal('kill', instance);
-        await floor.start(instance);
+        await harness.start(instance);
       }
     },
   },
@@ -51,49 +51,49 @@ const situations: readonly Situation[] = [
       '一个实例已经宕机，却还在列表里。一笔付款每试一次，就有另一笔付款插进来。',
     ),
     async play(stage) {
-      const floor = new RegistryFloor(stage);
-      await floor.start(...instances);
+      const harness = new EurekaHarness(stage);
+      await harness.start(...instances);
       await stage.fault('kill', 'payments-1');
       let others = 10;
       for (const number of [1, 2]) {
         const where = { side: 'after', operation: 'call charge', words: `"order-${number}"` } as const;
         let tried = await stage.crashPoint('checkout', where);
-        const paying = floor.pay(number).then(() => false);
-        for (let i = 0; i < maxAttempts && (await Promise.race([tried.there, paying])); i += 1) {
-          await floor.pay(++others);
+        const paying = harness.pay(number).then(() => false);
+        for (let i = 0; i < maxAttempts && (await Promise.race([tried.hit, paying])); i += 1) {
+          await harness.pay(++others);
           const next = await stage.crashPoint('checkout', where);
-          tried.letGo();
+          tried.release();
           tried = next;
         }
-        tried.letGo();
+        tried.release();
         await paying;
         // Where the instances take turns, the next begins with the other.
-        await floor.pay(++others);
+        await harness.pay(++others);
       }
     },
   },
 ];
 
-export function checkoutSearch({ processes, watch }: Pick<Workload, 'processes' | 'watch'>): Workload {
+export function checkoutSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
   const answers = [...servers, ...instances].map((to) => `checkout>${to}`);
   return {
     ...{ processes, watch, situations },
-    faults: faultsOn('checkout', { boundaries, links: servers }),
+    faults: processFaults('checkout', { boundaries, links: servers }),
     struck: instances,
-    trials: trialsOn({ processes: ['checkout'], answers }),
+    trials: faultCasesFor({ processes: ['checkout'], answers }),
     judge: judgeUnderFaults,
     async play(stage) {
-      const floor = new RegistryFloor(stage);
-      const attendance = new Attendance(stage);
+      const harness = new EurekaHarness(stage);
+      const tracker = new ProcessTracker(stage);
       const pay = async (number: number): Promise<void> => {
         for (let i = 0; i < maxAttempts; i += 1) {
-          await attendance.present('checkout');
-          if (await floor.pay(number)) return;
+          await tracker.waitUntilUp('checkout');
+          if (await harness.pay(number)) return;
         }
       };
-      await floor.start('payments-1');
+      await harness.start('payments-1');
       await pay(1);
-      await floor.start('payments-2');
+      await harness.start('payments-2');
       await stage.fault('kill', 'payments-1');
       await pay(2);
     },
@@ -101,12 +101,13 @@ export function checkoutSearch({ processes, watch }: Pick<Workload, 'processes' 
 }
 
 /** Where the checkout was struck, of each payment only the last try counts. */
-function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
-  if (!events.some((event) => event.type === 'fault' && event.target.startsWith('checkout'))) return judge(events);
+function judgeUnderFaults(events: readonly HistoryEvent[]): CheckResult {
+  if (!events.some((event) => event.type === 'fault' && event.target.startsWith('checkout')))
+    return checkPayments(events);
   const asked = [...operationsOf(events).values()].filter(({ invoke }) => invoke.operation === 'pay');
   const byPayment = Map.groupBy(asked, ({ invoke }) => JSON.stringify(invoke.value));
   const earlier = new Set<unknown>(
     [...byPayment.values()].flatMap((all) => all.slice(0, -1).map((one) => one.completion)),
   );
-  return judge(events.filter((event) => !earlier.has(event)));
+  return checkPayments(events.filter((event) => !earlier.has(event)));
 }

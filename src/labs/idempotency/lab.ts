@@ -1,16 +1,16 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
-import type { Operation, Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { idempotencyKeys } from '../../patterns/idempotency-key.ts';
 import { text } from '../../protocol/text.ts';
-import { firstServed } from '../moments.ts';
-import { shop, shopDatabases } from '../shop.ts';
+import { shop, shopDatabases } from '../../workloads/orders/shop-databases.ts';
+import { waitForCompletion } from '../../workloads/services/wait-for-events.ts';
 import type { Payment } from './charge.ts';
+import { checkIdempotency } from './checker.ts';
 import { balancerName, instances } from './instances.ts';
-import { judge } from './judge.ts';
-import { beforeCharge, overlap } from './overlap.ts';
-import { chargeIn } from './reading.ts';
+import { beforeCharge, overlapPayments } from './overlapping-payments.ts';
+import { chargeIn } from './payment-history.ts';
 import { paymentSearch } from './search.ts';
 
 const charges = `
@@ -37,7 +37,7 @@ const processes = [
 const paymentScene = {
   processes,
   watch: ['account', 'charge', 'idempotency_key', 'waiting/', 'key-', 'idempotency:'],
-  judge,
+  judge: checkIdempotency,
 } as const;
 
 const [one, two] = instances;
@@ -59,13 +59,13 @@ const doubleClick: Scene = {
   expect: { naive: 'violated', 'looks-first': 'violated', redis: 'holds', reference: 'holds' },
   play(stage) {
     const click = (): Operation => pay(stage, payment(1));
-    return overlap(stage, click, click);
+    return overlapPayments(stage, click, click);
   },
 };
 
 /** The first instance answers, its answer gets lost, and the balancer asks the second. @param meanwhile what happens in between */
 async function loseAnswer(stage: Stage, meanwhile: () => Promise<void> = async () => {}): Promise<void> {
-  const served = firstServed(stage, one, 'pay');
+  const served = waitForCompletion(stage, one, 'pay');
   await stage.fault('hold', toOne);
   const paying = pay(stage, payment(1));
   await Promise.race([served, paying.done]);
@@ -107,12 +107,12 @@ async function standsCharged(
   const written = await stage.crashPoint(instance, { side: 'after', service: 'accounts', words: 'into charge' });
   const operation = paying();
   if (!(await written.reached(operation))) return false;
-  await stage.look();
+  await stage.refreshState();
   unlisten();
   if (charged) return true;
   // It is in a transaction, and the next COMMIT is that one's.
   const committed = await stage.crashPoint(instance, { side: 'after', service: 'accounts', words: 'commit' });
-  written.letGo();
+  written.release();
   return committed.reached(operation);
 }
 
@@ -145,7 +145,7 @@ const redisForgets: Scene = {
   play: (stage) =>
     loseAnswer(stage, async () => {
       // What a server has not told of before it is struck, nobody can prove that it had.
-      await stage.look();
+      await stage.refreshState();
       const back = stage.client(two).connects('redis');
       await stage.fault('restart-empty', 'redis');
       await back;

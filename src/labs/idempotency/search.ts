@@ -1,20 +1,20 @@
 /** The workload on which a payment service is searched for what breaks it: payments are asked for twice at once, and again in the end. */
 
-import type { Judgement } from '../../checkers/judgement.ts';
-import { operationsOf } from '../../checkers/operations.ts';
-import type { Workload } from '../../engine/search/workload.ts';
-import type { Operation, Stage } from '../../engine/stage.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { operationsOf } from '../../checkers/core/operations.ts';
+import type { LabSearch } from '../../course/lab-search.ts';
+import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { asked } from '../moments.ts';
-import { Attendance, faultsOn, trialsOn } from '../service-search.ts';
-import { shop } from '../shop.ts';
-import { muchLater } from '../situations.ts';
+import { shop } from '../../workloads/orders/shop-databases.ts';
+import { longDelay } from '../../workloads/services/service-scenarios.ts';
+import { faultCasesFor, ProcessTracker, processFaults } from '../../workloads/services/service-search.ts';
+import { waitForCommands } from '../../workloads/services/wait-for-events.ts';
 import type { Answer, Payment } from './charge.ts';
+import { checkIdempotency } from './checker.ts';
 import { balancerName, instances } from './instances.ts';
-import { judge } from './judge.ts';
-import { overlap } from './overlap.ts';
-import { askedOf } from './reading.ts';
+import { overlapPayments } from './overlapping-payments.ts';
+import { completedRequests } from './payment-history.ts';
 
 const [struck, other] = instances;
 /** More often than a schedule has faults: so often a payment is asked for in the end, until it is answered. */
@@ -25,10 +25,10 @@ const stores = [`${struck}>accounts`, `${struck}>redis`];
 
 /** @param pay asks the balancer for a payment */
 export function paymentSearch(
-  base: Pick<Workload, 'processes' | 'watch'>,
+  base: Pick<LabSearch, 'processes' | 'watch'>,
   payments: readonly [Payment, Payment],
   pay: (stage: Stage, payment: Payment) => Operation,
-): Workload {
+): LabSearch {
   const [first, second] = payments;
   const cheaper = { ...first, amount: 1 };
   const twice = payments.map((payment) => [payment, payment]);
@@ -38,19 +38,19 @@ export function paymentSearch(
     .flatMap((payment) => instances.map(() => payment));
   /** @param rounds what is asked for at once */
   const play = async (stage: Stage, rounds: readonly (readonly Payment[])[]): Promise<void> => {
-    const attendance = new Attendance(stage);
-    for (const round of rounds) await Promise.all(round.map((one) => attendance.carryOut(() => pay(stage, one))));
+    const tracker = new ProcessTracker(stage);
+    for (const round of rounds) await Promise.all(round.map((one) => tracker.runWhenUp(() => pay(stage, one))));
     for (const payment of new Set(rounds.flat())) {
       for (let i = 0; i < tries; i += 1) {
-        await attendance.back();
+        await tracker.allUp();
         if (await isAnswered(pay(stage, payment))) break;
       }
     }
   };
   return {
     ...base,
-    faults: faultsOn(struck, { boundaries, links: ['accounts'] }),
-    trials: trialsOn({
+    faults: processFaults(struck, { boundaries, links: ['accounts'] }),
+    trials: faultCasesFor({
       processes: [struck],
       callers: [balancerName],
       answers: [...stores, `${balancerName}>${struck}`],
@@ -62,7 +62,7 @@ export function paymentSearch(
         words: text('A payment is asked for again, seconds later.', '过了几秒，同一笔付款又请求了一次。'),
         async play(stage) {
           await play(stage, [[first]]);
-          await muchLater(stage);
+          await longDelay(stage);
           await play(stage, [[second], [first]]);
         },
       },
@@ -85,11 +85,11 @@ export function paymentSearch(
         ),
         async play(stage) {
           const point = await stage.crashPoint(struck, { side: 'before', during: 'pay' });
-          const both = asked(stage, struck, ['pay'], 2);
+          const both = waitForCommands(stage, struck, ['pay'], 2);
           // Once round, and the balancer is at the same instance again.
           const playing = play(stage, [[...instances.map(() => first), cheaper]]);
           await Promise.race([both, playing]);
-          point.letGo();
+          point.release();
           await playing;
         },
       },
@@ -105,7 +105,7 @@ export function paymentSearch(
         id: 'concurrent-payments',
         words: text('Ann pays for two orders at once.', 'Ann 同时为两个订单付款。'),
         play: (stage) =>
-          overlap(
+          overlapPayments(
             stage,
             () => pay(stage, first),
             () => pay(stage, second),
@@ -113,9 +113,9 @@ export function paymentSearch(
       },
     ],
     race: {
-      rivals: [{ process: struck }, { process: other }],
+      contenders: [{ process: struck }, { process: other }],
       commands: 4,
-      alike: true,
+      symmetric: true,
       play: (stage) => play(stage, twice.slice(0, 1)),
     },
     async play(stage, _, faults) {
@@ -141,10 +141,10 @@ async function isAnswered({ done }: Operation): Promise<boolean> {
 }
 
 /** As always, but an error is no answer while the payment is asked for once more. */
-function judgeUnderFaults(events: readonly HistoryEvent[]): Judgement {
-  const all = askedOf(operationsOf(events));
+function judgeUnderFaults(events: readonly HistoryEvent[]): CheckResult {
+  const all = completedRequests(operationsOf(events));
   const lastByKey = new Map(all.map((one) => [one.payment.key, one]));
   const given = all.filter((one) => one.answer.status >= 500 && lastByKey.get(one.payment.key) !== one);
   const unanswered = new Set(given.map(({ op }) => op));
-  return judge(events.filter((event) => !(event.type === 'ok' && unanswered.has(event.op))));
+  return checkIdempotency(events.filter((event) => !(event.type === 'ok' && unanswered.has(event.op))));
 }

@@ -1,16 +1,21 @@
-import { judgeLock } from '../../checkers/judge-lock.ts';
-import { judgeWrites } from '../../checkers/judge-writes.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { checkWrites } from '../../checkers/locks/fencing/stale-writes.ts';
+import { checkLock } from '../../checkers/locks/granted-and-released.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { clients } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { clients } from '../../engine/processes/process-spec.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { lockSearch } from '../lock-search.ts';
-import { waitForEvent } from '../moments.ts';
-import { order as key, orderServer, orderTables, protectedOrder } from '../order-store.ts';
-import { enter, frozenAtWork, frozenInWrite, pair } from '../paused-holder.ts';
+import {
+  acquireAndWrite,
+  clientPair,
+  freezeDuringWork,
+  freezeDuringWrite,
+} from '../../workloads/locks/frozen-holder-scenes.ts';
+import { lockSearch } from '../../workloads/locks/lock-search.ts';
+import { order as key, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
+import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 
 /** Length of the lease, ms: long enough to be watched, short enough not to bore. */
 const ttl = 1000;
@@ -18,11 +23,11 @@ const ttl = 1000;
 const task = 200;
 const asked = { key, lease: ttl, task };
 
-const leaseScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B'), judge } as const;
+const leaseScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B'), judge: checkStore } as const;
 
-function judge(events: readonly HistoryEvent[], slow?: string): Judgement {
+function checkStore(events: readonly HistoryEvent[], slow?: string): CheckResult {
   const options = { ...protectedOrder, ...(slow ? { slow } : {}) };
-  return judgeLock(events, key, (seen) => judgeWrites(seen, key, options));
+  return checkLock(events, key, (seen) => checkWrites(seen, key, options));
 }
 
 /** Resolves when Redis says after `time` (ns) that the lock is still `owner`'s. */
@@ -37,24 +42,24 @@ const frozenWriter: Scene = {
   ...leaseScene,
   id: 'frozen-writer',
   expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
-  play: (stage) => frozenAtWork(stage, asked),
+  play: (stage) => freezeDuringWork(stage, asked),
 };
 
 const inFlight: Scene = {
   ...leaseScene,
   id: 'in-flight',
   expect: { naive: 'violated', watchdog: 'violated', reference: 'holds' },
-  play: (stage) => frozenInWrite(stage, asked),
+  play: (stage) => freezeDuringWrite(stage, asked),
 };
 
 /** A writes twice, and the store's first response is held. `cutLink`, if given, is cut for the same period. */
 async function writeSlowly(stage: Stage, cutLink?: string): Promise<void> {
-  const [a, b] = pair(stage);
+  const [a, b] = clientPair(stage);
   const { time } = await a.invoke('acquire', key, ttl).ok();
   if (cutLink) await stage.fault('cut', cutLink);
   await stage.fault('hold', 'A>postgres');
   const first = a.invoke('write', key, 'picked by A');
-  const entering = enter(b, asked);
+  const entering = acquireAndWrite(b, asked);
   entering.catch(() => {});
   // Until A's lease, as it was given, is over: then either B is in, or somebody has made it longer.
   await Promise.race([first.ok(), entering, keptAt(stage, 'A', time + ttl * 1e6)]);
@@ -73,7 +78,7 @@ const slowWork: Scene = {
   id: 'slow-work',
   expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
   play: (stage) => writeSlowly(stage),
-  judge: (events) => judge(events, 'A'),
+  judge: (events) => checkStore(events, 'A'),
 };
 
 const cutOff: Scene = {

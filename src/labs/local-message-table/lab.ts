@@ -1,15 +1,15 @@
-import { judgePoison } from '../../checkers/judge-poison.ts';
+import { checkPoisonMessage } from '../../checkers/messaging/poison-message.ts';
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
-import type { CrashPoint, Where } from '../../engine/crash-point.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
-import { effects, order, withdrawn } from '../withdrawals.ts';
-import { judge } from './judge.ts';
-import { services, watch } from './orders.ts';
+import { order, orderBranches, withdrawalIn } from '../../workloads/messaging/stock-withdrawals.ts';
+import { checkDelivery } from './checker.ts';
+import { OutboxHarness, parked } from './harness.ts';
 import { messageTableSearch } from './search.ts';
-import { parked, ShopFloor } from './shop-floor.ts';
+import { services, watch } from './tables.ts';
 
 /** Twice as often as a message has to be tried: who has not parked it by then will not. */
 const mostFailures = 10;
@@ -21,16 +21,16 @@ const processes = [
   part('stock-service', { part: 'stockService', operations: ['run'], reaches: ['inventory', 'broker'] }),
 ];
 
-const shopScene = { watch, processes, judge } as const;
+const shopScene = { watch, processes, judge: checkDelivery } as const;
 
 /** The order service takes Ann's first order and dies at whichever of these places it comes to first. */
-async function dieAt(stage: Stage, places: readonly Where[]): Promise<void> {
-  const harness = new ShopFloor(stage);
-  harness.run('relay');
-  harness.run('stock-service');
+async function dieAt(stage: Stage, places: readonly CrashPointFilter[]): Promise<void> {
+  const harness = new OutboxHarness(stage);
+  harness.startService('relay');
+  harness.startService('stock-service');
   const points: CrashPoint[] = [];
   for (const where of places) points.push(await stage.crashPoint('order-service', where));
-  const first = harness.ask(order(1));
+  const first = harness.placeOrder(order(1));
   const there = points.map((point) => point.reached(first));
   const one = await Promise.race(there);
   if (one || (await Promise.all(there)).includes(true)) await harness.restart('order-service');
@@ -65,7 +65,7 @@ const sentTwice: Scene = {
   id: 'sent-twice',
   expect: { naive: 'holds', 'send-first': 'holds', outbox: 'violated', reference: 'holds' },
   async play(stage) {
-    const harness = new ShopFloor(stage);
+    const harness = new OutboxHarness(stage);
     await harness.sendTwice(order(1));
     await harness.settle(order(2));
   },
@@ -76,21 +76,22 @@ const diesBeforeAcknowledging: Scene = {
   id: 'dies-before-acknowledging',
   expect: { naive: 'violated', 'send-first': 'violated', outbox: 'violated', reference: 'holds' },
   async play(stage) {
-    const harness = new ShopFloor(stage);
+    const harness = new OutboxHarness(stage);
     const first = order(1);
-    harness.run('relay');
-    const ordering = harness.ask(first);
+    harness.startService('relay');
+    const ordering = harness.placeOrder(first);
     // It dies on either side of its COMMIT, and finds the same message when it is back.
     for (const side of ['before', 'after'] as const) {
       const point = await stage.crashPoint('stock-service', { side, service: 'inventory', words: 'commit' });
       // What is acknowledged too early is not handled yet; once the process has died, it never is.
       const handled = (): boolean => harness.isAcknowledged(first) && (side === 'after' || harness.isWithdrawn(first));
-      const running = harness.run('stock-service');
+      const running = harness.startService('stock-service');
       await ordering.ok();
-      if (!(await harness.stands(point, running, handled, `${first.id} is handled`))) return harness.settle(order(2));
+      if (!(await harness.reachesCrashPoint(point, running, handled, `${first.id} is handled`)))
+        return harness.settle(order(2));
       await harness.restart('stock-service');
     }
-    harness.run('stock-service');
+    harness.startService('stock-service');
     await harness.settle(order(2));
   },
 };
@@ -104,22 +105,22 @@ const poison: Scene = {
   expect: { naive: 'violated', 'send-first': 'violated', outbox: 'violated', reference: 'holds' },
   faults: false,
   async play(stage) {
-    const harness = new ShopFloor(stage);
-    harness.run('relay');
-    harness.run('stock-service');
+    const harness = new OutboxHarness(stage);
+    harness.startService('relay');
+    harness.startService('stock-service');
     const [third, last] = others;
-    for (const one of [map, behind, third]) await harness.ask(one).ok();
-    const given = (): boolean => harness.isWithdrawn(third) && harness.isGivenBack(map);
+    for (const one of [map, behind, third]) await harness.placeOrder(one).ok();
+    const given = (): boolean => harness.isWithdrawn(third) && harness.isEntryAcknowledged(map);
     const handled = (): boolean => harness.isWithdrawn(last);
-    const parked = harness.until(given, `${map.id} is given back, and ${third.id} is handled`).then(async () => {
-      await harness.ask(last).ok();
-      await harness.until(handled, `${last.id} is handled`);
+    const parked = harness.waitUntil(given, `${map.id} is given back, and ${third.id} is handled`).then(async () => {
+      await harness.placeOrder(last).ok();
+      await harness.waitUntil(handled, `${last.id} is handled`);
     });
-    await Promise.race([parked, harness.fails(mostFailures)]);
+    await Promise.race([parked, harness.waitForFailures(mostFailures)]);
   },
   judge: (events) =>
-    judgePoison(events, {
-      effect: withdrawn,
+    checkPoisonMessage(events, {
+      effect: withdrawalIn,
       poison: map.id,
       behind: [behind.id],
       others: others.map(({ id }) => id),
@@ -140,5 +141,5 @@ export const localMessageTable: Lab = defineLab({
   ],
   scenes: [diesBeforeSending, diesBeforeCommitting, sentTwice, diesBeforeAcknowledging, poison],
   search: messageTableSearch({ watch, processes }),
-  meanings: { money: ['amount', 'balance'], branches: effects },
+  meanings: { money: ['amount', 'balance'], branches: orderBranches },
 });

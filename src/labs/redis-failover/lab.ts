@@ -1,17 +1,17 @@
-import { judgeLock } from '../../checkers/judge-lock.ts';
-import { judgeWrites } from '../../checkers/judge-writes.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
-import { byLeader } from '../../checkers/leader.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { byLeader } from '../../checkers/core/leader-view.ts';
+import { checkWrites } from '../../checkers/locks/fencing/stale-writes.ts';
+import { checkLock } from '../../checkers/locks/granted-and-released.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { clients } from '../../engine/participants.ts';
-import type { Actor, Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { clients } from '../../engine/processes/process-spec.ts';
+import type { Actor, Stage } from '../../engine/stage/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { lockSearch } from '../lock-search.ts';
-import { waitForEvent } from '../moments.ts';
-import { order as key, orderServer, orderTables, protectedOrder } from '../order-store.ts';
-import { enter, pair } from '../paused-holder.ts';
+import { acquireAndWrite, clientPair } from '../../workloads/locks/frozen-holder-scenes.ts';
+import { lockSearch } from '../../workloads/locks/lock-search.ts';
+import { order as key, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
+import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 
 /** Length of the lease, ms: longer than a failover takes on a busy machine, so that no lease runs out here. */
 const ttl = 6000;
@@ -19,18 +19,18 @@ const ttl = 6000;
 const task = 200;
 const redisServers = ['primary', 'replica'] as const;
 
-function judge(events: readonly HistoryEvent[]): Judgement {
-  return judgeLock(byLeader(events, redisServers), key, (seen) => judgeWrites(seen, key, protectedOrder));
+function checkStore(events: readonly HistoryEvent[]): CheckResult {
+  return checkLock(byLeader(events, redisServers), key, (seen) => checkWrites(seen, key, protectedOrder));
 }
 
 const failoverScene = {
   watch: [key, orderTables, 'replication'],
   processes: clients('lock', 'A', 'B'),
-  judge,
+  judge: checkStore,
 } as const;
 
 /** Resolves when this server says that the lock is A's. */
-function heardFrom(stage: Stage, service: (typeof redisServers)[number]): Promise<void> {
+function waitForGrant(stage: Stage, service: (typeof redisServers)[number]): Promise<void> {
   return waitForEvent(
     stage,
     (event) => event.type === 'state' && event.service === service && event.key === key && event.owner === 'A',
@@ -61,8 +61,8 @@ async function finish(client: Actor, value: string): Promise<void> {
  * A has asked for the lock and freezes at its work; what is `lost` makes Redis forget it; B comes, and A goes on beside it.
  * Without the faults A gives the lock back before B gets it.
  */
-async function goesOnBeside(stage: Stage, won: boolean, lost: () => Promise<void>): Promise<void> {
-  const [a, b] = pair(stage);
+async function loseLockWhileFrozen(stage: Stage, won: boolean, lost: () => Promise<void>): Promise<void> {
+  const [a, b] = clientPair(stage);
   const work = a.invoke('work', key, task);
   await stage.fault('freeze', 'A');
   const ending = (async () => {
@@ -72,7 +72,7 @@ async function goesOnBeside(stage: Stage, won: boolean, lost: () => Promise<void
   // The scene may end, or fail, before it looks at this.
   ending.catch(() => {});
   await lost();
-  await enter(b, { key, lease: ttl, task });
+  await acquireAndWrite(b, { key, lease: ttl, task });
   await stage.heal('freeze', 'A');
   await ending;
   await b.invoke('release', key).ok();
@@ -83,8 +83,8 @@ const inStep: Scene = {
   id: 'in-step',
   expect: { naive: 'holds', wait: 'holds', reference: 'holds' },
   async play(stage) {
-    const [a, b] = pair(stage);
-    const known = Promise.all(redisServers.map((server) => heardFrom(stage, server)));
+    const [a, b] = clientPair(stage);
+    const known = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
     await a.invoke('acquire', key, ttl).ok();
     const next = b.invoke('acquire', key, ttl);
     await next.asked();
@@ -102,10 +102,10 @@ const lostLock: Scene = {
   expect: { naive: 'violated', wait: 'holds', reference: 'holds' },
   async play(stage) {
     await stage.fault('cut', 'replica');
-    const granted = heardFrom(stage, 'primary');
+    const granted = waitForGrant(stage, 'primary');
     const won = await wins(stage.client('A'));
     if (won) await granted;
-    await goesOnBeside(stage, won, () => failOver(stage, [stage.client('B')]));
+    await loseLockWhileFrozen(stage, won, () => failOver(stage, [stage.client('B')]));
   },
 };
 
@@ -114,10 +114,10 @@ const acknowledged: Scene = {
   id: 'acknowledged',
   expect: { naive: 'violated', wait: 'violated', reference: 'holds' },
   async play(stage) {
-    const known = Promise.all(redisServers.map((server) => heardFrom(stage, server)));
+    const known = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
     const won = await wins(stage.client('A'));
     if (won) await known;
-    await goesOnBeside(stage, won, async () => {
+    await loseLockWhileFrozen(stage, won, async () => {
       // The replica's machine is started again: it had the lock in memory, and cannot ask the primary for it.
       await stage.fault('cut', 'replica');
       await stage.fault('restart-empty', 'replica');

@@ -1,12 +1,12 @@
-import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
-import { judgeLock } from '../../checkers/judge-lock.ts';
-import { judgeRecovery } from '../../checkers/judge-recovery.ts';
-import { judgeSelfWait } from '../../checkers/judge-self-wait.ts';
+import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkLock } from '../../checkers/locks/granted-and-released.ts';
+import { checkCrashRecovery } from '../../checkers/locks/leases/crash-recovery.ts';
+import { checkSelfWait } from '../../checkers/locks/waiting/waiting-for-own-lock.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { clients } from '../../engine/participants.ts';
-import type { Actor, Operation, Stage } from '../../engine/stage.ts';
-import { lockSearch } from '../lock-search.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { clients } from '../../engine/processes/process-spec.ts';
+import type { Actor, Operation, Stage } from '../../engine/stage/stage.ts';
+import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = 'lock:order-42';
 /** Length of the lease, ms: long enough to be watched, short enough not to bore. */
@@ -86,7 +86,7 @@ const oneAtATime: Scene = {
       stage.clients.map((client) => ({ client, play: (got) => use({ client, got }) })),
     );
   },
-  judge: (events) => judgeLock(events, key, judgeExclusion),
+  judge: (events) => checkLock(events, key, checkExclusion),
 };
 
 const wrongRelease: Scene = {
@@ -130,7 +130,7 @@ const wrongRelease: Scene = {
     await b.invoke('release', key).ok();
     await use({ client: c, asking: next });
   },
-  judge: (events) => judgeLock(events, key, judgeExclusion),
+  judge: (events) => checkLock(events, key, checkExclusion),
 };
 
 const crash: Scene = {
@@ -147,7 +147,7 @@ const crash: Scene = {
     await stage.fault('kill', 'A');
     await use({ client: b, asking: waiting });
   },
-  judge: (events) => judgeLock(events, key, (seen) => judgeRecovery(seen, key, { dead: 'A', slack })),
+  judge: (events) => checkLock(events, key, (seen) => checkCrashRecovery(seen, key, { dead: 'A', slack })),
 };
 
 const lostReply: Scene = {
@@ -162,7 +162,7 @@ const lostReply: Scene = {
     await stage.loseGrant(asking, 'redis', key);
     await use({ client: a, asking });
   },
-  judge: (events) => judgeLock(events, key, judgeSelfWait),
+  judge: (events) => checkLock(events, key, checkSelfWait),
 };
 
 export const redisLock: Lab = defineLab({

@@ -1,19 +1,19 @@
-import { inTurn } from '../../checkers/all-of.ts';
-import { judgeCost } from '../../checkers/judge-cost.ts';
-import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
-import { judgeLock } from '../../checkers/judge-lock.ts';
-import { judgeOrder } from '../../checkers/judge-order.ts';
-import { checkRecovery, judgeRecovery } from '../../checkers/judge-recovery.ts';
-import { judgeSessionEnd } from '../../checkers/judge-session-end.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
-import { statesOf } from '../../checkers/operations.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { inSequence } from '../../checkers/core/combine-checks.ts';
+import { statesOf } from '../../checkers/core/operations.ts';
+import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkLock } from '../../checkers/locks/granted-and-released.ts';
+import { checkCrashRecovery, findRecovery } from '../../checkers/locks/leases/crash-recovery.ts';
+import { checkSessionExpiry } from '../../checkers/locks/sessions/released-on-expiry.ts';
+import { checkFifoOrder } from '../../checkers/locks/waiting/fifo-order.ts';
+import { checkPollingCost } from '../../checkers/locks/waiting/polling-cost.ts';
 import { defineLab } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { clients } from '../../engine/participants.ts';
-import type { Actor, Operation, Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { clients } from '../../engine/processes/process-spec.ts';
+import type { Actor, Operation, Stage } from '../../engine/stage/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { lockSearch } from '../lock-search.ts';
+import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 /** The key in Redis, and the path of the queue in ZooKeeper. */
 const key = '/order-42';
@@ -79,10 +79,10 @@ const waiting: Scene = {
     await Promise.all(played);
   },
   judge: (events) =>
-    judgeLock(
+    checkLock(
       events,
       key,
-      inTurn(judgeExclusion, (seen) => judgeCost(seen, key, { most: mostCommands, contended })),
+      inSequence(checkExclusion, (seen) => checkPollingCost(seen, key, { most: mostCommands, contended })),
     ),
 };
 
@@ -106,7 +106,7 @@ const inLine: Scene = {
       await Promise.all([use(b, second), use(c, third), use(d)]);
     }
   },
-  judge: (events) => judgeLock(events, key, inTurn(judgeExclusion, judgeOrder)),
+  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
 };
 
 const crash: Scene = {
@@ -127,16 +127,16 @@ const crash: Scene = {
     await stage.fault('kill', 'B');
     await use(c, third);
   },
-  judge: (events) => judgeLock(events, key, inTurn(judgeExclusion, judgeCrash)),
+  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkCrash)),
 };
 
 /** In Redis the lock of a dead holder goes with its lease, in ZooKeeper with its session. */
-function judgeCrash(events: readonly HistoryEvent[]): Judgement {
+function checkCrash(events: readonly HistoryEvent[]): CheckResult {
   const inZooKeeper = statesOf(events, key).some(({ service }) => service === 'zookeeper');
   const judgement = inZooKeeper
-    ? judgeSessionEnd(events, key, { dead: 'B', timeout: ttl, slack })
-    : judgeRecovery(events, key, { dead: 'B', slack });
-  const waited = checkRecovery(events, key, 'B')?.next?.waited;
+    ? checkSessionExpiry(events, key, { dead: 'B', timeout: ttl, slack })
+    : checkCrashRecovery(events, key, { dead: 'B', slack });
+  const waited = findRecovery(events, key, 'B')?.next?.waited;
   return waited === undefined ? judgement : { ...judgement, figures: { recovery: waited } };
 }
 

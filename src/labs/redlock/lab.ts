@@ -1,12 +1,12 @@
-import { judgeComeback } from '../../checkers/judge-comeback.ts';
-import { judgeQuorum } from '../../checkers/judge-quorum.ts';
-import { judgeRefusal } from '../../checkers/judge-refusal.ts';
+import { checkDelayedRestart } from '../../checkers/locks/quorum/delayed-restart.ts';
+import { checkFailFast } from '../../checkers/locks/quorum/fail-fast.ts';
+import { checkQuorum } from '../../checkers/locks/quorum/majority-granted.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { clients } from '../../engine/participants.ts';
-import type { Actor, Operation, Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { clients } from '../../engine/processes/process-spec.ts';
+import type { Actor, Operation, Stage } from '../../engine/stage/stage.ts';
 import type { FaultKind } from '../../protocol/faults.ts';
-import { lockSearch } from '../lock-search.ts';
+import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = 'lock:order-42';
 const masters = ['redis-1', 'redis-2', 'redis-3', 'redis-4', 'redis-5'] as const;
@@ -26,7 +26,7 @@ const roundOfCommands = masters.length + 1;
 const lockScene = {
   watch: [key],
   processes: clients('lock', 'A', 'B'),
-  judge: (events) => judgeQuorum(events, key, masters),
+  judge: (events) => checkQuorum(events, key, masters),
 } satisfies Partial<Scene>;
 
 async function workAndRelease(client: Actor): Promise<void> {
@@ -35,7 +35,7 @@ async function workAndRelease(client: Actor): Promise<void> {
 }
 
 /** Places a fault on several targets, side by side. */
-async function strike(stage: Stage, kind: FaultKind, targets: readonly string[]): Promise<void> {
+async function inject(stage: Stage, kind: FaultKind, targets: readonly string[]): Promise<void> {
   await Promise.all(targets.map((target) => stage.fault(kind, target)));
 }
 
@@ -49,7 +49,7 @@ const minorityDown: Scene = {
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
-    await strike(stage, 'kill', ['redis-4', 'redis-5']);
+    await inject(stage, 'kill', ['redis-4', 'redis-5']);
     await a.invoke('acquire', key, ttl).ok();
     const waiting = b.invoke('acquire', key, ttl);
     await waiting.asked();
@@ -65,13 +65,13 @@ const noMajority: Scene = {
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
-    await strike(stage, 'kill', ['redis-1', 'redis-2', 'redis-3']);
+    await inject(stage, 'kill', ['redis-1', 'redis-2', 'redis-3']);
     await a.invoke('acquire', key, ttl).done;
     await b.invoke('acquire', key, ttl).done;
     // They do something else. What the two masters that are left keep meanwhile, they keep for nobody.
     await Promise.all([a, b].map((client) => client.invoke('work', key, task).ok()));
   },
-  judge: (events) => judgeQuorum(events, key, masters, (seen) => judgeRefusal(seen, key, refusalLimit)),
+  judge: (events) => checkQuorum(events, key, masters, (seen) => checkFailFast(seen, key, refusalLimit)),
 };
 
 const slowMasters: Scene = {
@@ -82,7 +82,7 @@ const slowMasters: Scene = {
   async play(stage) {
     const a = stage.client('A');
     const slow = ['A>redis-3', 'A>redis-4', 'A>redis-5'];
-    await strike(stage, 'delay', slow);
+    await inject(stage, 'delay', slow);
     const asking = a.invoke('acquire', key, shortTtl);
     for (let i = 0; i < roundOfCommands; i++) await asking.asked();
     // Who is still asking by now is right not to take what it gets; it may go on until the masters are quick again.
@@ -111,7 +111,7 @@ const votesLeft: Scene = {
   async play(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
     const deaf = ['redis-4', 'redis-5'];
-    await strike(
+    await inject(
       stage,
       'hold',
       deaf.map((master) => `A>${master}`),
@@ -131,7 +131,7 @@ const votesLeft: Scene = {
 
 /** A gets the lock from three masters of five: the other two are down, and are back in a moment. */
 async function bareMajority(stage: Stage, length: number): Promise<void> {
-  await strike(stage, 'kill', ['redis-4', 'redis-5']);
+  await inject(stage, 'kill', ['redis-4', 'redis-5']);
   await stage.client('A').invoke('acquire', key, length).ok();
   // Each has said so itself: who is killed next could not say it any more.
   await Promise.all(['redis-1', 'redis-2', 'redis-3'].map((master) => stage.owned(key, 'A', master)));
@@ -183,7 +183,7 @@ const delayedRestart: Scene = {
     await workAndRelease(b);
     await a.invoke('release', key).ok();
   },
-  judge: (events) => judgeQuorum(events, key, masters, judgeComeback),
+  judge: (events) => checkQuorum(events, key, masters, checkDelayedRestart),
 };
 
 export const redlock: Lab = defineLab({

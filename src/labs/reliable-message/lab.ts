@@ -1,15 +1,15 @@
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
 import { inboxTables } from '../../patterns/message-inbox.ts';
 import { transactionTable } from '../../patterns/reliable-message.ts';
 import { text } from '../../protocol/text.ts';
-import { redisBroker } from '../passing-messages.ts';
-import { shopDatabases } from '../shop.ts';
-import { order, withdrawals } from '../withdrawals.ts';
-import { MessageFloor } from './floor.ts';
-import { judge, judgeParked } from './judge.ts';
-import { meanings } from './meanings.ts';
+import { redisBroker } from '../../workloads/messaging/redis-broker.ts';
+import { order, withdrawalSchema } from '../../workloads/messaging/stock-withdrawals.ts';
+import { shopDatabases } from '../../workloads/orders/shop-databases.ts';
+import { checkDelivery, checkParkedDelivery } from './checker.ts';
+import { meanings } from './display-hints.ts';
+import { MessageHarness } from './harness.ts';
 import { reliableMessageSearch } from './search.ts';
 
 const file = 'reliable-message/services.ts';
@@ -36,7 +36,7 @@ const processes = [
 const messageScene = {
   processes,
   watch: ['orders', 'message_transaction', 'stock', 'withdrawal', 'messages', '{messages}'],
-  judge,
+  judge: checkDelivery,
 } as const;
 
 const diesHalfway: Scene = {
@@ -44,11 +44,11 @@ const diesHalfway: Scene = {
   id: 'dies-halfway',
   expect: { naive: 'holds', memory: 'violated', table: 'holds', reference: 'holds' },
   async play(stage) {
-    const harness = new MessageFloor(stage);
-    harness.run('stock-service');
-    await harness.dieAt(order(1), [{ side: 'after', operation: 'call prepare' }]);
-    await harness.dieAt(order(2), [{ side: 'after', service: 'orders', words: 'insert into orders' }]);
-    await harness.dieAt(order(3), [
+    const harness = new MessageHarness(stage);
+    harness.startService('stock-service');
+    await harness.crashAt(order(1), [{ side: 'after', operation: 'call prepare' }]);
+    await harness.crashAt(order(2), [{ side: 'after', service: 'orders', words: 'insert into orders' }]);
+    await harness.crashAt(order(3), [
       { side: 'after', operation: 'call commit' },
       { side: 'after', operation: 'call send' },
     ]);
@@ -67,10 +67,10 @@ const diesAfterCommitting: Scene = {
   id: 'dies-after-committing',
   expect: { naive: 'violated', memory: 'violated', table: 'holds', reference: 'holds' },
   async play(stage) {
-    const harness = new MessageFloor(stage);
-    harness.run('stock-service');
-    await harness.dieAt(order(1), untold);
-    await harness.dieAt(order(2), [{ side: 'before', operation: 'call prepare' }]);
+    const harness = new MessageHarness(stage);
+    harness.startService('stock-service');
+    await harness.crashAt(order(1), untold);
+    await harness.crashAt(order(2), [{ side: 'before', operation: 'call prepare' }]);
     await harness.settle(3);
   },
 };
@@ -80,8 +80,8 @@ const checkedWhileRunning: Scene = {
   id: 'checked-while-running',
   expect: { naive: 'holds', memory: 'holds', table: 'violated', reference: 'holds' },
   async play(stage) {
-    const harness = new MessageFloor(stage);
-    harness.run('stock-service');
+    const harness = new MessageHarness(stage);
+    harness.startService('stock-service');
     await harness.checkAt(order(1), { side: 'before', service: 'orders' });
     await harness.checkAt(order(2), { side: 'after', service: 'orders', words: 'insert into orders' });
     await harness.settle(3);
@@ -93,10 +93,10 @@ const checksRunOut: Scene = {
   id: 'checks-run-out',
   expect: { naive: 'violated', memory: 'violated', table: 'holds', reference: 'holds' },
   async play(stage) {
-    const harness = new MessageFloor(stage);
+    const harness = new MessageHarness(stage);
     const link = 'order-service>orders';
-    harness.run('stock-service');
-    await harness.dieAt(order(1), untold);
+    harness.startService('stock-service');
+    await harness.crashAt(order(1), untold);
     await stage.fault('cut', link);
     await harness.checkBack(3).ok();
     // What waits in the link is lost.
@@ -105,7 +105,7 @@ const checksRunOut: Scene = {
     await harness.resume();
     await harness.settle(2);
   },
-  judge: judgeParked,
+  judge: checkParkedDelivery,
 };
 
 export const reliableMessage: Lab = defineLab({
@@ -115,7 +115,7 @@ export const reliableMessage: Lab = defineLab({
   services: [
     ...shopDatabases(['orders', 'inventory'], {
       orders: transactionTable,
-      inventory: `${withdrawals}\n${inboxTables}`,
+      inventory: `${withdrawalSchema}\n${inboxTables}`,
     }),
     redisBroker,
   ],

@@ -1,11 +1,11 @@
 /** What is changed in the scenes of this lab: the lines of a cart; and how its rows are read. */
 
-import type { LabService } from '../../engine/servers/server-spec.ts';
+import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 import { queueTables } from '../../patterns/keyed-queue.ts';
 import { entryTable } from '../../patterns/versioned-write.ts';
 import type { Invoke, ServerState } from '../../protocol/history.ts';
-import { journal } from '../journal.ts';
-import { redisBroker } from '../passing-messages.ts';
+import { redisBroker } from '../../workloads/messaging/redis-broker.ts';
+import { postgresJournal } from '../../workloads/services/postgres-journal.ts';
 import type { Change } from './naive.ts';
 
 export const sender = 'shop';
@@ -15,8 +15,8 @@ export type Instance = (typeof instances)[number];
 /** What the names of the streams begin with. */
 export const queue = 'queue';
 
-export const services: readonly LabService[] = [
-  { id: 'carts', kind: 'postgres', content: `${entryTable}\n${queueTables}\n${journal}` },
+export const services: readonly ServerSpec[] = [
+  { id: 'carts', kind: 'postgres', content: `${entryTable}\n${queueTables}\n${postgresJournal}` },
   redisBroker,
 ];
 
@@ -24,7 +24,7 @@ export const services: readonly LabService[] = [
 export const watch = ['entry', queue, 'lock:', 'waiting/'] as const;
 
 /** Ann puts a book into her cart, and takes it out again. */
-export const [puts, takesOut]: readonly [Change, Change] = [
+export const [addBook, removeBook]: readonly [Change, Change] = [
   { key: 'book', version: 1, quantity: 1 },
   { key: 'book', version: 2, quantity: null },
 ];

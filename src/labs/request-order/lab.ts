@@ -1,14 +1,14 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { defineLab } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
-import { waits } from '../moments.ts';
-import { instances, puts, sender, services, takesOut, watch } from './cart.ts';
-import { judgeWithCost } from './cost.ts';
-import { CartFloor } from './floor.ts';
-import { judge } from './judge.ts';
+import { waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
+import { addBook, instances, removeBook, sender, services, watch } from './cart.ts';
+import { checkCart } from './checker.ts';
+import { checkWithCost } from './cost-checker.ts';
+import { CartHarness } from './harness.ts';
 import { cartSearch } from './search.ts';
 
 /** Nothing is slow here but the machine: what does not arrive is to be late, and not to fail. */
@@ -23,22 +23,22 @@ const processes = [
   ),
 ];
 
-const cartScene = { processes, watch, judge } as const;
+const cartScene = { processes, watch, judge: checkCart } as const;
 
 const onTheWay: Scene = {
   ...cartScene,
   id: 'on-the-way',
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
   async play(stage) {
-    const harness = new CartFloor(stage).open();
+    const harness = new CartHarness(stage).startInstances();
     const [first] = instances;
     const link = `${sender}>${first}`;
     await stage.fault('cut', link);
-    const put = harness.send(puts);
+    const put = harness.send(addBook);
     // It is in the link, or has taken another way; where nothing holds it back it is let arrive.
-    await (stage.faultless ? put.done : Promise.race([harness.asks(put, first), put.done]));
-    const taken = harness.send(takesOut);
-    await Promise.race([harness.asks(taken, first), harness.done(taken)]);
+    await (stage.faultless ? put.done : Promise.race([harness.waitForCall(put, first), put.done]));
+    const taken = harness.send(removeBook);
+    await Promise.race([harness.waitForCall(taken, first), harness.waitUntilApplied(taken)]);
     await stage.heal('cut', link);
     await comeToAnEnd(harness, [put, taken]);
   },
@@ -49,16 +49,19 @@ const standstill: Scene = {
   id: 'standstill',
   expect: { naive: 'violated', lock: 'holds', reference: 'holds', queue: 'holds' },
   async play(stage) {
-    const harness = new CartFloor(stage).open();
+    const harness = new CartHarness(stage).startInstances();
     const points = await harness.pointsBeforeWrite();
-    const put = harness.send(puts);
-    const standing = await harness.stands(points, put);
+    const put = harness.send(addBook);
+    const standing = await harness.firstReached(points, put);
     const others = instances.filter((instance) => instance !== standing?.instance);
-    const waiting = others.flatMap((other) => [waits(stage, other), harness.answered(other, 'broker')]);
-    const taken = harness.send(takesOut);
+    const waiting = others.flatMap((other) => [
+      waitUntilBlocked(stage, other),
+      harness.waitForServerResponse(other, 'broker'),
+    ]);
+    const taken = harness.send(removeBook);
     // The other has done it, has sent it back as too early, or waits.
-    await Promise.race([taken.done, ...others.map((other) => harness.answers(taken, other)), ...waiting]);
-    standing?.point.letGo();
+    await Promise.race([taken.done, ...others.map((other) => harness.waitForResponse(taken, other)), ...waiting]);
+    standing?.point.release();
     await comeToAnEnd(harness, [put, taken]);
   },
 };
@@ -68,23 +71,28 @@ const frozen: Scene = {
   id: 'frozen',
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
   async play(stage) {
-    const harness = new CartFloor(stage).open();
+    const harness = new CartHarness(stage).startInstances();
     const points = await harness.pointsBeforeWrite();
-    const put = harness.send(puts);
-    const standing = await harness.stands(points, put);
+    const put = harness.send(addBook);
+    const standing = await harness.firstReached(points, put);
     if (standing) {
       const { instance, point } = standing;
       await stage.fault('freeze', instance);
-      point.letGo();
-      const waiting = instances.map((one) => waits(stage, one));
-      const taken = harness.send(takesOut);
+      point.release();
+      const waiting = instances.map((one) => waitUntilBlocked(stage, one));
+      const taken = harness.send(removeBook);
       // Somebody else has done it, or all wait for who is frozen.
-      await Promise.race([harness.done(taken), harness.asks(taken, instance), ...waiting, pause(longPause)]);
-      const rested = harness.rests(instance);
+      await Promise.race([
+        harness.waitUntilApplied(taken),
+        harness.waitForCall(taken, instance),
+        ...waiting,
+        pause(longPause),
+      ]);
+      const rested = harness.waitUntilIdle(instance);
       await stage.heal('freeze', instance);
       await rested;
       await comeToAnEnd(harness, [put, taken]);
-    } else await comeToAnEnd(harness, [put, harness.send(takesOut)]);
+    } else await comeToAnEnd(harness, [put, harness.send(removeBook)]);
   },
 };
 
@@ -94,9 +102,9 @@ const sentAgain: Scene = {
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
   faults: false,
   async play(stage) {
-    const harness = new CartFloor(stage).open();
+    const harness = new CartHarness(stage).startInstances();
     // The shop does not remember whether it was answered the first time.
-    for (const change of [puts, takesOut, puts]) await comeToAnEnd(harness, [harness.send(change)]);
+    for (const change of [addBook, removeBook, addBook]) await comeToAnEnd(harness, [harness.send(change)]);
   },
 };
 
@@ -105,7 +113,7 @@ const load = { lines: 8, changes: 5 } as const;
 const measured = 'line-';
 
 /** One change of each line after the other: all that is asked for at once is of different lines. */
-async function change(harness: CartFloor, key: string, changes: number): Promise<void> {
+async function change(harness: CartHarness, key: string, changes: number): Promise<void> {
   for (let version = 1; version <= changes; version += 1) {
     const quantity = version === load.changes ? null : version;
     await harness.send({ key, version, quantity }).ok();
@@ -118,19 +126,19 @@ const cost: Scene = {
   expect: { naive: 'holds', lock: 'holds', reference: 'holds', queue: 'holds' },
   faults: false,
   async play(stage: Stage) {
-    const harness = new CartFloor(stage).open();
+    const harness = new CartHarness(stage).startInstances();
     const lines = Array.from({ length: load.lines }, (_, i) => i + 1);
     await Promise.all(lines.map((i) => change(harness, `warm-${i}`, 1)));
     await harness.settled();
     await Promise.all(lines.map((i) => change(harness, `${measured}${i}`, load.changes)));
     await harness.settled();
-    await stage.look();
+    await stage.refreshState();
   },
-  judge: (events) => judgeWithCost(events, measured),
+  judge: (events) => checkWithCost(events, measured),
 };
 
 /** All that was sent is answered, and done; and the servers have said what has come of it. */
-async function comeToAnEnd(harness: CartFloor, sent: readonly { ok(): Promise<unknown> }[]): Promise<void> {
+async function comeToAnEnd(harness: CartHarness, sent: readonly { ok(): Promise<unknown> }[]): Promise<void> {
   await Promise.all(sent.map((sending) => sending.ok()));
   await harness.settled();
 }

@@ -1,13 +1,19 @@
 /** The workload on which a cart service is searched for what breaks it: changes of a line that are sent at once, and sent again until they are answered. */
 
-import type { Situation } from '../../engine/search/situation.ts';
-import type { Workload } from '../../engine/search/workload.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { LabSearch } from '../../course/lab-search.ts';
+import type { Scenario } from '../../engine/search/scenario.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
-import { Attendance, faultsOn, maxAttempts, silencesOn, trialsOn } from '../service-search.ts';
-import { muchLater } from '../situations.ts';
-import { instances, puts, sender, takesOut } from './cart.ts';
-import { CartFloor, done } from './floor.ts';
+import { longDelay } from '../../workloads/services/service-scenarios.ts';
+import {
+  faultCasesFor,
+  linkFaults,
+  maxAttempts,
+  ProcessTracker,
+  processFaults,
+} from '../../workloads/services/service-search.ts';
+import { addBook, instances, removeBook, sender } from './cart.ts';
+import { CartHarness, queuesDrained } from './harness.ts';
 import type { Change } from './naive.ts';
 
 const [struck, other] = instances;
@@ -19,20 +25,20 @@ const links = [...stores, ...instances.map((instance) => `${sender}>${instance}`
 const play = (stage: Stage): Promise<void> =>
   sending(stage, async (send) => {
     // The second is sent while the first is on its way, and may overtake it.
-    await Promise.all([send(puts), send(takesOut)]);
+    await Promise.all([send(addBook), send(removeBook)]);
     // The shop does not remember whether it was answered the first time.
-    await send(puts);
+    await send(addBook);
   });
 
-const situations: readonly Situation[] = [
+const situations: readonly Scenario[] = [
   {
     id: 'late-duplicate',
     words: text('An old change comes again, seconds after the last.', '最后一次变更之后过了几秒，一次旧的变更又来了。'),
     play: (stage) =>
       sending(stage, async (send) => {
-        await send(puts, takesOut);
-        await muchLater(stage);
-        await send(puts);
+        await send(addBook, removeBook);
+        await longDelay(stage);
+        await send(addBook);
       }),
   },
   {
@@ -41,12 +47,14 @@ const situations: readonly Situation[] = [
       'A line is taken out and put in again. Then its removal comes once more.',
       '一行删掉后又加了回来，随后那次删除又来了一遍。',
     ),
-    play: (stage) => sending(stage, (send) => send(puts, takesOut, { ...puts, version: 3, quantity: 3 }, takesOut)),
+    play: (stage) =>
+      sending(stage, (send) => send(addBook, removeBook, { ...addBook, version: 3, quantity: 3 }, removeBook)),
   },
   {
     id: 'new-line-after-changes',
     words: text('A new line comes after another has been changed.', '一行改过几次之后，又加了新的一行。'),
-    play: (stage) => sending(stage, (send) => send(puts, takesOut, { ...puts, version: 3 }, { ...puts, key: 'atlas' })),
+    play: (stage) =>
+      sending(stage, (send) => send(addBook, removeBook, { ...addBook, version: 3 }, { ...addBook, key: 'atlas' })),
   },
   {
     id: 'concurrent-lines',
@@ -59,17 +67,17 @@ const situations: readonly Situation[] = [
   },
 ];
 
-export function cartSearch(base: Pick<Workload, 'processes' | 'watch' | 'judge'>): Workload {
+export function cartSearch(base: Pick<LabSearch, 'processes' | 'watch' | 'judge'>): LabSearch {
   return {
     ...base,
     faults: [
-      ...faultsOn(struck, { boundaries, links: ['carts'] }),
-      ...silencesOn(sender, { boundaries, links: [struck], most: 700 }),
+      ...processFaults(struck, { boundaries, links: ['carts'] }),
+      ...linkFaults(sender, { boundaries, links: [struck], most: 700 }),
     ],
-    trials: trialsOn({ processes: instances, callers: [sender], answers: links, silent: stores, most: 100 }),
+    trials: faultCasesFor({ processes: instances, callers: [sender], answers: links, silent: stores, most: 100 }),
     situations,
     race: {
-      rivals: [
+      contenders: [
         { process: struck, during: 'write' },
         { process: other, during: 'write' },
       ],
@@ -85,13 +93,13 @@ async function sending(
   stage: Stage,
   changes: (send: (...changes: Change[]) => Promise<void>) => Promise<unknown>,
 ): Promise<void> {
-  const floor = new CartFloor(stage);
-  const attendance = new Attendance(stage);
-  for (const instance of instances) attendance.keepRunning(instance, () => floor.run(instance));
+  const harness = new CartHarness(stage);
+  const tracker = new ProcessTracker(stage);
+  for (const instance of instances) tracker.keepRunning(instance, () => harness.startService(instance));
   await changes(async (...sequence) => {
     for (const change of sequence)
-      for (let i = 0; i < maxAttempts; i += 1) if (await attendance.carryOut(() => floor.send(change))) break;
+      for (let i = 0; i < maxAttempts; i += 1) if (await tracker.runWhenUp(() => harness.send(change))) break;
   });
-  await stage.look();
-  await stage.told(done, () => floor.isSettled);
+  await stage.refreshState();
+  await stage.waitForState(queuesDrained, () => harness.isSettled);
 }

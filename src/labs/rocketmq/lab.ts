@@ -1,11 +1,11 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
 import { transactionTable } from '../../patterns/reliable-message.ts';
-import { shopDatabases } from '../shop.ts';
-import { effects, order, withdrawals } from '../withdrawals.ts';
-import { BrokerFloor, committing, consumer, producer } from './floor.ts';
-import { judge } from './judge.ts';
+import { order, orderBranches, withdrawalSchema } from '../../workloads/messaging/stock-withdrawals.ts';
+import { shopDatabases } from '../../workloads/orders/shop-databases.ts';
+import { checkDelivery } from './checker.ts';
+import { BrokerHarness, beforeBrokerCommit, consumer, producer } from './harness.ts';
 import { brokerSearch } from './search.ts';
 
 const common = {
@@ -15,7 +15,7 @@ const common = {
     part('operator', { file: 'rocketmq/operator.ts', operations: ['resume', 'abandon'], reaches: ['rocketmq'] }),
   ],
   watch: ['orders', 'message_transaction', 'withdrawal', 'inbox', 'half/', 'messages/'],
-  judge,
+  judge: checkDelivery,
 } as const;
 
 /** The order is written and not committed. */
@@ -26,11 +26,11 @@ const checkBack: Scene = {
   id: 'check-back',
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
-    const harness = new BrokerFloor(stage);
-    harness.run(consumer);
-    await harness.dieAt(order(1), written);
-    await harness.dieAt(order(2), committing);
-    harness.run(producer);
+    const harness = new BrokerHarness(stage);
+    harness.startService(consumer);
+    await harness.crashAt(order(1), written);
+    await harness.crashAt(order(2), beforeBrokerCommit);
+    harness.startService(producer);
     await harness.settle();
   },
 };
@@ -40,11 +40,11 @@ const slowTransaction: Scene = {
   id: 'slow-transaction',
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
-    const harness = new BrokerFloor(stage);
-    harness.run(consumer);
-    const { ordering, point } = await harness.standAt(order(1), written);
-    await harness.check();
-    point?.letGo();
+    const harness = new BrokerHarness(stage);
+    harness.startService(consumer);
+    const { ordering, point } = await harness.pauseAt(order(1), written);
+    await harness.answerChecks();
+    point?.release();
     await ordering.done;
     await harness.settle();
   },
@@ -55,11 +55,11 @@ const slowThenDead: Scene = {
   id: 'slow-then-dead',
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
-    const harness = new BrokerFloor(stage);
-    harness.run(consumer);
-    const { ordering, point } = await harness.standAt(order(1), written);
-    await harness.check();
-    await harness.goOnAndDie(ordering, point);
+    const harness = new BrokerHarness(stage);
+    harness.startService(consumer);
+    const { ordering, point } = await harness.pauseAt(order(1), written);
+    await harness.answerChecks();
+    await harness.resumeAndCrash(ordering, point);
   },
 };
 
@@ -68,17 +68,17 @@ const committedTwice: Scene = {
   id: 'committed-twice',
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
-    const harness = new BrokerFloor(stage);
-    harness.run(consumer);
-    const { ordering, point } = await harness.standAt(order(1), committing);
-    harness.run(producer);
+    const harness = new BrokerHarness(stage);
+    harness.startService(consumer);
+    const { ordering, point } = await harness.pauseAt(order(1), beforeBrokerCommit);
+    harness.startService(producer);
     await harness.settle();
     if (!point) return;
     await harness.restart(consumer);
-    harness.run(consumer);
-    point.letGo();
+    harness.startService(consumer);
+    point.release();
     await ordering.done;
-    await harness.quiet();
+    await harness.waitUntilIdle();
   },
 };
 
@@ -87,13 +87,13 @@ const givenUp: Scene = {
   id: 'given-up',
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
-    const harness = new BrokerFloor(stage);
-    harness.run(consumer);
-    const { point } = await harness.standAt(order(1), committing);
+    const harness = new BrokerHarness(stage);
+    harness.startService(consumer);
+    const { point } = await harness.pauseAt(order(1), beforeBrokerCommit);
     if (point) await stage.fault('kill', producer);
-    await harness.quiet();
+    await harness.waitUntilIdle();
     await stage.heal('kill', producer);
-    harness.run(producer);
+    harness.startService(producer);
     await harness.settle();
   },
 };
@@ -105,12 +105,12 @@ export const rocketMq: Lab = defineLab({
   services: [
     ...shopDatabases(['orders', 'inventory'], {
       orders: transactionTable,
-      inventory: `${withdrawals}\nCREATE TABLE inbox (key text PRIMARY KEY);`,
+      inventory: `${withdrawalSchema}\nCREATE TABLE inbox (key text PRIMARY KEY);`,
     }),
     { id: 'rocketmq', kind: 'rocketmq' },
   ],
   clients: [naiveClient, { ...referenceClient, file: 'solution.ts' }],
   scenes: [checkBack, slowTransaction, slowThenDead, committedTwice, givenUp],
   search: brokerSearch(common),
-  meanings: { money: ['amount'], branches: effects, halfMessages: [{ stream: 'half', transaction: 'key' }] },
+  meanings: { money: ['amount'], branches: orderBranches, halfMessages: [{ stream: 'half', transaction: 'key' }] },
 });

@@ -1,15 +1,15 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { CrashPoint, Where } from '../../engine/crash-point.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
-import type { Operation, Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
+import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { sagaSchema } from '../../patterns/saga.ts';
 import { sagaStepSchema } from '../../patterns/saga-step.ts';
 import { text } from '../../protocol/text.ts';
-import { asked, firstServed } from '../moments.ts';
-import { shop, shopDatabases } from '../shop.ts';
-import { meanings } from './meanings.ts';
-import { judgeOrders, judgeOrdersWith, judgeWhatWasSeen } from './reading.ts';
+import { shop, shopDatabases } from '../../workloads/orders/shop-databases.ts';
+import { waitForCommands, waitForCompletion } from '../../workloads/services/wait-for-events.ts';
+import { checkDirtyReads, checkOrderCompleted, checkOrders } from './checker.ts';
+import { meanings } from './display-hints.ts';
 import { sagaSearch } from './search.ts';
 
 const file = 'saga/services.ts';
@@ -56,7 +56,7 @@ type Order = Omit<typeof book, 'amount'> & { readonly amount: number };
 const orderScene = {
   processes: [coordinator, ...servers],
   watch: ['orders', 'stock', 'account', 'saga'],
-  judge: judgeOrders,
+  judge: checkOrders,
 } as const;
 
 const lateRefusal: Scene = {
@@ -70,11 +70,11 @@ const lateRefusal: Scene = {
     const orders = stage.client('coordinator');
     for (const order of [book, atlas, fiveBooks]) await orders.ask('order', order).done;
   },
-  judge: (events) => judgeOrdersWith(events, book.id),
+  judge: (events) => checkOrderCompleted(events, book.id),
 };
 
 /** The coordinator is killed where it stands with an order, if its code comes there; started again, it begins with its recovery. */
-async function killedAt(stage: Stage, order: Order, where: Where): Promise<void> {
+async function killedAt(stage: Stage, order: Order, where: CrashPointFilter): Promise<void> {
   const orders = stage.client('coordinator');
   const point = await stage.crashPoint('coordinator', where);
   const ordering = orders.ask('order', order);
@@ -96,7 +96,7 @@ const deadCoordinator: Scene = {
 };
 
 /** The coordinator is given an order; each service stands at the first compensation that it is asked for, and is struck there. */
-async function struckAtCompensation(
+async function injectAtCompensation(
   stage: Stage,
   order: Order,
   strike: (at: (typeof services)[number], point: CrashPoint, ordering: Operation) => Promise<void>,
@@ -119,15 +119,15 @@ const failingCompensation: Scene = {
   brokenAnyway: true,
   expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
   async play(stage) {
-    await struckAtCompensation(stage, atlas, async ({ name, database }, point) => {
+    await injectAtCompensation(stage, atlas, async ({ name, database }, point) => {
       await stage.fault('sever', `${name}>${database}`);
-      point.letGo();
+      point.release();
     });
-    await struckAtCompensation(stage, fiveBooks, async ({ name }, point, ordering) => {
+    await injectAtCompensation(stage, fiveBooks, async ({ name }, point, ordering) => {
       const committed = await stage.crashPoint(name, { side: 'after', words: 'commit' });
-      point.letGo();
+      point.release();
       if (await committed.reached(ordering)) await stage.fault('sever', `coordinator>${name}`);
-      committed.letGo();
+      committed.release();
     });
   },
 };
@@ -142,9 +142,9 @@ const lateStep: Scene = {
   expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
   async play(stage) {
     const link = 'coordinator>account-service';
-    const late = firstServed(stage, 'account-service', 'charge');
-    const givenUp = asked(stage, 'coordinator', ['call refund', 'call prevent']);
-    const insisting = asked(stage, 'coordinator', ['call charge'], manyTries);
+    const late = waitForCompletion(stage, 'account-service', 'charge');
+    const givenUp = waitForCommands(stage, 'coordinator', ['call refund', 'call prevent']);
+    const insisting = waitForCommands(stage, 'coordinator', ['call charge'], manyTries);
     const point = await stage.crashPoint('account-service', { side: 'before', words: 'begin' });
     const ordering = stage.client('coordinator').ask('order', book);
     if (await point.reached(ordering)) {
@@ -155,7 +155,7 @@ const lateStep: Scene = {
       await stage.heal('cut', link);
       // Whatever the coordinator makes of it is done before the charge goes on.
       await ordering.done;
-      point.letGo();
+      point.release();
       await late;
     }
     await ordering.done;
@@ -175,11 +175,11 @@ const takenBack: Scene = {
       const ordering = stage.client('coordinator').ask('order', order);
       await point.reached(ordering);
       await bookkeeper.ask('look', {}).ok();
-      point.letGo();
+      point.release();
       await ordering.done;
     }
   },
-  judge: judgeWhatWasSeen,
+  judge: checkDirtyReads,
 };
 
 export const saga: Lab = defineLab({

@@ -1,16 +1,23 @@
 /** The workload on which the coordinator of a saga is searched for what breaks it: orders, one of which is refused on its way. */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Judgement } from '../../checkers/judgement.ts';
-import { type Operation, operationsOf } from '../../checkers/operations.ts';
-import type { FaultRange } from '../../engine/search/schedule.ts';
-import type { Workload } from '../../engine/search/workload.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { type Operation, operationsOf } from '../../checkers/core/operations.ts';
+import type { LabSearch } from '../../course/lab-search.ts';
+import type { FaultRange } from '../../engine/search/fault-schedule.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { Attendance, faultsOn, over, silencesOn, trialsOn, underWay } from '../service-search.ts';
-import { muchLater, unhindered } from '../situations.ts';
-import { judgeOrders, judgeOrdersWith } from './reading.ts';
+import { longDelay, noFaultScenario } from '../../workloads/services/service-scenarios.ts';
+import {
+  faultCasesFor,
+  linkFaults,
+  ProcessTracker,
+  processFaults,
+  stillInProgress,
+  succeeds,
+} from '../../workloads/services/service-search.ts';
+import { checkOrderCompleted, checkOrders } from './checker.ts';
 
 /** As many boundaries as three orders have. */
 const boundaries = 30;
@@ -34,8 +41,8 @@ const toBegin = 1000;
  * than a call waits.
  */
 const faults: readonly FaultRange[] = [
-  ...faultsOn('coordinator', { boundaries, links: services }),
-  ...silencesOn('coordinator', { boundaries, links: services, most: silence }),
+  ...processFaults('coordinator', { boundaries, links: services }),
+  ...linkFaults('coordinator', { boundaries, links: services, most: silence }),
   ...services.map(
     (service): FaultRange => ({
       kind: 'sever',
@@ -48,13 +55,13 @@ const faults: readonly FaultRange[] = [
 
 /** @param requests what is ordered, one after the other */
 export function sagaSearch(
-  base: Pick<Workload, 'processes' | 'watch'>,
+  base: Pick<LabSearch, 'processes' | 'watch'>,
   requests: readonly { readonly id: string }[],
-): Workload {
+): LabSearch {
   return {
     ...base,
     faults,
-    trials: trialsOn({
+    trials: faultCasesFor({
       processes: ['coordinator'],
       answers: [...links, log],
       again: { links, replies: patience - 1 },
@@ -62,9 +69,9 @@ export function sagaSearch(
       most: silence,
     }),
     situations: [
-      unhindered(
-        async (stage) => void (await over(stage.client('coordinator').ask('order', requests[0]))),
-        (events) => judgeOrdersWith(events, requests[0]?.id ?? ''),
+      noFaultScenario(
+        async (stage) => void (await succeeds(stage.client('coordinator').ask('order', requests[0]))),
+        (events) => checkOrderCompleted(events, requests[0]?.id ?? ''),
       ),
       {
         id: 'crash-during-two-orders',
@@ -88,9 +95,9 @@ export function sagaSearch(
           const halfway = await stage.crashPoint('coordinator', { side: 'after', operation: 'call unreserve' });
           await stage.fault('cut', 'coordinator>account-service');
           const ordering = stage.client('coordinator').ask('order', requests[0]);
-          await Promise.race([turns.reached(ordering), halfway.there, muchLater(stage)]);
+          await Promise.race([turns.reached(ordering), halfway.hit, longDelay(stage)]);
           await stage.heal('cut', 'coordinator>account-service');
-          turns.letGo();
+          turns.release();
           await halfway.reached(ordering);
           await dieAndRecover(stage);
         },
@@ -119,26 +126,26 @@ export function sagaSearch(
             const next = stage.client('coordinator').ask('order', { ...requests[0], id: 'order-9' });
             // One that takes an order at a time does not begin it.
             await Promise.race([next.sent('order-service').catch(() => {}), delay(toBegin)]);
-            await Promise.all([goOn(), over(next)]);
+            await Promise.all([goOn(), succeeds(next)]);
           }),
       },
     ],
     judge,
     async play(stage, _, faults) {
       const orders = stage.client('coordinator');
-      const attendance = new Attendance(stage, { coordinator: () => over(orders.ask('recover', {})) });
+      const tracker = new ProcessTracker(stage, { coordinator: () => succeeds(orders.ask('recover', {})) });
       let isLogStruck = false;
       stage.listen((event) => {
         isLogStruck ||= event.type === 'fault' && event.target === log;
       });
       // One process that is asked for all at once has to keep them apart.
       for (const round of faults.length === 0 ? [requests] : requests.map((request) => [request])) {
-        await Promise.all(round.map((request) => attendance.carryOut(() => orders.ask('order', request))));
+        await Promise.all(round.map((request) => tracker.runWhenUp(() => orders.ask('order', request))));
       }
       // Who has lost its log may leave an order to the next start. Each fault strikes once.
       for (;;) {
-        await attendance.back();
-        await attendance.quiet('coordinator', ...services);
+        await tracker.allUp();
+        await tracker.waitUntilIdle('coordinator', ...services);
         if (!isLogStruck) return;
         isLogStruck = false;
         await stage.fault('kill', 'coordinator');
@@ -153,10 +160,10 @@ type LastCall = 'approve' | 'reject';
 async function downBefore(last: LastCall, stage: Stage, requests: readonly object[]): Promise<void> {
   await whileBefore(last, stage, requests, async (goOn) => {
     await stage.fault('kill', 'order-service');
-    await Promise.race([goOn(), muchLater(stage)]);
+    await Promise.race([goOn(), longDelay(stage)]);
     await stage.heal('kill', 'order-service');
   });
-  await over(stage.client('coordinator').ask('recover', {}));
+  await succeeds(stage.client('coordinator').ask('recover', {}));
 }
 
 /** Orders one after the other until one comes to this call. @param meanwhile while it stands before that */
@@ -168,29 +175,29 @@ async function whileBefore(
 ): Promise<void> {
   const point = await stage.crashPoint('coordinator', { side: 'before', operation: `call ${last}` });
   for (const request of requests) {
-    const end = over(stage.client('coordinator').ask('order', request));
-    if (!(await Promise.race([point.there.then(() => true), end.then(() => false)]))) continue;
+    const end = succeeds(stage.client('coordinator').ask('order', request));
+    if (!(await Promise.race([point.hit.then(() => true), end.then(() => false)]))) continue;
     await meanwhile(() => {
-      point.letGo();
+      point.release();
       return end;
     });
     await end;
     break;
   }
-  point.letGo();
+  point.release();
 }
 
 async function dieAndRecover(stage: Stage): Promise<void> {
-  const attendance = new Attendance(stage);
+  const tracker = new ProcessTracker(stage);
   await stage.fault('kill', 'coordinator');
   await stage.heal('kill', 'coordinator');
-  await over(stage.client('coordinator').ask('recover', {}));
-  await attendance.quiet('coordinator', ...services);
+  await succeeds(stage.client('coordinator').ask('recover', {}));
+  await tracker.waitUntilIdle('coordinator', ...services);
 }
 
 /** As all orders are judged, but for one that the coordinator is at still, or that it could not reach a service for. */
-function judge(events: readonly HistoryEvent[]): Judgement {
-  const judgement = judgeOrders(events);
+function judge(events: readonly HistoryEvent[]): CheckResult {
+  const judgement = checkOrders(events);
   if (judgement.outcome !== 'violated') return judgement;
   const operations = [...operationsOf(events).values()].filter(({ invoke }) => invoke.process === 'coordinator');
   const unended = operations.find(({ invoke, completion }) => invoke.service === undefined && !completion);
@@ -203,7 +210,7 @@ function judge(events: readonly HistoryEvent[]): Judgement {
     ([id, made]) => unansweredAtLast(made) >= patience && !isLoggedAsOver(rows.get(`saga_log/${id}`)),
   );
   const left = unended ? ((unended.invoke.value as { readonly id?: string }).id ?? 'an order') : given?.[0];
-  return left === undefined ? judgement : underWay(left);
+  return left === undefined ? judgement : stillInProgress(left);
 }
 
 /** What the log calls over, neither a recovery nor a person looks for. */

@@ -1,10 +1,10 @@
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { namesOf, type Participant, part } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { namesOf, type Participant, part } from '../../engine/processes/process-spec.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
-import { judgeChange, judgeChangeAgain, judgeDown, judgeReports, judgeSplit } from './judge.ts';
-import { monolithic, operations } from './operations.ts';
+import { checkOwnerDown, checkReports, checkSchemaChange, checkSecondSplit, checkSplit } from './checker.ts';
+import { monolithOperations, operations } from './operations.ts';
 import { reportSearch } from './search.ts';
 import { type Owner, services } from './tables.ts';
 
@@ -40,7 +40,7 @@ const dba = part('dba', {
 
 const monolith = part('monolith', {
   file: 'split-system/modules.ts',
-  operations: monolithic.map(({ operation }) => operation),
+  operations: monolithOperations.map(({ operation }) => operation),
   reaches: ['postgres'],
   as: 'monolith',
 });
@@ -59,7 +59,7 @@ async function have(stage: Stage, process: string, operation: string, request: u
 /** Moves tables, and has the server say whose they are by now. */
 async function administer(stage: Stage, operation: string): Promise<void> {
   await have(stage, 'dba', operation);
-  await stage.look();
+  await stage.refreshState();
 }
 
 /** Asks for the report, and then for what it should have said. */
@@ -79,7 +79,7 @@ const oneSchema: Scene = {
   expect: { naive: 'holds', chatty: 'holds', reference: 'holds' },
   faults: false,
   play: report,
-  judge: judgeReports,
+  judge: checkReports,
 };
 
 const split: Scene = {
@@ -97,7 +97,7 @@ const split: Scene = {
     await have(stage, 'stock', 'arrives', { id: 1, quantity: 5 });
     await report(stage);
   },
-  judge: judgeSplit,
+  judge: checkSplit,
 };
 
 const change: Scene = {
@@ -107,14 +107,14 @@ const change: Scene = {
   faults: false,
   async play(stage) {
     await administer(stage, 'addCurrency');
-    await useAll(stage, monolithic);
+    await useAll(stage, monolithOperations);
     await administer(stage, 'dropCurrency');
     await administer(stage, 'split');
     await report(stage);
     await administer(stage, 'addCurrency');
     await useAll(stage, operations);
   },
-  judge: judgeChange,
+  judge: checkSchemaChange,
 };
 
 const splitAgain: Scene = {
@@ -129,7 +129,7 @@ const splitAgain: Scene = {
     await administer(stage, 'addCurrency');
     await useAll(stage, operations);
   },
-  judge: judgeChangeAgain,
+  judge: checkSecondSplit,
 };
 
 const ownerDown: Scene = {
@@ -157,7 +157,7 @@ const ownerDown: Scene = {
     await stage.heal('kill', 'stock');
     await report(stage);
   },
-  judge: judgeDown,
+  judge: checkOwnerDown,
 };
 
 export const splitSystem: Lab = defineLab({

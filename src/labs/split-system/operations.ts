@@ -1,7 +1,7 @@
 /** What everybody does, before the split and after it: whoever looks whether a change has broken something asks for each of these. */
 import type { Owner } from './tables.ts';
 
-export interface Doing {
+export interface ServiceOperation {
   readonly process: string;
   readonly operation: string;
   readonly request: unknown;
@@ -25,7 +25,7 @@ const doings: readonly (readonly [process: Owner, operation: string, module: Own
 ];
 
 /** As the processes of the split system do it. */
-export const operations: readonly Doing[] = doings.map(([process, operation, module]) => ({
+export const operations: readonly ServiceOperation[] = doings.map(([process, operation, module]) => ({
   process,
   operation,
   request: ids,
@@ -33,4 +33,7 @@ export const operations: readonly Doing[] = doings.map(([process, operation, mod
 }));
 
 /** The same as the monolith does it. */
-export const monolithic: readonly Doing[] = operations.map((doing) => ({ ...doing, process: 'monolith' }));
+export const monolithOperations: readonly ServiceOperation[] = operations.map((doing) => ({
+  ...doing,
+  process: 'monolith',
+}));

@@ -1,9 +1,15 @@
 /** The workload on which a report is searched for what breaks it: it is asked for again and again, while others change what it tells. */
 
-import type { Workload } from '../../engine/search/workload.ts';
-import { Attendance, faultsOn, over, silencesOn, trialsOn } from '../service-search.ts';
-import { askedAtOnce } from '../situations.ts';
-import { judgeReports, judgeSplit } from './judge.ts';
+import type { LabSearch } from '../../course/lab-search.ts';
+import { concurrentRequests } from '../../workloads/services/service-scenarios.ts';
+import {
+  faultCasesFor,
+  linkFaults,
+  ProcessTracker,
+  processFaults,
+  succeeds,
+} from '../../workloads/services/service-search.ts';
+import { checkReports, checkSplit } from './checker.ts';
 
 /** Whom the report has to ask, once the tables are split. */
 const asked = ['users', 'goods', 'stock', 'purchasing'] as const;
@@ -20,32 +26,32 @@ const changes = [
 ] as const;
 
 /** @param base the report in a process of its own, since it dies; its own database is always there: without it nobody can report */
-export function reportSearch(base: Pick<Workload, 'processes' | 'sharing' | 'watch'>): Workload {
+export function reportSearch(base: Pick<LabSearch, 'processes' | 'sharing' | 'watch'>): LabSearch {
   return {
     ...base,
     faults: [
-      ...faultsOn('orders', { boundaries, links: asked }),
-      ...silencesOn('orders', { boundaries, links: asked, most: silence }),
+      ...processFaults('orders', { boundaries, links: asked }),
+      ...linkFaults('orders', { boundaries, links: asked, most: silence }),
     ],
-    trials: trialsOn({ processes: ['orders'], answers: links, silent: links, most: silence }),
+    trials: faultCasesFor({ processes: ['orders'], answers: links, silent: links, most: silence }),
     situations: [
-      askedAtOnce('orders', 'report', async (stage) => {
+      concurrentRequests('orders', 'report', async (stage) => {
         const [orders, dba] = [stage.client('orders'), stage.client('dba')];
         await dba.ask('split', {}).ok();
-        await Promise.all([1, 2].map(() => over(orders.ask('report', {}))));
-        await over(dba.ask('truth', {}));
+        await Promise.all([1, 2].map(() => succeeds(orders.ask('report', {}))));
+        await succeeds(dba.ask('truth', {}));
       }),
     ],
     // Who was not heard may be asked again, which takes more calls.
-    judge: (events) => (events.some(({ type }) => type === 'fault') ? judgeReports : judgeSplit)(events),
+    judge: (events) => (events.some(({ type }) => type === 'fault') ? checkReports : checkSplit)(events),
     async play(stage) {
-      const attendance = new Attendance(stage);
+      const tracker = new ProcessTracker(stage);
       const [orders, dba] = [stage.client('orders'), stage.client('dba')];
       /** Asks until somebody lives long enough to answer, well or badly; then for what should have been said. */
       const report = async (): Promise<void> => {
-        do await attendance.carryOut(() => orders.ask('report', {}));
-        while (attendance.misses('orders'));
-        await over(dba.ask('truth', {}));
+        do await tracker.runWhenUp(() => orders.ask('report', {}));
+        while (tracker.isDown('orders'));
+        await succeeds(dba.ask('truth', {}));
       };
       await dba.ask('split', {}).ok();
       await report();

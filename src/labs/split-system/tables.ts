@@ -1,5 +1,5 @@
 /** What the lab's Postgres begins with: one schema for all, and the logins of those who will own its tables. */
-import type { LabService } from '../../engine/servers/server-spec.ts';
+import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 
 /** Owners of the first round, and what each of them will own. */
 const firstOwners = {
@@ -74,6 +74,6 @@ GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO ${all};
 ${logins.map((login) => `ALTER ROLE ${login} SET search_path = "$user", ${searchPath.join(', ')};`).join('\n')}
 `;
 
-export const services: readonly LabService[] = [
+export const services: readonly ServerSpec[] = [
   { id: 'postgres', kind: 'postgres', logins, content: `${tables}${rows}${rights}` },
 ];

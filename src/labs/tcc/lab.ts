@@ -1,14 +1,14 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Where } from '../../engine/crash-point.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
-import type { Operation, Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
+import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { order, recover, restartAndRecover } from '../../workloads/orders/coordinator-requests.ts';
-import { firstServed, waits } from '../moments.ts';
-import { shopDatabases } from '../shop.ts';
-import { meanings } from './meanings.ts';
-import { judgeOrders, judgeOrdersWith } from './reading.ts';
+import { shopDatabases } from '../../workloads/orders/shop-databases.ts';
+import { waitForCompletion, waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
+import { checkOrderCompleted, checkOrders } from './checker.ts';
+import { meanings } from './display-hints.ts';
 import { tccSearch } from './search.ts';
 import { tables } from './tables.ts';
 
@@ -37,11 +37,11 @@ const hastyLimit = 300;
 const orderScene = {
   processes: [coordinator, ...services],
   watch: ['orders', 'tcc', 'stock', 'shipment', 'account', 'payment'],
-  judge: judgeOrders,
+  judge: checkOrders,
 } as const;
 
 /** The moment before the account service is asked to confirm: all have reserved, and it is decided. */
-const beforeConfirm: Where = { side: 'before', operation: 'call confirm', service: 'account-service' };
+const beforeConfirm: CrashPointFilter = { side: 'before', operation: 'call confirm', service: 'account-service' };
 
 const refused: Scene = {
   ...orderScene,
@@ -54,26 +54,26 @@ const refused: Scene = {
     const first = order(stage, 'order-1', 3);
     await decided.reached(first);
     await order(stage, 'order-2', 3).ok();
-    decided.letGo();
+    decided.release();
     await first.ok();
   },
-  judge: (events) => judgeOrdersWith(events, 'order-1'),
+  judge: (events) => checkOrderCompleted(events, 'order-1'),
 };
 
 /** A try comes to this place in the account service and stands there; its call breaks, and the coordinator cancels the order. */
 async function cancelledAt(
   stage: Stage,
-  where: Where,
+  where: CrashPointFilter,
   until: (ordering: Operation) => Promise<unknown>,
 ): Promise<void> {
-  const tried = firstServed(stage, 'account-service', 'try');
+  const tried = waitForCompletion(stage, 'account-service', 'try');
   const point = await stage.crashPoint('account-service', where);
   const ordering = order(stage, 'order-1');
   if (await point.reached(ordering)) {
     const moment = until(ordering);
     await stage.fault('sever', link);
     await moment;
-    point.letGo();
+    point.release();
     await tried;
   }
   await ordering.ok();
@@ -97,7 +97,11 @@ const cancelBesideTry: Scene = {
   // After it has moved the money and before it commits, and until the cancel is over, or waits for it.
   play: (stage) =>
     cancelledAt(stage, { side: 'after', service: 'accounts', words: 'update account' }, (ordering) =>
-      Promise.race([firstServed(stage, 'account-service', 'cancel'), waits(stage, 'account-service'), ordering.done]),
+      Promise.race([
+        waitForCompletion(stage, 'account-service', 'cancel'),
+        waitUntilBlocked(stage, 'account-service'),
+        ordering.done,
+      ]),
     ),
 };
 
@@ -122,7 +126,7 @@ const deadService: Scene = {
         service: 'accounts',
         words: 'update account',
       });
-      decided.letGo();
+      decided.release();
       if (await paying.reached(first)) await stage.fault('kill', 'account-service');
     }
     await comesBack(stage, first);
@@ -131,9 +135,9 @@ const deadService: Scene = {
     const again = await stage.crashPoint('coordinator', beforeConfirm);
     const second = order(stage, 'order-2');
     if (await again.reached(second)) {
-      const confirmed = firstServed(stage, 'account-service', 'confirm');
+      const confirmed = waitForCompletion(stage, 'account-service', 'confirm');
       await stage.fault('hold', link);
-      again.letGo();
+      again.release();
       await confirmed;
       await stage.fault('kill', 'account-service');
       await stage.fault('sever', link);
@@ -148,7 +152,7 @@ const deadCoordinator: Scene = {
   id: 'dead-coordinator',
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
   async play(stage) {
-    const places: readonly Where[] = [
+    const places: readonly CrashPointFilter[] = [
       // One of three has confirmed.
       { side: 'after', operation: 'call confirm' },
       // All have reserved, and nothing is decided.
@@ -162,7 +166,7 @@ const deadCoordinator: Scene = {
       await restartAndRecover(stage);
     }
   },
-  judge: (events) => judgeOrdersWith(events, 'order-1'),
+  judge: (events) => checkOrderCompleted(events, 'order-1'),
 };
 
 export const tcc: Lab = defineLab({

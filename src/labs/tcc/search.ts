@@ -1,66 +1,71 @@
 /** The workload on which an account service is searched for what breaks it: two orders, each brought to its end. */
 
-import { lastStates } from '../../checkers/changes.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
-import { operationsOf, type Operation as RecordedOperation } from '../../checkers/operations.ts';
-import type { Where } from '../../engine/crash-point.ts';
-import type { Operation } from '../../engine/operation.ts';
-import type { FaultRange } from '../../engine/search/schedule.ts';
-import type { Situation } from '../../engine/search/situation.ts';
-import type { Workload } from '../../engine/search/workload.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { operationsOf, type Operation as RecordedOperation } from '../../checkers/core/operations.ts';
+import { lastStates } from '../../checkers/core/row-changes.ts';
+import type { LabSearch } from '../../course/lab-search.ts';
+import type { FaultRange } from '../../engine/search/fault-schedule.ts';
+import type { Scenario } from '../../engine/search/scenario.ts';
+import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
+import type { Operation } from '../../engine/stage/operation.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
-import { rowOf } from '../../workloads/services/table-rows.ts';
 import {
-  Attendance,
-  faultsOn,
+  concurrentRequests,
+  inLockstep,
+  longDelay,
+  noFaultScenario,
+} from '../../workloads/services/service-scenarios.ts';
+import {
+  faultCasesFor,
+  linkFaults,
   maxAttempts,
   openKeys,
-  over,
-  silencesOn,
-  trialsOn,
-  underWay,
-} from '../service-search.ts';
-import { askedAtOnce, inStep, muchLater, unhindered } from '../situations.ts';
-import { judgeOrders, judgeOrdersWith } from './reading.ts';
-import { branchOf, judgeReservations } from './reservations.ts';
+  ProcessTracker,
+  processFaults,
+  stillInProgress,
+  succeeds,
+} from '../../workloads/services/service-search.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
+import { checkOrderCompleted, checkOrders } from './checker.ts';
+import { branchOf, checkReservations } from './reservation-checker.ts';
 
 /** As many boundaries as two orders have. */
 const boundaries = 40;
 
 /** The coordinator's log is always there: without it nobody would know what is to be ended. */
 const faults: readonly FaultRange[] = [
-  ...faultsOn('account-service', { boundaries, links: ['accounts'] }),
-  ...faultsOn('coordinator', { boundaries, links: ['account-service', 'stock-service', 'order-service'] }),
-  ...silencesOn('coordinator', { boundaries, links: ['account-service'], most: 700 }),
+  ...processFaults('account-service', { boundaries, links: ['accounts'] }),
+  ...processFaults('coordinator', { boundaries, links: ['account-service', 'stock-service', 'order-service'] }),
+  ...linkFaults('coordinator', { boundaries, links: ['account-service'], most: 700 }),
 ];
 
 /** @param order asks the coordinator for an order; the money is enough for four of a kind */
 export function tccSearch(
-  base: Pick<Workload, 'processes' | 'watch'>,
+  base: Pick<LabSearch, 'processes' | 'watch'>,
   order: (stage: Stage, id: string, quantity?: number) => Operation,
-): Workload {
+): LabSearch {
   /** @param rounds what is ordered at once */
   const play = async (stage: Stage, rounds: readonly (readonly string[])[]): Promise<void> => {
-    const attendance = new Attendance(stage);
+    const tracker = new ProcessTracker(stage);
     const open = openKeys(stage, (state) => begunIn(state) !== undefined);
     for (const ids of rounds) {
-      await Promise.all(ids.map((id) => attendance.carryOut(() => order(stage, id))));
+      await Promise.all(ids.map((id) => tracker.runWhenUp(() => order(stage, id))));
       for (let i = 0; i < maxAttempts; i += 1) {
-        await attendance.carryOut(() => stage.client('coordinator').ask('recover', {}));
-        await attendance.quiet('coordinator', 'account-service');
-        await stage.look();
+        await tracker.runWhenUp(() => stage.client('coordinator').ask('recover', {}));
+        await tracker.waitUntilIdle('coordinator', 'account-service');
+        await stage.refreshState();
         if (open.size === 0) break;
       }
     }
   };
   /** The coordinator does not hear that the second order has its money, and gives it up. */
-  const twoReserved = (words: Text, first: 'confirm' | 'cancel'): Situation => ({
+  const twoReserved = (words: Text, first: 'confirm' | 'cancel'): Scenario => ({
     id: `two-reservations-${first}-first`,
     words,
     async play(stage) {
-      const attendance = new Attendance(stage);
+      const tracker = new ProcessTracker(stage);
       let [orders, tried] = [0, 0];
       stage.listen((event) => {
         if (event.type === 'invoke' && event.process === 'account-service' && event.operation === 'try') tried += 1;
@@ -72,11 +77,11 @@ export function tccSearch(
           const point = await stage.crashPoint('coordinator', { side: 'before', operation: `call ${end}` });
           const ordering = order(stage, `order-${++orders}`);
           const goOn = (): Promise<unknown> => {
-            point.letGo();
-            return over(ordering);
+            point.release();
+            return succeeds(ordering);
           };
           const stands = await point.reached(ordering);
-          await attendance.quiet('account-service');
+          await tracker.waitUntilIdle('account-service');
           if ((stands && tried > before) || i === 3) return goOn;
           await goOn();
         }
@@ -90,21 +95,21 @@ export function tccSearch(
     },
   });
   /** A recovery overtakes an order that stands there, and both tell the same. */
-  const toldTwice = (end: 'confirm' | 'cancel', where: Where): Situation => ({
+  const toldTwice = (end: 'confirm' | 'cancel', where: CrashPointFilter): Scenario => ({
     id: `concurrent-duplicate-${end}`,
     words: text(`The same ${end} comes twice at once.`, `同一个 ${end} 同时到了两次。`),
-    play: inStep('account-service', end, async (stage) => {
+    play: inLockstep('account-service', end, async (stage) => {
       const point = await stage.crashPoint('coordinator', where);
       const ordering = order(stage, 'order-1');
       await point.reached(ordering);
       const recovering = stage.client('coordinator').ask('recover', {});
       await Promise.race([recovering.sent('account-service'), recovering.done]).catch(() => {});
-      point.letGo();
-      await Promise.all([ordering, recovering].map(over));
+      point.release();
+      await Promise.all([ordering, recovering].map(succeeds));
       await play(stage, [[]]);
     }),
   });
-  const repeated: Situation = {
+  const repeated: Scenario = {
     id: 'duplicate-requests',
     words: text(
       'A try comes again while its money is reserved. When the order is over, all its requests come once more.',
@@ -118,13 +123,13 @@ export function tccSearch(
           heard.set(event.operation, event.value);
       });
       const again = async (): Promise<void> => {
-        for (const [operation, message] of [...heard]) await over(service.ask(operation, message));
+        for (const [operation, message] of [...heard]) await succeeds(service.ask(operation, message));
       };
       const decided = await stage.crashPoint('coordinator', { side: 'before', operation: 'call confirm' });
       const ordering = order(stage, 'order-1');
       if (await decided.reached(ordering)) await again();
-      decided.letGo();
-      await over(ordering);
+      decided.release();
+      await succeeds(ordering);
       await again();
       await play(stage, [[]]);
     },
@@ -132,7 +137,7 @@ export function tccSearch(
   return {
     ...base,
     faults,
-    trials: trialsOn({
+    trials: faultCasesFor({
       processes: ['account-service'],
       callers: ['coordinator'],
       answers: ['account-service>accounts', 'coordinator>account-service'],
@@ -141,9 +146,9 @@ export function tccSearch(
     }),
     judge,
     situations: [
-      unhindered(
+      noFaultScenario(
         (stage) => play(stage, [['order-1']]),
-        (events) => judgeOrdersWith(events, 'order-1'),
+        (events) => checkOrderCompleted(events, 'order-1'),
       ),
       {
         id: 'refused-while-reserved',
@@ -155,9 +160,9 @@ export function tccSearch(
           const decided = await stage.crashPoint('coordinator', { side: 'before', operation: 'call confirm' });
           const first = order(stage, 'order-1', 3);
           await decided.reached(first);
-          await over(order(stage, 'order-2', 3));
-          decided.letGo();
-          await over(first);
+          await succeeds(order(stage, 'order-2', 3));
+          decided.release();
+          await succeeds(first);
           await play(stage, [[]]);
         },
       },
@@ -175,7 +180,7 @@ export function tccSearch(
         ),
         'confirm',
       ),
-      askedAtOnce('account-service', 'try', (stage) => play(stage, [['order-1', 'order-2']])),
+      concurrentRequests('account-service', 'try', (stage) => play(stage, [['order-1', 'order-2']])),
       repeated,
       toldTwice('confirm', { side: 'before', operation: 'call confirm' }),
       toldTwice('cancel', { side: 'after', operation: 'call try', nth: 3 }),
@@ -183,20 +188,20 @@ export function tccSearch(
         id: 'try-after-cancel',
         words: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),
         async play(stage) {
-          const attendance = new Attendance(stage);
+          const tracker = new ProcessTracker(stage);
           const early = await stage.crashPoint('account-service', { side: 'before', during: 'try' });
-          await over(order(stage, 'order-1'));
-          await muchLater(stage);
-          await over(order(stage, 'order-2'));
-          early.letGo();
-          await attendance.quiet('account-service');
+          await succeeds(order(stage, 'order-1'));
+          await longDelay(stage);
+          await succeeds(order(stage, 'order-2'));
+          early.release();
+          await tracker.waitUntilIdle('account-service');
           await play(stage, [[]]);
         },
       },
     ],
     // The try stands until the coordinator has given it up.
     race: {
-      rivals: [
+      contenders: [
         { process: 'account-service', during: 'try' },
         { process: 'account-service', during: 'cancel' },
       ],
@@ -214,15 +219,15 @@ function begunIn(state: ServerState): string | undefined {
 }
 
 /** As all orders are judged; but of one that has no end because the account service was not heard, only what nothing can mend. */
-function judge(events: readonly HistoryEvent[]): Judgement {
-  const judgement = judgeOrders(events);
+function judge(events: readonly HistoryEvent[]): CheckResult {
+  const judgement = checkOrders(events);
   if (judgement.outcome !== 'violated') return judgement;
   const open = lastStates(events).flatMap((state) => begunIn(state) ?? []);
   const endings = lastEndings(events);
   const unheard = open.find((id) => endings.get(id)?.completion?.type !== 'fail');
   if (unheard === undefined) return judgement;
-  const reservations = judgeReservations(events);
-  return reservations.outcome === 'violated' ? reservations : underWay(unheard);
+  const reservations = checkReservations(events);
+  return reservations.outcome === 'violated' ? reservations : stillInProgress(unheard);
 }
 
 /** The last confirm or cancel call to the account service, by order. */

@@ -1,13 +1,13 @@
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
-import type { Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { order, recover, restartAndRecover } from '../../workloads/orders/coordinator-requests.ts';
-import { waits } from '../moments.ts';
-import { ordersIn } from '../orders-judge.ts';
-import { ordersSearch, preparedIn } from '../orders-search.ts';
-import { shopDatabases, shopServices } from '../shop.ts';
+import { orderChecker } from '../../workloads/orders/order-checker.ts';
+import { shopDatabases, shopServices } from '../../workloads/orders/shop-databases.ts';
+import { trackPrepared, twoPhaseSearch } from '../../workloads/orders/two-phase-commit-search.ts';
+import { waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import { tables } from './tables.ts';
 
 const coordinates = { part: 'coordinator', operations: ['order', 'recover'], reaches: shopServices } as const;
@@ -21,12 +21,12 @@ const stockService = part('stock-service', {
   reaches: ['inventory'],
 });
 
-const judge = ordersIn(shopServices);
+const checker = orderChecker(shopServices);
 
 const base = {
   processes: [coordinator],
   watch: ['orders', 'decisions', 'stock', 'shipments', 'account', 'payments', 'prepared/', 'waiting/'],
-  judge: judge.whole,
+  judge: checker.atomic,
 } as const;
 
 /** Where all databases have promised, and the last promise has come: the code has two of the three replies. */
@@ -54,7 +54,7 @@ const allOrNone: Scene = {
     // More than Ann has: one of the three votes against it.
     await order(stage, 'order-2', 4).ok();
   },
-  judge: (events) => judge.done(events, 'order-1'),
+  judge: (events) => checker.completed(events, 'order-1'),
 };
 
 const halfPrepared: Scene = {
@@ -73,18 +73,18 @@ const inDoubt: Scene = {
   processes: [coordinator, stockService],
   expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
   async play(stage) {
-    const left = preparedIn(stage);
+    const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
     if (await point.reached(order(stage, 'order-1'))) await stage.fault('kill', 'coordinator');
-    const waiting = waits(stage, 'stock-service');
+    const waiting = waitUntilBlocked(stage, 'stock-service');
     const sale = stage.client('stock-service').ask('sell', { item: 'book' });
     await Promise.race([waiting, sale.done]);
     await restartAndRecover(stage);
-    await stage.look();
+    await stage.refreshState();
     // Behind what is prepared still, nobody gets any further.
     if (left.size === 0) await sale.ok();
   },
-  judge: judge.wholeAndFree,
+  judge: checker.atomicAndUnblocked,
 };
 
 const halfTold: Scene = {
@@ -108,7 +108,7 @@ const slowCoordinator: Scene = {
     const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
     if (await point.reached(ordering)) await recover(stage, 'standby');
-    point.letGo();
+    point.release();
     await ordering.done;
     await recover(stage, 'standby');
   },
@@ -129,11 +129,11 @@ export const twoPhaseCommit: Lab = defineLab({
     money: ['amount', 'balance'],
     branches: ['orders', 'shipments', 'payments'].map((table) => ({ table, transaction: 'id', state: 'committed' })),
   },
-  search: ordersSearch({
+  search: twoPhaseSearch({
     processes: [coordinator, standby],
     watch: base.watch,
     databases: shopServices,
-    judge,
+    judge: checker,
     order,
   }),
 });

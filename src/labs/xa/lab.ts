@@ -1,13 +1,13 @@
 import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { part } from '../../engine/participants.ts';
-import type { Operation, Stage } from '../../engine/stage.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
 import { recover, restartAndRecover } from '../../workloads/orders/coordinator-requests.ts';
-import { waits } from '../moments.ts';
-import { ordersIn } from '../orders-judge.ts';
-import { ordersSearch, preparedIn } from '../orders-search.ts';
-import { shop } from '../shop.ts';
+import { orderChecker } from '../../workloads/orders/order-checker.ts';
+import { shop } from '../../workloads/orders/shop-databases.ts';
+import { trackPrepared, twoPhaseSearch } from '../../workloads/orders/two-phase-commit-search.ts';
+import { waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import { tables } from './tables.ts';
 
 const databases = ['orders', 'accounts'] as const;
@@ -18,12 +18,12 @@ const coordinator = part('coordinator', coordinates);
 const standby = part('standby', coordinates);
 const cashier = part('cashier', { file: 'xa/cashier.ts', operations: ['charge'], reaches: ['accounts'] });
 
-const judge = ordersIn(databases);
+const checker = orderChecker(databases);
 
 const base = {
   processes: [coordinator],
   watch: ['orders', 'decisions', 'account', 'payments', 'prepared/', 'waiting/'],
-  judge: judge.wholeAndFree,
+  judge: checker.atomicAndUnblocked,
 } as const;
 
 /** Ann orders books. */
@@ -33,7 +33,7 @@ function order(stage: Stage, id: string, quantity = 1): Operation {
 
 /** Has the cashier charge Ann, and resolves when he has, or waits for her account. */
 async function charge(stage: Stage): Promise<Operation> {
-  const waiting = waits(stage, 'cashier');
+  const waiting = waitUntilBlocked(stage, 'cashier');
   const charging = stage.client('cashier').ask('charge', { customer: 'ann', amount: 300 });
   await Promise.race([waiting, charging.done]);
   return charging;
@@ -52,7 +52,7 @@ const allOrNone: Scene = {
     // More than Ann has: one of the two votes against it.
     await order(stage, 'order-2', 4).ok();
   },
-  judge: (events) => judge.done(events, 'order-1'),
+  judge: (events) => checker.completed(events, 'order-1'),
 };
 
 const coordinatorDies: Scene = {
@@ -61,12 +61,12 @@ const coordinatorDies: Scene = {
   processes: [coordinator, cashier],
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
-    const left = preparedIn(stage);
+    const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
     if (await point.reached(order(stage, 'order-1'))) await stage.fault('kill', 'coordinator');
     const charging = await charge(stage);
     await restartAndRecover(stage);
-    await stage.look();
+    await stage.refreshState();
     if (left.size === 0) await charging.ok();
   },
 };
@@ -77,7 +77,7 @@ const databaseRestarts: Scene = {
   processes: [coordinator, standby, cashier],
   expect: { naive: 'holds', reference: 'holds' },
   async play(stage) {
-    const left = preparedIn(stage);
+    const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
     if (await point.reached(ordering)) {
@@ -85,10 +85,10 @@ const databaseRestarts: Scene = {
       await stage.heal('kill', 'accounts');
     }
     const charging = await charge(stage);
-    point.letGo();
+    point.release();
     await ordering.done;
     await recover(stage, 'standby');
-    await stage.look();
+    await stage.refreshState();
     if (left.size === 0) await charging.ok();
   },
 };
@@ -99,17 +99,17 @@ const coordinatorHangs: Scene = {
   processes: [coordinator, standby, cashier],
   expect: { naive: 'violated', reference: 'holds' },
   async play(stage) {
-    const left = preparedIn(stage);
+    const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
     await point.reached(ordering);
     const charging = await charge(stage);
     await recover(stage, 'standby');
-    await stage.look();
+    await stage.refreshState();
     // While it stands there, nobody gets any further.
     if (left.size > 0) return;
     await charging.ok();
-    point.letGo();
+    point.release();
     await ordering.done;
   },
 };
@@ -128,5 +128,5 @@ export const xa: Lab = defineLab({
     money: ['amount', 'balance'],
     branches: ['orders', 'payments'].map((table) => ({ table, transaction: 'id', state: 'committed' })),
   },
-  search: ordersSearch({ processes: [coordinator, standby], watch: base.watch, databases, judge, order }),
+  search: twoPhaseSearch({ processes: [coordinator, standby], watch: base.watch, databases, judge: checker, order }),
 });

@@ -1,15 +1,16 @@
 /** What the two databases of this lab begin with; money in cents. */
-import { journalled } from '../mariadb-journal.ts';
-import { shop } from '../shop.ts';
+
+import { shop } from '../../workloads/orders/shop-databases.ts';
+import { tablesWithJournal } from '../../workloads/services/mariadb-journal.ts';
 
 const name = 'varchar(64)';
 
 export const tables = {
-  orders: journalled([
+  orders: tablesWithJournal([
     { name: 'orders', columns: { id: name, customer: `${name} NOT NULL`, amount: 'int NOT NULL' } },
     { name: 'decisions', columns: { id: name, outcome: `enum('commit', 'abort') NOT NULL` } },
   ]),
-  accounts: `${journalled([
+  accounts: `${tablesWithJournal([
     { name: 'account', columns: { owner: name, balance: 'int NOT NULL CHECK (balance >= 0)' } },
     { name: 'payments', columns: { id: name, customer: `${name} NOT NULL`, amount: 'int NOT NULL' } },
   ])}

@@ -1,13 +1,13 @@
-import { inTurn } from '../../checkers/all-of.ts';
-import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
-import { judgeHerd } from '../../checkers/judge-herd.ts';
-import { judgeLock } from '../../checkers/judge-lock.ts';
-import { judgeSessionEnd } from '../../checkers/judge-session-end.ts';
+import { inSequence } from '../../checkers/core/combine-checks.ts';
+import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkLock } from '../../checkers/locks/granted-and-released.ts';
+import { checkSessionExpiry } from '../../checkers/locks/sessions/released-on-expiry.ts';
+import { checkThunderingHerd } from '../../checkers/locks/waiting/thundering-herd.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { clients } from '../../engine/participants.ts';
-import { isCompletion, type Operation, type Stage } from '../../engine/stage.ts';
-import { lockSearch } from '../lock-search.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { clients } from '../../engine/processes/process-spec.ts';
+import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
+import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = '/order-42';
 /** After so much silence ZooKeeper ends a session, ms: three of its ticks. */
@@ -63,7 +63,7 @@ const herd: Scene = {
     if (!a) return;
     await a.invoke('acquire', key, noLease).ok();
     // It holds the lock for a few round trips only, and is to be in the picture.
-    await stage.look();
+    await stage.refreshState();
     const asking = await waiting(stage, () => others.map((client) => client.invoke('acquire', key, noLease)));
     await a.invoke('release', key).ok();
     // Each uses the lock once, in whatever order they get it.
@@ -76,10 +76,10 @@ const herd: Scene = {
     );
   },
   judge: (events) =>
-    judgeLock(
+    checkLock(
       events,
       key,
-      inTurn(judgeExclusion, (seen) => judgeHerd(seen, key, { mostWoken: 2 })),
+      inSequence(checkExclusion, (seen) => checkThunderingHerd(seen, key, { mostWoken: 2 })),
     ),
 };
 
@@ -98,10 +98,12 @@ const crash: Scene = {
     await b.invoke('release', key).ok();
   },
   judge: (events) =>
-    judgeLock(
+    checkLock(
       events,
       key,
-      inTurn(judgeExclusion, (seen) => judgeSessionEnd(seen, key, { dead: 'A', timeout: sessionTimeout, slack })),
+      inSequence(checkExclusion, (seen) =>
+        checkSessionExpiry(seen, key, { dead: 'A', timeout: sessionTimeout, slack }),
+      ),
     ),
 };
 

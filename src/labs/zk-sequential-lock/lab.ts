@@ -1,14 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { inTurn } from '../../checkers/all-of.ts';
-import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
-import { judgeLock } from '../../checkers/judge-lock.ts';
-import { judgeOrder } from '../../checkers/judge-order.ts';
-import { judgeOrphan } from '../../checkers/judge-orphan.ts';
+import { inSequence } from '../../checkers/core/combine-checks.ts';
+import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkLock } from '../../checkers/locks/granted-and-released.ts';
+import { checkOrphanNode } from '../../checkers/locks/sessions/orphan-znode.ts';
+import { checkFifoOrder } from '../../checkers/locks/waiting/fifo-order.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { clients } from '../../engine/participants.ts';
-import type { Actor, Operation, Stage } from '../../engine/stage.ts';
-import { lockSearch } from '../lock-search.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { clients } from '../../engine/processes/process-spec.ts';
+import type { Actor, Operation, Stage } from '../../engine/stage/stage.ts';
+import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = '/order-42';
 /** After so much silence ZooKeeper ends a session, ms: three of its ticks. */
@@ -49,7 +49,7 @@ const inLine: Scene = {
       await use(client);
     }
   },
-  judge: (events) => judgeLock(events, key, inTurn(judgeExclusion, judgeOrder)),
+  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
 };
 
 const middleWaiter: Scene = {
@@ -80,7 +80,7 @@ const middleWaiter: Scene = {
     await last.ok();
     await use(d);
   },
-  judge: (events) => judgeLock(events, key, inTurn(judgeExclusion, judgeOrder)),
+  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
 };
 
 const lostReply: Scene = {
@@ -110,7 +110,7 @@ const lostReply: Scene = {
     await next.ok();
     await use(b);
   },
-  judge: (events) => judgeLock(events, key, inTurn(judgeExclusion, judgeOrphan)),
+  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkOrphanNode)),
 };
 
 export const zkSequentialLock: Lab = defineLab({

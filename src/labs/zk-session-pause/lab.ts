@@ -1,19 +1,19 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { inTurn } from '../../checkers/all-of.ts';
-import { judgeExclusion } from '../../checkers/judge-exclusion.ts';
-import { judgeKept } from '../../checkers/judge-kept.ts';
-import { judgeLock } from '../../checkers/judge-lock.ts';
-import { judgeStopped } from '../../checkers/judge-stopped.ts';
-import { judgeWrites } from '../../checkers/judge-writes.ts';
-import type { Judgement } from '../../checkers/judgement.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { inSequence } from '../../checkers/core/combine-checks.ts';
+import { checkExclusion } from '../../checkers/locks/exclusion/mutual-exclusion.ts';
+import { checkWrites } from '../../checkers/locks/fencing/stale-writes.ts';
+import { checkLock } from '../../checkers/locks/granted-and-released.ts';
+import { checkKeptAfterReconnect } from '../../checkers/locks/sessions/kept-after-reconnect.ts';
+import { checkStoppedBeforeExpiry } from '../../checkers/locks/sessions/stopped-before-expiry.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../engine/lab.ts';
-import { clients } from '../../engine/participants.ts';
+import type { Lab, Scene } from '../../course/lab.ts';
+import { clients } from '../../engine/processes/process-spec.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
-import { lockSearch } from '../lock-search.ts';
-import { order, orderServer, orderTables, protectedOrder } from '../order-store.ts';
-import { frozenAtWork, frozenInWrite, pair } from '../paused-holder.ts';
+import { clientPair, freezeDuringWork, freezeDuringWrite } from '../../workloads/locks/frozen-holder-scenes.ts';
+import { lockSearch } from '../../workloads/locks/lock-search.ts';
+import { order, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
 
 /** The znode whose queue is the lock of the order. */
 const key = `/${order}`;
@@ -32,24 +32,24 @@ const asked = { key, lease: noLease, task: taskLength };
 
 const sessionScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B') } as const;
 
-function judgeStore(events: readonly HistoryEvent[]): Judgement {
-  return judgeWrites(events, key, protectedOrder);
+function checkStore(events: readonly HistoryEvent[]): CheckResult {
+  return checkWrites(events, key, protectedOrder);
 }
 
 const frozenHolder: Scene = {
   ...sessionScene,
   id: 'frozen-holder',
   expect: { naive: 'violated', watcher: 'holds', reference: 'holds' },
-  play: (stage) => frozenAtWork(stage, asked),
-  judge: (events) => judgeLock(events, key, judgeStore),
+  play: (stage) => freezeDuringWork(stage, asked),
+  judge: (events) => checkLock(events, key, checkStore),
 };
 
 const inFlight: Scene = {
   ...sessionScene,
   id: 'in-flight',
   expect: { naive: 'violated', watcher: 'violated', reference: 'holds' },
-  play: (stage) => frozenInWrite(stage, asked),
-  judge: (events) => judgeLock(events, key, judgeStore),
+  play: (stage) => freezeDuringWrite(stage, asked),
+  judge: (events) => checkLock(events, key, checkStore),
 };
 
 const cutOff: Scene = {
@@ -57,7 +57,7 @@ const cutOff: Scene = {
   id: 'cut-off',
   expect: { naive: 'violated', watcher: 'holds', reference: 'holds' },
   async play(stage) {
-    const [a, b] = pair(stage);
+    const [a, b] = clientPair(stage);
     await a.invoke('acquire', key, noLease).ok();
     const asking = b.invoke('acquire', key, noLease);
     let isIn = false;
@@ -86,10 +86,10 @@ const cutOff: Scene = {
     await b.invoke('release', key).ok();
   },
   judge: (events) =>
-    judgeLock(
+    checkLock(
       events,
       key,
-      inTurn(judgeStore, (seen) => judgeStopped(seen, key, 'A')),
+      inSequence(checkStore, (seen) => checkStoppedBeforeExpiry(seen, key, 'A')),
     ),
 };
 
@@ -98,7 +98,7 @@ const blink: Scene = {
   id: 'blink',
   expect: { naive: 'holds', watcher: 'holds', reference: 'holds' },
   async play(stage) {
-    const [a, b] = pair(stage);
+    const [a, b] = clientPair(stage);
     await a.invoke('acquire', key, noLease).ok();
     const asking = b.invoke('acquire', key, noLease);
     await stage.queued(key, 'B');
@@ -117,10 +117,10 @@ const blink: Scene = {
     await b.invoke('release', key).ok();
   },
   judge: (events) =>
-    judgeLock(
+    checkLock(
       events,
       key,
-      inTurn(judgeExclusion, judgeStore, (seen) => judgeKept(seen, key, 'A')),
+      inSequence(checkExclusion, checkStore, (seen) => checkKeptAfterReconnect(seen, key, 'A')),
     ),
 };
 

@@ -8,9 +8,9 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import * as v from 'valibot';
-import { cacheFolder } from '../../cache.ts';
-import { killMarked } from '../../runtimes/marked-processes.ts';
-import { boot, identify, isDead, machine, type ProcessIdentity, self } from '../../runtimes/owner.ts';
+import { cacheFolder } from '../files/cache-folder.ts';
+import { killMarked } from './marked-processes.ts';
+import { boot, identify, isDead, machine, type ProcessIdentity, self } from './process-identity.ts';
 
 const identity = { pid: v.pipe(v.number(), v.integer(), v.minValue(2)), start: v.string() };
 const note = v.variant('note', [
@@ -25,7 +25,7 @@ const note = v.variant('note', [
 type Note = v.InferOutput<typeof note>;
 
 /** The resources that a process has not released yet. */
-interface Holdings {
+interface OwnedResources {
   readonly processes: Map<number, ProcessIdentity>;
   readonly folders: Set<string>;
   readonly engines: Set<string>;
@@ -35,7 +35,7 @@ interface Holdings {
 
 const folderPrefix = 'distributed-lab-';
 const markerVariable = 'DISTRIBUTED_LAB_OWNER';
-export const held: Holdings = { processes: new Map(), folders: new Set(), engines: new Set() };
+export const ownedResources: OwnedResources = { processes: new Map(), folders: new Set(), engines: new Set() };
 let file: { readonly path: string; readonly descriptor: number } | undefined;
 let startWatcher: ((record: string) => () => Promise<void>) | undefined;
 let stopWatcher: (() => Promise<void>) | undefined;
@@ -64,33 +64,33 @@ function write(line: Note): void {
 /** Records a child process for cleanup. Call it immediately after starting the child. */
 export function recordProcess(pid: number): void {
   const process = identify(pid);
-  held.processes.set(pid, process);
+  ownedResources.processes.set(pid, process);
   write({ note: 'process', ...process });
 }
 
 /** Variables that mark a child process, and everything it starts, to be killed after this process. */
 export function ownerEnvironment(): Record<string, string> {
-  if (held.marker === undefined) {
+  if (ownedResources.marker === undefined) {
     const marker = randomBytes(16).toString('hex');
     write({ note: 'marker', marker });
-    held.marker = marker;
+    ownedResources.marker = marker;
   }
-  return { [markerVariable]: held.marker };
+  return { [markerVariable]: ownedResources.marker };
 }
 
-export async function killMarkedOf({ marker }: Holdings): Promise<number> {
+export async function killMarkedOf({ marker }: OwnedResources): Promise<number> {
   return marker === undefined ? 0 : killMarked(`${markerVariable}=${marker}`);
 }
 
 /** The process has ended. */
 export function forgetProcess(pid: number): void {
-  if (held.processes.delete(pid)) write({ note: 'ended', pid });
+  if (ownedResources.processes.delete(pid)) write({ note: 'ended', pid });
 }
 
 /** Creates and records a temporary folder with mode 0700. */
 export async function temporaryFolder(name: string): Promise<string> {
   const path = await mkdtemp(resolve(tmpdir(), `${folderPrefix}${name}-`));
-  held.folders.add(path);
+  ownedResources.folders.add(path);
   write({ note: 'folder', path });
   return path;
 }
@@ -98,13 +98,13 @@ export async function temporaryFolder(name: string): Promise<string> {
 /** Removes a folder of {@link temporaryFolder} with all it holds. */
 export async function removeFolder(path: string): Promise<void> {
   await removeTree(path);
-  if (held.folders.delete(path)) write({ note: 'removed', path });
+  if (ownedResources.folders.delete(path)) write({ note: 'removed', path });
 }
 
 /** Records an engine before containers are started on it. Labels identify the containers. */
 export function recordEngine(address: string): void {
-  if (held.engines.has(address)) return;
-  held.engines.add(address);
+  if (ownedResources.engines.has(address)) return;
+  ownedResources.engines.add(address);
   write({ note: 'engine', address });
 }
 
@@ -116,8 +116,8 @@ export async function removeTree(path: string): Promise<void> {
 
 /** Forgets all resources. Unless all were released, the record file stays for the next start. */
 export async function closeRecord(allReleased: boolean): Promise<void> {
-  for (const resources of [held.processes, held.folders, held.engines]) resources.clear();
-  held.marker = undefined;
+  for (const resources of [ownedResources.processes, ownedResources.folders, ownedResources.engines]) resources.clear();
+  ownedResources.marker = undefined;
   if (!file) return;
   closeSync(file.descriptor);
   if (allReleased) rmSync(file.path, { force: true });
@@ -131,8 +131,8 @@ async function allRecords(): Promise<string[]> {
 }
 
 /** The records of dead processes on this machine. */
-export async function deadRecords(records?: readonly string[]): Promise<[path: string, holdings: Holdings][]> {
-  const dead: [string, Holdings][] = [];
+export async function deadRecords(records?: readonly string[]): Promise<[path: string, holdings: OwnedResources][]> {
+  const dead: [string, OwnedResources][] = [];
   for (const path of records ?? (await allRecords())) {
     const notes = parse(await readFile(path, 'utf8').catch(() => ''));
     const owner = notes[0];
@@ -155,8 +155,8 @@ function parse(content: string): Note[] {
   });
 }
 
-function holdingsOf(notes: readonly Note[]): Holdings {
-  const holdings: Holdings = { processes: new Map(), folders: new Set(), engines: new Set() };
+function holdingsOf(notes: readonly Note[]): OwnedResources {
+  const holdings: OwnedResources = { processes: new Map(), folders: new Set(), engines: new Set() };
   for (const line of notes) {
     if (line.note === 'process') holdings.processes.set(line.pid, line);
     if (line.note === 'ended') holdings.processes.delete(line.pid);

@@ -1,8 +1,8 @@
 /** Consul's HTTP API as a client's code is handed it: each request is told to the tracer, and is sent once. */
 
-import type { Consul, ConsulFailure, ConsulReply } from '../../clients/api.ts';
-import type { Tracer } from '../../clients/tracer.ts';
-import type { ClientLink } from '../../protocol/client.ts';
+import type { Tracer } from '../../instrumentation/tracer.ts';
+import type { Consul, ConsulFailure, ConsulReply } from '../../learner-api/api.ts';
+import type { ClientLink } from '../../protocol/client-messages.ts';
 
 // An import of it would load all that it offers, WebSockets too, which takes longer than all the rest of a client.
 const { request: open } = process.getBuiltinModule('node:http');

@@ -1,5 +1,5 @@
-import type { ContainerFactory } from '../container.ts';
-import { consulConfiguration } from './program.ts';
+import type { ContainerFactory } from '../core/container.ts';
+import { consulConfiguration } from './executable.ts';
 
 const target = '/distributed-lab.json';
 /** At every address: it is started, too, while it is off the network between the servers. */

@@ -1,11 +1,11 @@
 /** What a Consul says of the services that are registered, by blocking queries to that very server. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { serialQueue } from '../../platform/serial-queue.ts';
-import { readWithRetries } from '../polling.ts';
-import type { ConnectionListener, Endpoint, Observation, Observe, Seen } from '../service.ts';
-import { withClusterRole } from '../standing.ts';
-import { askConsul, type Reply } from './http.ts';
-import { standingOf } from './standing.ts';
+import type { ConnectionListener, Endpoint, Observation, Observe, ObservedState } from '../core/admin.ts';
+import { withClusterRole } from '../core/cluster-role.ts';
+import { readWithRetries } from '../core/polling.ts';
+import { readClusterRole } from './cluster-role.ts';
+import { type Reply, requestConsul } from './http-api.ts';
 
 /** So long a query waits for a change, s. */
 const wait = 60;
@@ -21,13 +21,13 @@ interface Registered {
 class CatalogObserver implements Observation {
   readonly #endpoint: Endpoint;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: Seen) => void;
+  readonly #saw: (seen: ObservedState) => void;
   readonly #closing = new AbortController();
   /** By the service's name, where it is. */
   readonly #told = new Map<string, string>();
   readonly #serially = serialQueue();
 
-  constructor(endpoint: Endpoint, prefixes: readonly string[], saw: (seen: Seen) => void) {
+  constructor(endpoint: Endpoint, prefixes: readonly string[], saw: (seen: ObservedState) => void) {
     this.#endpoint = endpoint;
     this.#prefixes = prefixes;
     this.#saw = saw;
@@ -94,7 +94,7 @@ class CatalogObserver implements Observation {
 
   #ask<Body>(path: string, limit?: number): Promise<Reply<Body>> {
     const { signal } = this.#closing;
-    return askConsul<Body>(this.#endpoint, `/v1/${path}`, { signal, ...(limit === undefined ? {} : { limit }) });
+    return requestConsul<Body>(this.#endpoint, `/v1/${path}`, { signal, ...(limit === undefined ? {} : { limit }) });
   }
 }
 
@@ -115,5 +115,5 @@ function placeOf(registered: readonly Registered[]): string {
  */
 export const observeConsul: Observe = withClusterRole(
   (endpoint, prefixes, saw, onConnection) => new CatalogObserver(endpoint, prefixes, saw).start(onConnection),
-  standingOf,
+  readClusterRole,
 );

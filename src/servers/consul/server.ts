@@ -1,6 +1,10 @@
-import type { Server } from '../core/server.ts';
+import type { ServerDefinition } from '../core/server.ts';
+import { consulAdmin } from './admin.ts';
 import { consulContainer } from './container.ts';
-import { consulProgram } from './program.ts';
-import { consulService } from './service.ts';
+import { consulExecutable } from './executable.ts';
 
-export const server: Server = { service: consulService, program: consulProgram, container: consulContainer };
+export const server: ServerDefinition = {
+  admin: consulAdmin,
+  executable: consulExecutable,
+  container: consulContainer,
+};

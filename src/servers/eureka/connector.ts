@@ -1,9 +1,9 @@
 /** A Eureka as a client's code is handed it: each request is told to the tracer, and is sent once. */
 import { randomBytes } from 'node:crypto';
-import type { Eureka } from '../../clients/api.ts';
-import type { Tracer } from '../../clients/tracer.ts';
-import type { ClientLink } from '../../protocol/client.ts';
-import { type Asked, askEureka, instancesOf, register } from './rest.ts';
+import type { Tracer } from '../../instrumentation/tracer.ts';
+import type { Eureka } from '../../learner-api/api.ts';
+import type { ClientLink } from '../../protocol/client-messages.ts';
+import { type EurekaTarget, instancesOf, register, requestEureka } from './http-api.ts';
 
 /** So long an answer is waited for, ms. */
 const limit = 2000;
@@ -11,7 +11,7 @@ const limit = 2000;
 export async function connect(link: ClientLink, tracer: Tracer, service: string): Promise<Eureka> {
   // Not that of the run before, whose end may still be on its way from one server to the other.
   const id = `${tracer.name}-${randomBytes(4).toString('hex')}`;
-  const traced = <T>(name: string, args: readonly string[], send: (server: Asked) => Promise<T>): Promise<T> =>
+  const traced = <T>(name: string, args: readonly string[], send: (server: EurekaTarget) => Promise<T>): Promise<T> =>
     tracer.command({ operation: `eureka.${name}`, service, args }, () =>
       send({ ...link, signal: AbortSignal.timeout(limit) }),
     );
@@ -21,7 +21,7 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
         (await instancesOf(server)).filter((one) => one.app === app.toUpperCase()).map(({ hostName }) => hostName),
       ),
     register: (app, host) => traced('register', [app, host], (server) => register(server, app, id, host)),
-    renew: (app) => traced('renew', [app], async (server) => (await askEureka(server, 'PUT', [app, id])).found),
-    cancel: (app) => traced('cancel', [app], async (server) => void (await askEureka(server, 'DELETE', [app, id]))),
+    renew: (app) => traced('renew', [app], async (server) => (await requestEureka(server, 'PUT', [app, id])).found),
+    cancel: (app) => traced('cancel', [app], async (server) => void (await requestEureka(server, 'DELETE', [app, id]))),
   };
 }

@@ -3,10 +3,10 @@
  * Source of the settings: EurekaServerConfigBean.java of github.com/spring-cloud/spring-cloud-netflix, 4.3
  */
 
-import type { Server } from '../core/server.ts';
-import { jarServer } from '../java.ts';
+import { jarServer } from '../core/jar-server.ts';
+import type { ServerDefinition } from '../core/server.ts';
+import { eurekaAdmin, version } from './admin.ts';
 import jars from './jars.json' with { type: 'json' };
-import { eurekaService, version } from './service.ts';
 
 const main = `
 @org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -20,8 +20,8 @@ public class Main {
 
 const urlOf = (address: string): string => `http://${address}/eureka/`;
 
-export const server: Server = jarServer({
-  admin: eurekaService,
+export const server: ServerDefinition = jarServer({
+  admin: eurekaAdmin,
   version,
   jars,
   megabytes: 39,

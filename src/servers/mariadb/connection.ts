@@ -2,9 +2,9 @@
 import { connect, type Socket } from 'node:net';
 import type { Connection, ConnectionOptions, RowDataPacket } from 'mysql2/promise';
 import { withResource } from '../../platform/close-resource.ts';
-import { within } from '../limit.ts';
-import type { Endpoint } from '../service.ts';
-import type { SecureEndpoint, TlsSettings } from '../socket.ts';
+import { within } from '../../platform/timeouts.ts';
+import type { Endpoint } from '../core/admin.ts';
+import type { SecureEndpoint, TlsSettings } from '../core/tls-socket.ts';
 
 const limit = 5000;
 

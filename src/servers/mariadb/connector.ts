@@ -1,16 +1,22 @@
 /** A MariaDB as a service's code is handed it, through `mysql2`: each statement is told to the tracer, and none is ever sent twice. */
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import type { Database } from '../../clients/api.ts';
-import { type Asking, connectDatabase, type Driver, type Statement, toldRows } from '../../clients/database.ts';
-import type { Tracer } from '../../clients/tracer.ts';
-import type { ClientLink } from '../../protocol/client.ts';
+import {
+  connectDatabase,
+  type QueryContext,
+  recordedRows,
+  type SqlDriver,
+  type StatementResult,
+} from '../../instrumentation/sql-database.ts';
+import type { Tracer } from '../../instrumentation/tracer.ts';
+import type { Database } from '../../learner-api/api.ts';
+import type { ClientLink } from '../../protocol/client-messages.ts';
 
 /** Of the state that a server tells with each answer that has no rows: a transaction is open. */
 const inTransaction = 1;
 
 const open = new WeakSet<Connection>();
 
-const driver: Driver<Connection> = {
+const driver: SqlDriver<Connection> = {
   async open({ host, port, user, password, database }, { name }) {
     // Loaded by the clients that need it.
     const { createConnection } = (await import('mysql2/promise')).default;
@@ -28,12 +34,12 @@ const driver: Driver<Connection> = {
 };
 
 function runStatement<Row>(
-  { client, tracer, service, line }: Asking<Connection>,
+  { client, tracer, service, line }: QueryContext<Connection>,
   statement: string,
   values: readonly unknown[] = [],
-): Promise<Statement<Row>> {
-  return tracer.command<Statement<Row>>(
-    { operation: 'mariadb.query', service, args: [statement, ...values], line, told: toldRows },
+): Promise<StatementResult<Row>> {
+  return tracer.command<StatementResult<Row>>(
+    { operation: 'mariadb.query', service, args: [statement, ...values], line, told: recordedRows },
     async () => {
       // Signed, for the server knows no names of connections, and is asked who waits for whom.
       const signed = `/* ${tracer.name} */ ${statement}`;

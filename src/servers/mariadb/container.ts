@@ -1,5 +1,5 @@
-import type { ContainerFactory } from '../container.ts';
-import { databaseName, mariaDbArguments } from './program.ts';
+import type { ContainerFactory } from '../core/container.ts';
+import { databaseName, mariaDbArguments } from './executable.ts';
 
 export const mariaDbContainer: ContainerFactory = (own, _peers, purpose = 'lab') => ({
   port: 3306,

@@ -1,7 +1,7 @@
 /** Where each platform installs MariaDB, and the options that differ between platforms. */
 import { realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { inHomebrew, inProgramFiles } from '../find.ts';
+import { inHomebrew, inProgramFiles } from '../../platform/executables/find-executable.ts';
 
 /** Paths to try for a program that is not on the PATH. Neither the MSI installer nor a versioned formula adds it there. */
 export function usualPaths(program: string, platform: NodeJS.Platform = process.platform): string[] {

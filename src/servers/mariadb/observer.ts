@@ -2,14 +2,14 @@
 import type { Connection } from 'mysql2/promise';
 import { closeOnError } from '../../platform/close-resource.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
-import { reconnecting } from '../lasting-observation.ts';
-import { repeatUntilAborted } from '../polling.ts';
-import type { Observation, Observe, Seen } from '../service.ts';
-import { preparedBranches } from './branches.ts';
+import type { Observation, Observe, ObservedState } from '../core/admin.ts';
+import { repeatUntilAborted } from '../core/polling.ts';
+import { reconnecting } from '../core/reconnecting-observer.ts';
+import { Journal } from './change-journal.ts';
 import { connectMariaDb, disconnect, rowsOf, socketOf } from './connection.ts';
-import { Journal } from './journal.ts';
+import { LockWaits } from './lock-waits.ts';
 import { readRows } from './rows.ts';
-import { Waits } from './waits.ts';
+import { preparedBranches } from './xa-branches.ts';
 
 /** `XA RECOVER` does not say since when a branch is prepared: what is seen first is all there is. */
 const askEvery = 25;
@@ -22,18 +22,18 @@ export function observerLock(id: string): string {
 class MariaDbObserver implements Observation {
   readonly #client: Connection;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: Seen) => void;
+  readonly #saw: (seen: ObservedState) => void;
   readonly #closed = new AbortController();
-  readonly #waits: Waits;
+  readonly #waits: LockWaits;
   #journal: Journal | undefined;
   /** Rows that were there at the last look, and branches and waits that were told last, by key. */
-  #rows: ReadonlyMap<string, Seen> = new Map();
-  #transactions: ReadonlyMap<string, Seen> = new Map();
+  #rows: ReadonlyMap<string, ObservedState> = new Map();
+  #transactions: ReadonlyMap<string, ObservedState> = new Map();
   readonly #serially = serialQueue();
 
-  constructor(client: Connection, prefixes: readonly string[], saw: (seen: Seen) => void) {
+  constructor(client: Connection, prefixes: readonly string[], saw: (seen: ObservedState) => void) {
     this.#client = client;
-    this.#waits = new Waits(client);
+    this.#waits = new LockWaits(client);
     this.#prefixes = prefixes;
     this.#saw = saw;
   }
@@ -64,7 +64,7 @@ class MariaDbObserver implements Observation {
   /** Transactions are asked about first and told last: when a branch is said to have ended, its changes have been told. */
   async #ask(all: boolean): Promise<void> {
     const branches = await preparedBranches(this.#client);
-    const prepared = branches.map(({ id }): Seen => {
+    const prepared = branches.map(({ id }): ObservedState => {
       const value = JSON.stringify({ gid: id });
       return { key: `prepared/${id}`, value, left: null, whose: null, cause: 'prepared' };
     });
@@ -78,13 +78,17 @@ class MariaDbObserver implements Observation {
     this.#tell(...changes.seen, ...gone, ...there);
   }
 
-  #tell(...seen: readonly Seen[]): void {
+  #tell(...seen: readonly ObservedState[]): void {
     for (const one of seen) if (this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#saw(one);
   }
 }
 
 /** What was there before and is not now. */
-function without(now: ReadonlyMap<string, Seen>, before: ReadonlyMap<string, Seen>, cause: string): Seen[] {
+function without(
+  now: ReadonlyMap<string, ObservedState>,
+  before: ReadonlyMap<string, ObservedState>,
+  cause: string,
+): ObservedState[] {
   const gone = [...before.values()].filter(({ key }) => !now.has(key));
   return gone.map(({ key }) => {
     return { key, value: null, left: null, cause: key.startsWith('waiting/') ? 'over' : cause };

@@ -1,6 +1,6 @@
 /** Rows of a MariaDB by their table and primary key. */
 import type { Connection } from 'mysql2/promise';
-import type { Seen } from '../service.ts';
+import type { ObservedState } from '../core/admin.ts';
 import { rowsOf } from './connection.ts';
 
 /** At most so many rows of a table are told. */
@@ -13,13 +13,13 @@ interface Column {
 }
 
 /** All rows of the tables whose name begins with one of the prefixes; a table without a primary key is not observed. */
-export async function readRows(client: Connection, prefixes: readonly string[]): Promise<Seen[]> {
+export async function readRows(client: Connection, prefixes: readonly string[]): Promise<ObservedState[]> {
   const columns = await rowsOf<Column>(
     client,
     `SELECT table_name AS \`table\`, column_name AS name, column_key = 'PRI' AS isKey
      FROM information_schema.columns WHERE table_schema = DATABASE() ORDER BY table_name, ordinal_position`,
   );
-  const seen: Seen[] = [];
+  const seen: ObservedState[] = [];
   for (const [table, own] of Map.groupBy(columns, (column) => column.table)) {
     const key = own.filter(({ isKey }) => isKey);
     if (key.length === 0 || !prefixes.some((prefix) => table.startsWith(prefix))) continue;

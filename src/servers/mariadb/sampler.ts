@@ -3,13 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
-import type { SampledPrepared, SampledSession, SqlSample } from '../sample.ts';
-import { type Limitation, maxStatementLength, type Sampler } from '../sampler.ts';
-import type { SecureEndpoint } from '../socket.ts';
-import { preparedBranches } from './branches.ts';
+import type { SampledPrepared, SampledSession, SqlSample } from '../core/sample-types.ts';
+import { type Limitation, maxStatementLength, type Sampler } from '../core/sampler.ts';
+import type { SecureEndpoint } from '../core/tls-socket.ts';
 import { connectMariaDb, disconnect, rowsOf } from './connection.ts';
+import { innoDbCacheMs, type LockWait, tableName, waitsQuery } from './lock-waits.ts';
 import { BranchMatcher, preparedTransactionIds } from './sampler-xa.ts';
-import { renewal, tableName, type Waiting, waitsQuery } from './waits.ts';
+import { preparedBranches } from './xa-branches.ts';
 
 interface Thread {
   readonly pid: number;
@@ -42,7 +42,7 @@ function isRunning({ command }: Thread): boolean {
 }
 
 /** InnoDB lists only the locks that something waits for. */
-function contendedTables(waits: readonly Waiting[], holder: Transaction | undefined): string[] {
+function contendedTables(waits: readonly LockWait[], holder: Transaction | undefined): string[] {
   const blocked = waits.filter((wait) => wait.blockingTransaction === holder?.id && wait.blocker === holder.pid);
   return [...new Set(blocked.map(({ table }) => tableName(table)))];
 }
@@ -63,7 +63,7 @@ class MariaDbSampler implements Sampler {
   async prepare(): Promise<void> {
     if (!this.version) await this.#identify();
     // Reading sooner would keep InnoDB from ever refreshing its cache.
-    const left = this.#innoDbReadAt + renewal - performance.now();
+    const left = this.#innoDbReadAt + innoDbCacheMs - performance.now();
     if (left > 0) await delay(left);
   }
 
@@ -71,7 +71,7 @@ class MariaDbSampler implements Sampler {
     const client = this.#client;
     const transactions = await this.#transactions();
     const waits = transactions.some(({ state }) => state === 'LOCK WAIT')
-      ? await rowsOf<Waiting>(client, waitsQuery)
+      ? await rowsOf<LockWait>(client, waitsQuery)
       : [];
     this.#innoDbReadAt = performance.now();
     const threads = await rowsOf<Thread>(client, threadsQuery);
@@ -163,7 +163,7 @@ class MariaDbSampler implements Sampler {
     }
   }
 
-  #waitOf({ pid, state, age }: Thread, waits: readonly Waiting[], inferred: boolean): SampledSession['wait'] {
+  #waitOf({ pid, state, age }: Thread, waits: readonly LockWait[], inferred: boolean): SampledSession['wait'] {
     const own = waits.filter((wait) => wait.pid === pid);
     const [first] = own;
     if (!first) {

@@ -1,6 +1,10 @@
-import type { Server } from '../core/server.ts';
+import type { ServerDefinition } from '../core/server.ts';
+import { mariaDbAdmin } from './admin.ts';
 import { mariaDbContainer } from './container.ts';
-import { mariaDbProgram } from './program.ts';
-import { mariaDbService } from './service.ts';
+import { mariaDbExecutable } from './executable.ts';
 
-export const server: Server = { service: mariaDbService, program: mariaDbProgram, container: mariaDbContainer };
+export const server: ServerDefinition = {
+  admin: mariaDbAdmin,
+  executable: mariaDbExecutable,
+  container: mariaDbContainer,
+};

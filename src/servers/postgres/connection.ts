@@ -1,10 +1,10 @@
 /** One connection to a Postgres, for the lab's own use: every wait is limited. */
 import type { Client, ClientConfig, Pool, PoolClient } from 'pg';
 import { closeOnError, withResource } from '../../platform/close-resource.ts';
-import { claimMark } from '../claims.ts';
-import { within } from '../limit.ts';
-import type { Endpoint } from '../service.ts';
-import { type SecureEndpoint, tlsOptions } from '../socket.ts';
+import { within } from '../../platform/timeouts.ts';
+import type { Endpoint } from '../core/admin.ts';
+import { claimMark } from '../core/external-claim.ts';
+import { type SecureEndpoint, tlsOptions } from '../core/tls-socket.ts';
 
 const limit = 5000;
 /** A connection is kept so long for the next run, ms. */
@@ -40,10 +40,10 @@ export function withPostgres<T>(endpoint: Endpoint, use: (client: Client) => Pro
  * Connections that are kept for a while. A new backend reads the catalogues anew, which is half of what it costs to empty a database
  * and fill it again, or to observe a short run.
  */
-export class KeptConnections {
+export class ConnectionPools {
   readonly #pools = new WeakMap<Endpoint, Pool>();
 
-  /** The caller gives it back with {@link giveBack}. @throws the socket's or the server's error */
+  /** The caller gives it back with {@link release}. @throws the socket's or the server's error */
   async take(endpoint: Endpoint): Promise<PoolClient> {
     const { Pool } = (await import('pg')).default;
     const settings = { ...settingsOf(endpoint, claimMark), idleTimeoutMillis: kept, allowExitOnIdle: true };
@@ -57,7 +57,7 @@ export class KeptConnections {
   }
 
   /** @param tidy resolves when the connection is fit for the next; it is ended where that fails, or the server is frozen */
-  async giveBack(client: PoolClient, tidy: Promise<unknown>): Promise<void> {
+  async release(client: PoolClient, tidy: Promise<unknown>): Promise<void> {
     await within(goodbye, tidy).then(
       () => client.release(),
       () => {
@@ -68,13 +68,13 @@ export class KeptConnections {
   }
 }
 
-const forContent = new KeptConnections();
+const forContent = new ConnectionPools();
 
 /** Runs `use` over a connection that is kept for a while. */
-export async function withKeptPostgres(endpoint: Endpoint, use: (client: Client) => Promise<unknown>): Promise<void> {
+export async function withPooledPostgres(endpoint: Endpoint, use: (client: Client) => Promise<unknown>): Promise<void> {
   const client = await forContent.take(endpoint);
   const used = use(client);
-  await used.finally(() => forContent.giveBack(client, used));
+  await used.finally(() => forContent.release(client, used));
 }
 
 /** Says goodbye, but does not wait for a server that is frozen. */

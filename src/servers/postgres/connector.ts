@@ -1,9 +1,15 @@
 /** `pg` as a client's code is handed it: each statement is told to the tracer, and none is ever sent twice. */
 import type { Client, QueryResult } from 'pg';
-import type { Database, Postgres } from '../../clients/api.ts';
-import { type Asking, connectDatabase, type Driver, type Statement, toldRows } from '../../clients/database.ts';
-import { isRefusal, type Tracer } from '../../clients/tracer.ts';
-import type { ClientLink } from '../../protocol/client.ts';
+import {
+  connectDatabase,
+  type QueryContext,
+  recordedRows,
+  type SqlDriver,
+  type StatementResult,
+} from '../../instrumentation/sql-database.ts';
+import { isRefusal, type Tracer } from '../../instrumentation/tracer.ts';
+import type { Database, Postgres } from '../../learner-api/api.ts';
+import type { ClientLink } from '../../protocol/client-messages.ts';
 
 /**
  * Connects to Postgres through the lab's link. A connection that breaks is not made again: each statement after that is
@@ -32,12 +38,12 @@ async function openPostgres(link: ClientLink, tracer: Tracer): Promise<Client> {
 
 /** Runs a statement, or several in one, and tells the tracer of it. @throws the server's error, or the connection's */
 function runStatement<Row>(
-  { client, tracer, service, line }: Asking<Client>,
+  { client, tracer, service, line }: QueryContext<Client>,
   statement: string,
   values: readonly unknown[] = [],
-): Promise<Statement<Row>> {
-  return tracer.command<Statement<Row>>(
-    { operation: 'postgres.query', service, args: [statement, ...values], line, told: toldRows, refused },
+): Promise<StatementResult<Row>> {
+  return tracer.command<StatementResult<Row>>(
+    { operation: 'postgres.query', service, args: [statement, ...values], line, told: recordedRows, refused },
     async () => {
       const answer: QueryResult | QueryResult[] = await client.query(statement, [...values]);
       const results = [answer].flat();
@@ -53,7 +59,7 @@ function refused(error: Error): boolean {
   return isRefusal(error) || error.message.endsWith('is not queryable');
 }
 
-const driver: Driver<Client> = {
+const driver: SqlDriver<Client> = {
   open: openPostgres,
   run: runStatement,
   isInTransaction: (client) => client.getTransactionStatus() !== 'I',

@@ -1,5 +1,5 @@
-import type { ContainerFactory } from '../container.ts';
-import { postgresArguments, postgresSettings, settingsByPurpose } from './program.ts';
+import type { ContainerFactory } from '../core/container.ts';
+import { postgresArguments, postgresSettings, settingsByPurpose } from './executable.ts';
 
 export const postgresContainer: ContainerFactory = (own, _peers, purpose = 'lab') => ({
   port: 5432,

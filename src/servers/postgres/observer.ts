@@ -2,13 +2,13 @@
 import type { Notification, PoolClient } from 'pg';
 import { closeOnError } from '../../platform/close-resource.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
-import { reconnecting } from '../lasting-observation.ts';
-import { repeatUntilAborted } from '../polling.ts';
-import type { Observation, Observe, Seen } from '../service.ts';
-import { KeptConnections } from './connection.ts';
-import { Journal } from './journal.ts';
-import { ownerPrefix, readOwners } from './owners.ts';
+import type { Observation, Observe, ObservedState } from '../core/admin.ts';
+import { repeatUntilAborted } from '../core/polling.ts';
+import { reconnecting } from '../core/reconnecting-observer.ts';
+import { Journal } from './change-journal.ts';
+import { ConnectionPools } from './connection.ts';
 import { readRows, tablesOf } from './rows.ts';
+import { ownerPrefix, readOwners } from './table-owners.ts';
 import { preparedPrefix, Transactions, waitingPrefix } from './transactions.ts';
 
 /** Where a lab's triggers tell of changes. */
@@ -16,12 +16,12 @@ const channel = 'distributed_lab';
 /** What Postgres does not push is asked for so often, ms. */
 const askEvery = 100;
 
-const connections = new KeptConnections();
+const connections = new ConnectionPools();
 
 class PostgresObserver implements Observation {
   readonly #client: PoolClient;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: Seen) => void;
+  readonly #saw: (seen: ObservedState) => void;
   /** undefined: nobody has asked about transactions. */
   readonly #transactions: Transactions | undefined;
   readonly #tellsOwners: boolean;
@@ -33,7 +33,12 @@ class PostgresObserver implements Observation {
   readonly #notified = ({ payload }: Notification): void => this.#tell(toldBy(payload));
   readonly #ended: () => void;
 
-  constructor(client: PoolClient, prefixes: readonly string[], saw: (seen: Seen) => void, onBroken: () => void) {
+  constructor(
+    client: PoolClient,
+    prefixes: readonly string[],
+    saw: (seen: ObservedState) => void,
+    onBroken: () => void,
+  ) {
     this.#ended = onBroken;
     this.#client = client;
     this.#prefixes = prefixes;
@@ -83,7 +88,7 @@ class PostgresObserver implements Observation {
     this.#closed.abort();
     const client = this.#client.off('notification', this.#notified).off('end', this.#ended);
     const tidy = this.#queue(() => client.query(`UNLISTEN ${channel}`));
-    return connections.giveBack(client, tidy);
+    return connections.release(client, tidy);
   }
 
   /** Asked first and told last: when a transaction is said to be committed, its changes have been told. */
@@ -92,7 +97,7 @@ class PostgresObserver implements Observation {
     this.#tell(...((await this.#journal?.read()) ?? []), ...(transactions ?? []));
   }
 
-  #tell(...seen: readonly (Seen | undefined)[]): void {
+  #tell(...seen: readonly (ObservedState | undefined)[]): void {
     if (this.#closing) return;
     for (const one of seen) {
       if (one && this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#saw(one);
@@ -130,7 +135,7 @@ export const observePostgres: Observe = reconnecting(async (endpoint, prefixes, 
 });
 
 /** A trigger's word; undefined: it is no trigger's of a lab, for everybody may notify. */
-function toldBy(payload: string | undefined): Seen | undefined {
+function toldBy(payload: string | undefined): ObservedState | undefined {
   try {
     const { key, value, cause } = JSON.parse(payload ?? '') as Record<string, unknown>;
     if (typeof key !== 'string' || typeof cause !== 'string' || cause === 'seen') return undefined;

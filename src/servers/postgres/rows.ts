@@ -1,7 +1,7 @@
 /** Rows of a Postgres by their table and primary key. */
 import type { Client } from 'pg';
-import type { Seen } from '../service.ts';
-import { ownSchemas } from './content.ts';
+import type { ObservedState } from '../core/admin.ts';
+import { ownSchemas } from './stored-data.ts';
 
 /** At most so many rows of a table are told. */
 const limit = 1000;
@@ -45,8 +45,8 @@ export function tablesOf(client: Client, prefixes: readonly string[]): Promise<T
  * All rows of some tables, by what is their key on the history: 'accounts/alice'.
  * @param ownerless whoever is named in a row, it is not his: a journal says who wrote it
  */
-export async function readRows(client: Client, tables: readonly Table[], ownerless: boolean): Promise<Seen[]> {
-  const seen: Seen[] = [];
+export async function readRows(client: Client, tables: readonly Table[], ownerless: boolean): Promise<ObservedState[]> {
+  const seen: ObservedState[] = [];
   for (const { name, table, id } of tables) {
     const { rows } = await client.query<{ id: string; value: string }>(
       `SELECT ${id} AS id, to_jsonb(t)::text AS value FROM ${table} t ORDER BY 1 LIMIT ${limit}`,

@@ -1,8 +1,8 @@
 /** Table names for the relation IDs in `pg_locks`. Each database has its own catalog. */
 import type { Client } from 'pg';
-import { claimMark } from '../claims.ts';
-import { within } from '../limit.ts';
-import type { SecureEndpoint } from '../socket.ts';
+import { within } from '../../platform/timeouts.ts';
+import { claimMark } from '../core/external-claim.ts';
+import type { SecureEndpoint } from '../core/tls-socket.ts';
 import { connectPostgres, disconnect } from './connection.ts';
 
 export const samplerName = `${claimMark} inspector`;

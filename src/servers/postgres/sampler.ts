@@ -2,10 +2,10 @@
 import type { Client } from 'pg';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
-import type { SampledSession, SqlSample } from '../sample.ts';
-import { type Limitation, maxStatementLength, type Sampler, type SamplerOptions } from '../sampler.ts';
-import type { SecureEndpoint } from '../socket.ts';
-import { isOlder, oldestVersions } from '../versions.ts';
+import type { SampledSession, SqlSample } from '../core/sample-types.ts';
+import { type Limitation, maxStatementLength, type Sampler, type SamplerOptions } from '../core/sampler.ts';
+import type { SecureEndpoint } from '../core/tls-socket.ts';
+import { isOlder, oldestVersions } from '../core/versions.ts';
 import { connectPostgres, disconnect, serverVersion } from './connection.ts';
 import { samplerName, TableNames } from './sampler-tables.ts';
 import { lockViews, type Waiter, waitersView } from './transactions.ts';

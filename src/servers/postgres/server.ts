@@ -1,11 +1,11 @@
-import type { Server } from '../core/server.ts';
-import type { OwnService } from '../service.ts';
+import type { ClaimableAdmin } from '../core/admin.ts';
+import type { ServerDefinition } from '../core/server.ts';
+import { postgresAdmin } from './admin.ts';
 import { postgresContainer } from './container.ts';
-import { postgresProgram } from './program.ts';
-import { postgresService } from './service.ts';
+import { postgresExecutable } from './executable.ts';
 
-export const server: Server<OwnService> = {
-  service: postgresService,
-  program: postgresProgram,
+export const server: ServerDefinition<ClaimableAdmin> = {
+  admin: postgresAdmin,
+  executable: postgresExecutable,
   container: postgresContainer,
 };

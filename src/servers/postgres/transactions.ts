@@ -1,7 +1,7 @@
 /** What a Postgres says of transactions: those that are prepared, and who waits for whom. */
 import type { Client } from 'pg';
-import { claimMark } from '../claims.ts';
-import type { Seen } from '../service.ts';
+import type { ObservedState } from '../core/admin.ts';
+import { claimMark } from '../core/external-claim.ts';
 import { rowAt } from './rows.ts';
 
 /** Who asks a Postgres about keys with one of these prefixes is told of its transactions. */
@@ -94,7 +94,7 @@ interface Answer {
 export class Transactions {
   readonly #client: Client;
   /** What was told last, by key. */
-  #told: ReadonlyMap<string, Seen> = new Map();
+  #told: ReadonlyMap<string, ObservedState> = new Map();
   /** What a session waits for, by the session and the place. */
   readonly #targets = new Map<string, string>();
 
@@ -106,7 +106,7 @@ export class Transactions {
    * What has changed since it was told last; with `all` also what has not, as seen. A prepared transaction is told under
    * 'prepared/<gid>', sessions that wait under 'waiting/<name of the connection>'.
    */
-  async read(all: boolean): Promise<Seen[]> {
+  async read(all: boolean): Promise<ObservedState[]> {
     const known = [...this.#told.values()].flatMap(({ transaction }) => transaction ?? []);
     // Under a name it is planned once, and not ten times a second.
     const { rows } = await this.#client.query<Answer>({
@@ -116,7 +116,7 @@ export class Transactions {
     });
     const [answer] = rows;
     if (!answer) return [];
-    const now = new Map<string, Seen>();
+    const now = new Map<string, ObservedState>();
     for (const { gid, transaction, age } of answer.prepared) {
       const full = fullNumber(transaction, answer.next);
       const told = { value: JSON.stringify({ gid }), whose: null, transaction: full };
@@ -138,7 +138,7 @@ export class Transactions {
     return [...gone, ...there];
   }
 
-  async #waiting(name: string, waiters: readonly Waiter[]): Promise<Seen> {
+  async #waiting(name: string, waiters: readonly Waiter[]): Promise<ObservedState> {
     const waits = [];
     for (const waiter of waiters) {
       const { pid, statement, sessions, prepared } = waiter;
@@ -159,7 +159,7 @@ export class Transactions {
   }
 }
 
-function ended(was: Seen, became: Answer['ended']): Seen {
+function ended(was: ObservedState, became: Answer['ended']): ObservedState {
   const { age: _, ...known } = was;
   const word = was.transaction === undefined ? 'over' : became[was.transaction];
   return { ...known, value: null, cause: word ?? 'seen' };

@@ -1,9 +1,9 @@
 /** One connection to a Redis, for the lab's own use: no queue, no resending, every wait limited. */
 import type { Redis } from 'ioredis';
 import { withResource } from '../../platform/close-resource.ts';
-import { within } from '../limit.ts';
-import type { Endpoint } from '../service.ts';
-import { type SecureEndpoint, tlsOptions } from '../socket.ts';
+import { within } from '../../platform/timeouts.ts';
+import type { Endpoint } from '../core/admin.ts';
+import { type SecureEndpoint, tlsOptions } from '../core/tls-socket.ts';
 
 /** How long one command of ours may take before it counts as not answered, ms. */
 const commandLimit = 2000;
@@ -71,6 +71,6 @@ export async function scanKeys(redis: Redis, pattern: string): Promise<string[]>
 }
 
 /** A text as a glob pattern of Redis that matches just that. */
-export function literally(text: string): string {
+export function escapeGlob(text: string): string {
   return text.replace(/[\\*?[\]]/g, '\\$&');
 }

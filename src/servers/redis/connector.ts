@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Redis, type RedisOptions } from 'ioredis';
-import { isRefusal, type Tracer } from '../../clients/tracer.ts';
-import type { ClientLink } from '../../protocol/client.ts';
+import { isRefusal, type Tracer } from '../../instrumentation/tracer.ts';
+import type { ClientLink } from '../../protocol/client-messages.ts';
 
 /** So long after a connection has broken the next is made, ms. */
 const retry = 20;
@@ -26,11 +26,11 @@ class TracedRedis extends Redis {
     const changed = { lazyConnect: false, enableOfflineQueue: true, ...override };
     const options = { ...this.options, ...changed } as RedisOptions & { replyMapping?: 'legacy' };
     const make = (): TracedRedis => new TracedRedis(options);
-    const twin = this.tracer ? this.tracer.outside(make) : make();
+    const twin = this.tracer ? this.tracer.untraced(make) : make();
     twin.on('error', ignore);
     twin.service = this.service;
     twin.tracer = this.tracer;
-    this.tracer?.atEnd(() => twin.disconnect());
+    this.tracer?.onEnd(() => twin.disconnect());
     return twin as unknown as Duplicate<Override>;
   }
 
@@ -102,7 +102,7 @@ export async function connectRedis(link: ClientLink, tracer: Tracer, service: st
     disconnectTimeout: retry,
   });
   redis.on('error', ignore);
-  tracer.atEnd(() => redis.disconnect());
+  tracer.onEnd(() => redis.disconnect());
   await redis.connect();
   redis.on('ready', () => tracer.connected(service));
   redis.service = service;

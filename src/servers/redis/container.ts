@@ -1,6 +1,6 @@
 import type { Address } from '../../network/link.ts';
-import type { ContainerFactory, ContainerPeers } from '../container.ts';
-import { followSettings, redisConfiguration } from './program.ts';
+import type { ContainerFactory, ContainerPeers } from '../core/container.ts';
+import { redisConfiguration, replicationSettings } from './executable.ts';
 
 const port = 6379;
 
@@ -8,7 +8,7 @@ export const redisContainer: ContainerFactory = (own, peers) => {
   // The password in a file: an argument could be read by every user of the machine that runs the engine.
   const target = '/distributed-lab.conf';
   const basis = { bind: '* -::*', 'protected-mode': 'no', dir: '/data', requirepass: own };
-  const content = redisConfiguration({ ...basis, ...(peers && followSettings(peers.secret, primaryOf(peers))) });
+  const content = redisConfiguration({ ...basis, ...(peers && replicationSettings(peers.secret, primaryOf(peers))) });
   return {
     port,
     command: ['redis-server', target],

@@ -5,11 +5,11 @@
 import type { Redis } from 'ioredis';
 import { closeOnError } from '../../platform/close-resource.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
-import { reconnecting } from '../lasting-observation.ts';
-import { repeatUntilAborted } from '../polling.ts';
-import type { Endpoint, Observation, Observe, Seen } from '../service.ts';
-import { connectRedis, literally, scanKeys } from './connection.ts';
-import { isChange, type Known, readKeys, sinceRead, type Truth } from './read.ts';
+import type { Endpoint, Observation, Observe, ObservedState } from '../core/admin.ts';
+import { repeatUntilAborted } from '../core/polling.ts';
+import { reconnecting } from '../core/reconnecting-observer.ts';
+import { connectRedis, escapeGlob, scanKeys } from './connection.ts';
+import { isChange, type KeyState, type LastRead, readKeys, sinceRead } from './read-keys.ts';
 import { observeReplication, replicationKey } from './replication.ts';
 import { entryChanges } from './streams.ts';
 
@@ -48,7 +48,7 @@ function changesLeaseOnly(event: string): boolean {
   return /^(p?expire|persist)$/.test(event);
 }
 
-interface Watched extends Known {
+interface Watched extends LastRead {
   /** In Redis. */
   readonly key: string;
   readonly leaseEnd: NodeJS.Timeout | undefined;
@@ -57,14 +57,14 @@ interface Watched extends Known {
 class RedisObserver implements Observation {
   readonly #redis: Redis;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: Seen) => void;
+  readonly #saw: (seen: ObservedState) => void;
   /** What was there when last seen, by the names that are told. */
   readonly #there = new Map<string, Watched>();
   #pending = new Map<string, string[]>();
   readonly #queue = serialQueue();
   #closed = false;
 
-  constructor(redis: Redis, prefixes: readonly string[], saw: (seen: Seen) => void) {
+  constructor(redis: Redis, prefixes: readonly string[], saw: (seen: ObservedState) => void) {
     this.#redis = redis;
     this.#prefixes = prefixes;
     this.#saw = saw;
@@ -88,7 +88,7 @@ class RedisObserver implements Observation {
     return this.#lookAt((key, truth) => this.#isNews(key, truth));
   }
 
-  #isNews(key: string, truth: Truth): boolean {
+  #isNews(key: string, truth: KeyState): boolean {
     return isChange(this.#there.get(this.#nameOf(key)), truth);
   }
 
@@ -101,7 +101,7 @@ class RedisObserver implements Observation {
     });
   }
 
-  #lookAt(worthTelling: (key: string, truth: Truth) => boolean): Promise<void> {
+  #lookAt(worthTelling: (key: string, truth: KeyState) => boolean): Promise<void> {
     return this.#serially(async () => {
       const found = await Promise.all(patternsOf(this.#prefixes).map((pattern) => scanKeys(this.#redis, pattern)));
       const known = [...this.#there.values()].map(({ key }) => key);
@@ -112,12 +112,12 @@ class RedisObserver implements Observation {
   async #read(
     keys: readonly string[],
     cause: string,
-    worthTelling: (key: string, truth: Truth) => boolean,
+    worthTelling: (key: string, truth: KeyState) => boolean,
   ): Promise<void> {
     const began = performance.now();
     const truths = await readKeys(this.#redis, keys);
     keys.forEach((key, i) => {
-      const truth = sinceRead(truths[i] as Truth, began);
+      const truth = sinceRead(truths[i] as KeyState, began);
       if (worthTelling(key, truth)) this.#report(key, truth, cause);
     });
   }
@@ -174,7 +174,7 @@ class RedisObserver implements Observation {
     return this.#prefixes.find((name) => key.endsWith(name)) ?? key;
   }
 
-  #report(key: string, truth: Truth, cause: string): void {
+  #report(key: string, truth: KeyState, cause: string): void {
     const name = this.#nameOf(key);
     const before = this.#there.get(name);
     // What else has the name at its end, as a counter beside the lock has, is no lock: it has no lease, or the lock is there.
@@ -202,7 +202,7 @@ class RedisObserver implements Observation {
 
 /** Of keys that begin with a prefix, and of those that only end with it. */
 function patternsOf(prefixes: readonly string[]): string[] {
-  return prefixes.flatMap((prefix) => [`${literally(prefix)}*`, `*?${literally(prefix)}`]);
+  return prefixes.flatMap((prefix) => [`${escapeGlob(prefix)}*`, `*?${escapeGlob(prefix)}`]);
 }
 
 /** SET with a lease notifies 'set' and then 'expire': one change. */

@@ -1,7 +1,7 @@
 /** A Redis that follows another: that it is in step, and that it leads from now on. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
-import type { Endpoint, Observation, Seen } from '../service.ts';
+import type { Endpoint, Observation, ObservedState } from '../core/admin.ts';
 import { withRedis } from './connection.ts';
 
 /** Longest that a follower may take to be in step; one that is not by then is started anew, ms. */
@@ -39,7 +39,7 @@ export async function replicationOf(redis: Redis): Promise<Replication> {
  * A follower cannot be emptied: its primary is, and it follows. Resolves when it has.
  * @throws Error when it does not in time
  */
-export async function emptiedWithItsPrimary(redis: Redis): Promise<void> {
+export async function waitForEmptyReplica(redis: Redis): Promise<void> {
   const end = performance.now() + patience;
   for (;;) {
     const { role, linked } = await replicationOf(redis);
@@ -55,7 +55,7 @@ export function promoteRedis(endpoint: Endpoint): Promise<void> {
 }
 
 /** Tells of a Redis's replication whenever it has changed. Ends with its connection; `look` then rejects. */
-export function observeReplication(redis: Redis, saw: (seen: Seen) => void): Observation {
+export function observeReplication(redis: Redis, saw: (seen: ObservedState) => void): Observation {
   let last = '';
   let closed = false;
   const look = async (): Promise<void> => {

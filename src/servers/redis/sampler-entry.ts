@@ -1,5 +1,5 @@
 /** Reads one Redis key without ever transferring a large value. */
-import type { RedisEntry } from '../sample.ts';
+import type { RedisEntry } from '../core/sample-types.ts';
 import type { ReadCommands } from './sampler-commands.ts';
 
 const maxValueBytes = 256;

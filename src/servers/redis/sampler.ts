@@ -5,10 +5,10 @@
 import { isUtf8 } from 'node:buffer';
 import type { Redis } from 'ioredis';
 import { text } from '../../protocol/text.ts';
-import type { RedisEntry, RedisSample } from '../sample.ts';
-import { inBatches, type Limitation, type Sampler, type SamplerOptions } from '../sampler.ts';
-import type { SecureEndpoint } from '../socket.ts';
-import { isOlder } from '../versions.ts';
+import type { RedisEntry, RedisSample } from '../core/sample-types.ts';
+import { inBatches, type Limitation, type Sampler, type SamplerOptions } from '../core/sampler.ts';
+import type { SecureEndpoint } from '../core/tls-socket.ts';
+import { isOlder } from '../core/versions.ts';
 import { connectRedis } from './connection.ts';
 import { aclCommand, ReadCommands } from './sampler-commands.ts';
 import { readEntry } from './sampler-entry.ts';

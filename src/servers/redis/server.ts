@@ -1,7 +1,11 @@
-import type { Server } from '../core/server.ts';
-import type { OwnService } from '../service.ts';
+import type { ClaimableAdmin } from '../core/admin.ts';
+import type { ServerDefinition } from '../core/server.ts';
+import { redisAdmin } from './admin.ts';
 import { redisContainer } from './container.ts';
-import { redisProgram } from './program.ts';
-import { redisService } from './service.ts';
+import { redisExecutable } from './executable.ts';
 
-export const server: Server<OwnService> = { service: redisService, program: redisProgram, container: redisContainer };
+export const server: ServerDefinition<ClaimableAdmin> = {
+  admin: redisAdmin,
+  executable: redisExecutable,
+  container: redisContainer,
+};

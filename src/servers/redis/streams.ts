@@ -1,6 +1,6 @@
 /** What a Redis says of a stream: its entries, and what its consumer groups have taken and not acknowledged. */
 import type { Redis } from 'ioredis';
-import type { Seen } from '../service.ts';
+import type { ObservedState } from '../core/admin.ts';
 
 /** At most so many entries of a stream, and of what is pending in a group, are told. */
 const limit = 1000;
@@ -53,8 +53,8 @@ export function entryChanges(
   before: Stream['entries'] | undefined,
   now: Stream['entries'] | undefined,
   cause: string,
-): Seen[] {
-  const seen: Seen[] = [];
+): ObservedState[] {
+  const seen: ObservedState[] = [];
   for (const [id, value] of now ?? []) {
     if (before?.has(id) && cause !== 'seen') continue;
     seen.push({ key: `${key}/${id}`, value, left: null, cause: cause === 'seen' ? cause : 'xadd' });

@@ -1,18 +1,19 @@
 /** RocketMQ as a client's code is handed it: each request is told to the tracer, and is sent once. */
-import type { RocketMq, RocketMqMessage } from '../../clients/api.ts';
-import type { Tracer } from '../../clients/tracer.ts';
-import type { ClientLink } from '../../protocol/client.ts';
-import { reader } from './content.ts';
+
+import type { Tracer } from '../../instrumentation/tracer.ts';
+import type { RocketMq, RocketMqMessage } from '../../learner-api/api.ts';
+import type { ClientLink } from '../../protocol/client-messages.ts';
 import { Remoting, requests } from './remoting.ts';
+import { reader } from './stored-data.ts';
 import {
-  end,
+  endTransaction,
   groups,
   messagesIn,
   offsetOf,
   prepare,
   producersOf,
   pull,
-  type Stored,
+  type StoredMessage,
   storeOffset,
   topics,
 } from './topics.ts';
@@ -21,7 +22,7 @@ import {
 const longPoll = 1000;
 
 export async function connect(link: ClientLink, tracer: Tracer, service: string): Promise<RocketMq> {
-  const checks: Stored[] = [];
+  const checks: StoredMessage[] = [];
   let checked = Promise.withResolvers<undefined>();
   let connection: Remoting | undefined;
 
@@ -39,7 +40,7 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
 
   const producers = await producersOf(broker());
 
-  async function nextCheck(): Promise<Stored> {
+  async function nextCheck(): Promise<StoredMessage> {
     const open = broker();
     await open.ask(
       'heartbeat',
@@ -54,7 +55,7 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
     }
   }
 
-  async function receive(): Promise<Stored> {
+  async function receive(): Promise<StoredMessage> {
     for (let from = await offsetOf(broker(), groups.consumers, topics.delivered); ; ) {
       const some = await pull(broker(), topics.delivered, from, longPoll);
       const next = some.find((message) => message.producers === producers);
@@ -79,8 +80,9 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
 
   return {
     prepare: (key, body) => traced('prepare', { key }, () => prepare(broker(), producers, key, body)),
-    commit: (half) => traced('commit', about(half), () => end(broker(), half as Stored, 'commit')),
-    rollback: (half) => traced('rollback', about(half), () => end(broker(), half as Stored, 'rollback')),
+    commit: (half) => traced('commit', about(half), () => endTransaction(broker(), half as StoredMessage, 'commit')),
+    rollback: (half) =>
+      traced('rollback', about(half), () => endTransaction(broker(), half as StoredMessage, 'rollback')),
     nextCheck: () => traced('check', [], nextCheck),
     receive: () => traced('receive', [], receive),
     acknowledge: (message) =>

@@ -1,9 +1,9 @@
 /** Source of the settings: BrokerConfig.java and MessageStoreConfig.java of github.com/apache/rocketmq, 5.3.3 */
 
-import type { Server } from '../core/server.ts';
-import { jarServer } from '../java.ts';
+import { jarServer } from '../core/jar-server.ts';
+import type { ServerDefinition } from '../core/server.ts';
+import { rocketMqAdmin } from './admin.ts';
 import jars from './jars.json' with { type: 'json' };
-import { rocketMqService } from './service.ts';
 import { dispatchEvery, groups, topics } from './topics.ts';
 
 const errorsOnly = [
@@ -70,8 +70,8 @@ public class Main {
     }
 }`;
 
-export const server: Server = jarServer({
-  admin: rocketMqService,
+export const server: ServerDefinition = jarServer({
+  admin: rocketMqAdmin,
   version: '5.3.3',
   jars,
   megabytes: 51,

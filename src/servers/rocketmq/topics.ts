@@ -15,7 +15,7 @@ export const topics = {
 /** Who has an offset stored: the last reset, the lab's consumers, and the broker's own checks. */
 export const groups = { reset: 'distributed-lab', consumers: 'consumers', checks: 'CID_RMQ_SYS_TRANS' } as const;
 
-export interface Stored {
+export interface StoredMessage {
   /** The producer's name for it, the same in each copy. */
   readonly id: string;
   readonly key: string;
@@ -33,7 +33,7 @@ export interface Stored {
 const longAddresses = [0x10, 0x20];
 
 /** Messages as the broker stores them, one after the other. */
-export function messagesIn(all: Buffer): Stored[] {
+export function messagesIn(all: Buffer): StoredMessage[] {
   if (all.length === 0) return [];
   const flag = all.readInt32BE(36);
   let at = 84 + 12 * longAddresses.filter((bit) => flag & bit).length;
@@ -50,7 +50,7 @@ export function messagesIn(all: Buffer): Stored[] {
 }
 
 /** The next messages from an offset on. @param wait so long for the first, ms */
-export async function pull(broker: Remoting, topic: string, from: number, wait = 0): Promise<Stored[]> {
+export async function pull(broker: Remoting, topic: string, from: number, wait = 0): Promise<StoredMessage[]> {
   const [subscribed, suspended] = [4, 2];
   const { body } = await broker.ask('pull', {
     ...{ consumerGroup: groups.consumers, topic, queueId: 0, queueOffset: from, maxMsgNums: 32, commitOffset: 0 },
@@ -83,7 +83,7 @@ export async function producersOf(broker: Remoting): Promise<string> {
 const transaction = { prepared: 4, commit: 8, rollback: 12 } as const;
 
 /** Sends a half message. */
-export async function prepare(broker: Remoting, producers: string, key: string, body: string): Promise<Stored> {
+export async function prepare(broker: Remoting, producers: string, key: string, body: string): Promise<StoredMessage> {
   const id = randomUUID();
   const properties = Object.entries({ KEYS: key, UNIQ_KEY: id, TRAN_MSG: true, PGROUP: producers });
   const i = properties.map(([name, value]) => `${name}\u0001${value}\u0002`).join('');
@@ -112,7 +112,11 @@ export async function prepare(broker: Remoting, producers: string, key: string, 
 }
 
 /** Tells the broker what becomes of one copy of a half message. */
-export async function end(broker: Remoting, half: Stored, outcome: 'commit' | 'rollback'): Promise<void> {
+export async function endTransaction(
+  broker: Remoting,
+  half: StoredMessage,
+  outcome: 'commit' | 'rollback',
+): Promise<void> {
   await broker.ask('end', {
     ...{
       topic: topics.delivered,
@@ -125,7 +129,7 @@ export async function end(broker: Remoting, half: Stored, outcome: 'commit' | 'r
 }
 
 /** What the broker says of itself. */
-export async function figuresOf(broker: Remoting): Promise<Readonly<Record<string, string>>> {
+export async function brokerStats(broker: Remoting): Promise<Readonly<Record<string, string>>> {
   return JSON.parse((await broker.ask('figures', {})).body.toString()).table;
 }
 
@@ -135,7 +139,7 @@ export const dispatchEvery = 5;
 /** Resolves when all that is in the broker's log can be pulled, with where the log ends. */
 export async function dispatched(broker: Remoting): Promise<number> {
   for (;;) {
-    const { dispatchBehindBytes, commitLogMaxOffset } = await figuresOf(broker);
+    const { dispatchBehindBytes, commitLogMaxOffset } = await brokerStats(broker);
     if (!(Number(dispatchBehindBytes) > 0)) return Number(commitLogMaxOffset);
     await delay(dispatchEvery);
   }

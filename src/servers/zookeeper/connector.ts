@@ -1,20 +1,20 @@
 /** ZooKeeper as a client's code is handed it: each request is told to the tracer, and so is what a watch tells. */
 
 import { AsyncResource } from 'node:async_hooks';
-import type { NodeStat, Watch, ZooKeeper } from '../../clients/api.ts';
-import type { Notice, Tracer } from '../../clients/tracer.ts';
-import type { ClientLink } from '../../protocol/client.ts';
-import type { ZooKeeperError } from './connector/failure.ts';
-import { openZooKeeper } from './connector/open.ts';
-import { usualSessionTimeout } from './connector/protocol.ts';
+import type { Tracer, WatchListener } from '../../instrumentation/tracer.ts';
+import type { NodeStat, Watch, ZooKeeper } from '../../learner-api/api.ts';
+import type { ClientLink } from '../../protocol/client-messages.ts';
+import type { ZooKeeperError } from './connector/errors.ts';
+import { openZooKeeper } from './connector/open-session.ts';
+import { defaultSessionTimeout } from './connector/protocol.ts';
 
 /**
  * Begins a session at a ZooKeeper through the lab's link.
  * @throws ZooKeeperFailure 'ConnectionLoss' when there is no session after twice its timeout
  */
 export async function connectZooKeeper(link: ClientLink, tracer: Tracer, service: string): Promise<ZooKeeper> {
-  const client = await openZooKeeper(`${link.host}:${link.port}`, link.sessionTimeout ?? usualSessionTimeout);
-  tracer.atEnd(() => void client.close());
+  const client = await openZooKeeper(`${link.host}:${link.port}`, link.sessionTimeout ?? defaultSessionTimeout);
+  tracer.onEnd(() => void client.close());
   const tell = (): void => tracer.session(service, client.library, client.session);
   client.onState((state) => {
     if (state === 'connected') tell();
@@ -27,7 +27,7 @@ function traced(client: ZooKeeper, tracer: Tracer, service: string): ZooKeeper {
   const ask = <T>(
     name: string,
     args: readonly unknown[],
-    send: (notice: Notice) => Promise<T>,
+    send: (notice: WatchListener) => Promise<T>,
     told?: (reply: T) => unknown,
   ): Promise<T> =>
     tracer.command<T>(
@@ -83,7 +83,7 @@ function mark(watch: Watch | undefined): string | undefined {
 }
 
 /** The watch as it was, told of on the history; what it sends belongs to the operation that has set it. */
-function told(watch: Watch | undefined, notice: Notice): Watch | undefined {
+function told(watch: Watch | undefined, notice: WatchListener): Watch | undefined {
   return (
     watch &&
     AsyncResource.bind((event) => {

@@ -1,5 +1,5 @@
-import type { ContainerFactory, ContainerPeers } from '../container.ts';
-import { ensembleFlags, javaFlags, zooKeeperConfiguration } from './program.ts';
+import type { ContainerFactory, ContainerPeers } from '../core/container.ts';
+import { ensembleFlags, javaFlags, zooKeeperConfiguration } from './executable.ts';
 
 /** The image has a variable for some settings, and one for all the rest. */
 const variables: Readonly<Record<string, string>> = {

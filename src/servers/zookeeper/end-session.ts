@@ -1,7 +1,7 @@
 /** Ends a client's session by joining it with its ID and password and then closing it. The client sees an expired session. */
 import { createConnection } from 'node:net';
-import { NoAnswer } from '../limit.ts';
-import type { Endpoint } from '../service.ts';
+import { NoResponseError } from '../../platform/timeouts.ts';
+import type { Endpoint } from '../core/admin.ts';
 
 const timeoutMs = 10_000;
 const maxAttempts = 5;
@@ -32,7 +32,7 @@ function connectRequest(session: string, password: Uint8Array): Buffer {
 
 async function joinAndClose({ host, port }: Endpoint, request: Buffer): Promise<'expired' | 'unknown'> {
   const socket = createConnection({ host, port });
-  socket.setTimeout(timeoutMs, () => socket.destroy(new NoAnswer()));
+  socket.setTimeout(timeoutMs, () => socket.destroy(new NoResponseError()));
   socket.write(request);
   // Length, protocol version and the negotiated timeout, which is 0 for an expired session.
   const headerLength = 12;

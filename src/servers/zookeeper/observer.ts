@@ -2,16 +2,16 @@
 
 import { closeOnError } from '../../platform/close-resource.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
-import { reconnecting } from '../lasting-observation.ts';
-import type { Endpoint, Observation, Observe, Seen } from '../service.ts';
-import { withClusterRole } from '../standing.ts';
-import { ZooKeeperSession } from './client.ts';
+import type { Endpoint, Observation, Observe, ObservedState } from '../core/admin.ts';
+import { withClusterRole } from '../core/cluster-role.ts';
+import { reconnecting } from '../core/reconnecting-observer.ts';
+import { readClusterRole } from './cluster-role.ts';
+import { ZooKeeperSession } from './connection.ts';
 import type { RawWatch } from './connector/node-zookeeper-client.ts';
-import { ignoring } from './content.ts';
 import { fourLetterWord } from './four-letter-word.ts';
-import { firstInLine, type Znode } from './queue.ts';
-import { connectionsOf, type IsConnected, sessionOf } from './sessions.ts';
-import { standingOf } from './standing.ts';
+import { firstInLine, type Znode } from './lock-queue.ts';
+import { connectionsOf, type IsConnected, sessionOf } from './session-status.ts';
+import { ignoring } from './stored-data.ts';
 
 /** A server that serves says so within this, ms. */
 const serveLimit = 3000;
@@ -24,7 +24,7 @@ interface Watched extends Znode {
   /** A node that ephemeral nodes have stood below is a queue from then on, whatever its own data are. */
   isQueue: boolean;
   /** What was reported of it last. */
-  told: Pick<Seen, 'value' | 'session'> | undefined;
+  told: Pick<ObservedState, 'value' | 'session'> | undefined;
 }
 
 const ignoreNoNode = ignoring('NO_NODE', undefined);
@@ -32,7 +32,7 @@ const ignoreNoNode = ignoring('NO_NODE', undefined);
 class ZooKeeperObserver implements Observation {
   readonly #session: ZooKeeperSession;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: Seen) => void;
+  readonly #saw: (seen: ObservedState) => void;
   readonly #isConnected: IsConnected;
   /** By path; '' is the root. */
   readonly #watched = new Map<string, Watched>();
@@ -45,7 +45,7 @@ class ZooKeeperObserver implements Observation {
     session: ZooKeeperSession,
     prefixes: readonly string[],
     isConnected: IsConnected,
-    saw: (seen: Seen) => void,
+    saw: (seen: ObservedState) => void,
   ) {
     this.#session = session;
     this.#prefixes = prefixes;
@@ -246,13 +246,13 @@ class ZooKeeperObserver implements Observation {
  */
 export const observeZooKeeper: Observe = withClusterRole(
   reconnecting(observeSession, { removalOf: (last) => ({ ...last, value: null, left: null, cause: 'delete' }) }),
-  (endpoint) => standingOf(endpoint, serveLimit),
+  (endpoint) => readClusterRole(endpoint, serveLimit),
 );
 
 async function observeSession(
   endpoint: Endpoint,
   prefixes: readonly string[],
-  saw: (seen: Seen) => void,
+  saw: (seen: ObservedState) => void,
   onBroken: () => void,
 ): Promise<Observation> {
   // One that is gone, or serves nobody, is told at once by this; a session would be waited for.

@@ -1,13 +1,13 @@
 /** Samples the ephemeral nodes of a ZooKeeper. It sets no watches, and spreads the walk of a large tree over many samples. */
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
-import type { SampledZnode, ZooKeeperSample } from '../sample.ts';
-import { inBatches, type Limitation, type Sampler, type SamplerOptions } from '../sampler.ts';
-import type { SecureEndpoint } from '../socket.ts';
-import { errorName, ZooKeeperSession } from './client.ts';
+import type { SampledZnode, ZooKeeperSample } from '../core/sample-types.ts';
+import { inBatches, type Limitation, type Sampler, type SamplerOptions } from '../core/sampler.ts';
+import type { SecureEndpoint } from '../core/tls-socket.ts';
+import { errorName, ZooKeeperSession } from './connection.ts';
 import type { RawStat } from './connector/node-zookeeper-client.ts';
 import { fourLetterWord } from './four-letter-word.ts';
-import { sessionOf } from './sessions.ts';
+import { sessionOf } from './session-status.ts';
 
 const nodesPerSecond = 1000;
 const parentsAtOnce = 16;

@@ -1,11 +1,11 @@
-import type { Server } from '../core/server.ts';
-import type { OwnService } from '../service.ts';
+import type { ClaimableAdmin } from '../core/admin.ts';
+import type { ServerDefinition } from '../core/server.ts';
+import { zooKeeperAdmin } from './admin.ts';
 import { zooKeeperContainer } from './container.ts';
-import { zooKeeperProgram } from './program.ts';
-import { zooKeeperService } from './service.ts';
+import { zooKeeperExecutable } from './executable.ts';
 
-export const server: Server<OwnService> = {
-  service: zooKeeperService,
-  program: zooKeeperProgram,
+export const server: ServerDefinition<ClaimableAdmin> = {
+  admin: zooKeeperAdmin,
+  executable: zooKeeperExecutable,
   container: zooKeeperContainer,
 };

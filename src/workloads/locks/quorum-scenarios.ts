@@ -1,11 +1,11 @@
 /** Scripted scenarios for a lock that a majority of servers must grant. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Situation } from '../../engine/search/situation.ts';
-import type { Stage } from '../../engine/stage.ts';
-import { takeTurn } from '../../labs/lock-situations.ts';
+import type { Scenario } from '../../engine/search/scenario.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
+import { takeTurn } from './lock-scenarios.ts';
 
-export function quorumScenarios(key: string, servers: readonly string[], lease: number): Situation[] {
+export function quorumScenarios(key: string, servers: readonly string[], lease: number): Scenario[] {
   const minority = Math.floor(servers.length / 2);
   const take = (stage: Stage, name: string) => takeTurn(stage, { key, lease, writes: false }, name, lease / 2);
   return [
@@ -40,7 +40,7 @@ export function quorumScenarios(key: string, servers: readonly string[], lease: 
   ];
 }
 
-function serversDown(id: string, servers: readonly string[], run: (stage: Stage) => Promise<void>): Situation {
+function serversDown(id: string, servers: readonly string[], run: (stage: Stage) => Promise<void>): Scenario {
   return {
     id,
     words: text(`${servers.length} masters are down.`, `${servers.length} 个节点宕机了。`),

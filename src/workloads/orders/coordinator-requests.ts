@@ -1,6 +1,6 @@
 /** The requests that scenes send to a transaction coordinator. */
-import type { Operation, Stage } from '../../engine/stage.ts';
-import { shop } from '../../labs/shop.ts';
+import type { Operation, Stage } from '../../engine/stage/stage.ts';
+import { shop } from './shop-databases.ts';
 
 /** Ann orders books. */
 export function order(stage: Stage, id: string, quantity = 1): Operation {

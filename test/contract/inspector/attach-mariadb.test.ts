@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Connection } from 'mysql2/promise';
 import type { TransactionRecord } from '../../../src/protocol/inspector/records.ts';
+import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectMariaDb, disconnect, rowsOf } from '../../../src/servers/mariadb/connection.ts';
-import { connectionUrl } from '../../../src/servers/url.ts';
 import {
   assertConnects,
   assertReconnects,
@@ -15,7 +15,7 @@ import {
   startOwnServer,
   whileAttached,
 } from '../../support/attached-server.ts';
-import { itInProof } from '../../support/proving.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import { untilSnapshot } from '../../support/sandbox.ts';
 
 describe('attaching to MariaDB', () => {
@@ -125,7 +125,7 @@ describe('attaching to MariaDB', () => {
     await assert.rejects(inspectOnce(`${url}?sslmode=disable`), /requires TLS/);
   });
 
-  itInProof('connects to a server without TLS unless the URL requires it', async () => {
+  itInFullSuite('connects to a server without TLS unless the URL requires it', async () => {
     const plain = await startOwnServer('mariadb', (args) => [...args, '--skip-ssl']);
     try {
       await assertConnects(connectionUrl('mariadb', plain.endpoint));
@@ -134,8 +134,8 @@ describe('attaching to MariaDB', () => {
       await plain.close();
     }
   });
-  itInProof('reconnects after a hang', () => assertReconnects(server, url, 'hang'));
-  itInProof('reconnects after a crash', () =>
+  itInFullSuite('reconnects after a hang', () => assertReconnects(server, url, 'hang'));
+  itInFullSuite('reconnects after a crash', () =>
     assertReconnects(server, connectionUrl('mariadb', server.endpoint), 'crash'),
   );
 });

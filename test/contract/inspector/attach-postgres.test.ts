@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Client } from 'pg';
-import { untilAnswered } from '../../../src/servers/limit.ts';
+import { retryUntilReady } from '../../../src/platform/timeouts.ts';
+import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectPostgres, disconnect } from '../../../src/servers/postgres/connection.ts';
 import { samplerName } from '../../../src/servers/postgres/sampler-tables.ts';
-import { connectionUrl } from '../../../src/servers/url.ts';
 import {
   assertConnects,
   assertReconnects,
@@ -18,7 +18,7 @@ import {
   startOwnServer,
   whileAttached,
 } from '../../support/attached-server.ts';
-import { itInProof } from '../../support/proving.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import { untilSnapshot } from '../../support/sandbox.ts';
 
 describe('attaching to Postgres', () => {
@@ -34,7 +34,7 @@ describe('attaching to Postgres', () => {
   }
 
   function untilLogged(part: string): Promise<void> {
-    return untilAnswered(AbortSignal.timeout(30_000), 20, async () =>
+    return retryUntilReady(AbortSignal.timeout(30_000), 20, async () =>
       assert.ok(server.log.some((line) => line.includes(part))),
     );
   }
@@ -158,6 +158,6 @@ describe('attaching to Postgres', () => {
     assert.match(limitation(await inspectOnce(`${url}?sslmode=require`), 'tls-unverified'), /verify-full/);
   });
 
-  itInProof('reconnects after a hang', () => assertReconnects(server, url, 'hang'));
+  itInFullSuite('reconnects after a hang', () => assertReconnects(server, url, 'hang'));
   it('reconnects after a crash', () => assertReconnects(server, url, 'crash'));
 });

@@ -3,13 +3,13 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Redis } from 'ioredis';
 import { Inspector } from '../../../src/inspector/inspector.ts';
-import { monitorServer } from '../../../src/inspector/monitor.ts';
+import { monitorServer } from '../../../src/inspector/server-monitor.ts';
+import { freePort } from '../../../src/platform/free-port.ts';
 import type { Snapshot } from '../../../src/protocol/inspector/records.ts';
-import { freePort } from '../../../src/runtimes/ports.ts';
+import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectRedis } from '../../../src/servers/redis/connection.ts';
 import { ReadCommands, samplerAcl } from '../../../src/servers/redis/sampler-commands.ts';
 import { ServerLoad } from '../../../src/servers/redis/sampler-load.ts';
-import { connectionUrl } from '../../../src/servers/url.ts';
 import {
   assertConnects,
   assertReconnects,
@@ -22,7 +22,7 @@ import {
   startOwnServer,
   whileAttached,
 } from '../../support/attached-server.ts';
-import { itInProof } from '../../support/proving.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import { untilSnapshot } from '../../support/sandbox.ts';
 
 const token = crypto.randomUUID();
@@ -237,8 +237,8 @@ describe('attaching to Redis', () => {
     assert.match(limitation(snapshot, 'cluster-node'), /every primary/);
   });
 
-  itInProof('connects over IPv6', () => assertConnects(url.replace('127.0.0.1', '[::1]')));
-  itInProof('explains TLS on a plain port', () => assertRefused(url.replace('redis', 'rediss'), 'tls-mismatch'));
+  itInFullSuite('connects over IPv6', () => assertConnects(url.replace('127.0.0.1', '[::1]')));
+  itInFullSuite('explains TLS on a plain port', () => assertRefused(url.replace('redis', 'rediss'), 'tls-mismatch'));
   it('reconnects after a hang', () => assertReconnects(server, url, 'hang'));
   it('reconnects after a crash', () => assertReconnects(server, connectionUrl('redis', server.endpoint), 'crash'));
 });

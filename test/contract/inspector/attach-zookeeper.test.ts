@@ -5,12 +5,12 @@ import { appendFile, readFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import { freePort } from '../../../src/runtimes/ports.ts';
-import { inBatches } from '../../../src/servers/sampler.ts';
-import { connectionUrl } from '../../../src/servers/url.ts';
-import { ZooKeeperSession } from '../../../src/servers/zookeeper/client.ts';
+import { freePort } from '../../../src/platform/free-port.ts';
+import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
+import { inBatches } from '../../../src/servers/core/sampler.ts';
+import { ZooKeeperSession } from '../../../src/servers/zookeeper/connection.ts';
+import { propertiesOf } from '../../../src/servers/zookeeper/executable.ts';
 import { fourLetterWord } from '../../../src/servers/zookeeper/four-letter-word.ts';
-import { propertiesOf } from '../../../src/servers/zookeeper/program.ts';
 import {
   assertConnects,
   assertReconnects,
@@ -23,7 +23,7 @@ import {
   startOwnServer,
   whileAttached,
 } from '../../support/attached-server.ts';
-import { itInProof } from '../../support/proving.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import { untilSnapshot } from '../../support/sandbox.ts';
 
 const [createSession, closeSession, create] = [-10, -11, 1];
@@ -156,6 +156,6 @@ describe('attaching to ZooKeeper', () => {
     assert.equal((await inspectOnce(`${url}/wide`)).locks[0]?.name, '/7/job');
   });
 
-  itInProof('reconnects after a hang', () => assertReconnects(server, url, 'hang'));
-  itInProof('reconnects after a crash', () => assertReconnects(server, url, 'crash'));
+  itInFullSuite('reconnects after a hang', () => assertReconnects(server, url, 'hang'));
+  itInFullSuite('reconnects after a crash', () => assertReconnects(server, url, 'crash'));
 });

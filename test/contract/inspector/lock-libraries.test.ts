@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { attach } from '../../../src/inspector/attach.ts';
 import { acquireZooKeeperLock } from '../../../src/patterns/zookeeper-lock.ts';
-import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open.ts';
+import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open-session.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import { untilLock, untilParties, versionsOf, warningsAbout } from '../../support/lock-assertions.ts';
 import { type LockProgram, startLockProgram } from '../../support/lock-programs.ts';
-import { itInProof } from '../../support/proving.ts';
 import { type TestSandbox, testSandbox } from '../../support/sandbox.ts';
 
 describe('Lock libraries in the sandbox', function () {
@@ -56,12 +56,12 @@ describe('Lock libraries in the sandbox', function () {
   it(title('Redisson'), () => handOver('redisson', 'order:3'));
   it(title('kazoo'), () => handOver('kazoo', '/orders/1'));
   it(title('Curator'), () => handOver('curator', '/orders/2'));
-  itInProof(title('redsync'), () => handOver('redsync', 'order:4'));
-  itInProof(title('redislock'), () => handOver('redislock', 'order:5'));
-  itInProof(title('redlock'), () => handOver('redlock', 'order:6'));
-  itInProof(title('redis-semaphore'), () => handOver('redis-semaphore', 'order:7', 'mutex:order:7'));
+  itInFullSuite(title('redsync'), () => handOver('redsync', 'order:4'));
+  itInFullSuite(title('redislock'), () => handOver('redislock', 'order:5'));
+  itInFullSuite(title('redlock'), () => handOver('redlock', 'order:6'));
+  itInFullSuite(title('redis-semaphore'), () => handOver('redis-semaphore', 'order:7', 'mutex:order:7'));
 
-  itInProof("counts the renewals of Redisson's watchdog and ignores its fencing counter", async () => {
+  itInFullSuite("counts the renewals of Redisson's watchdog and ignores its fencing counter", async () => {
     const store = await testSandbox(['postgres']);
     try {
       const program = await start('redisson-fenced', { POSTGRES_JDBC_URL: store.connections[0]?.jdbcUrl });

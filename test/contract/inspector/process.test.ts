@@ -3,10 +3,10 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { root } from '../../../scripts/setup/places.ts';
+import { root } from '../../../scripts/setup/project-paths.ts';
 import { InspectorSession } from '../../../src/host/inspector/session.ts';
-import { labProcessOptions } from '../../../src/host/lab-process-options.ts';
-import { sandboxAccess } from '../../../src/protocol/inspector/process.ts';
+import { forkOptions } from '../../../src/host/processes/fork-options.ts';
+import { sandboxAccess } from '../../../src/protocol/inspector/process-messages.ts';
 import { redisCli } from '../../support/inspector-editor.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../../support/processes.ts';
 
@@ -19,7 +19,7 @@ describe('the inspector process', function () {
   const session = new InspectorSession(
     'sandbox',
     () => {
-      child = fork(join(root, 'src/inspector-process/main.ts'), [], labProcessOptions(root, `test-${process.pid}`));
+      child = fork(join(root, 'src/inspector-process/main.ts'), [], forkOptions(root, `test-${process.pid}`));
       return child;
     },
     (_level, line) => log.push(line),

@@ -6,15 +6,15 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
-import { limits } from '../../../src/inspector/proxy/budget.ts';
+import { limits } from '../../../src/inspector/proxy/decoding-budget.ts';
 import type { InspectedKind } from '../../../src/protocol/inspector/records.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { connectionUrl } from '../../../src/servers/url.ts';
+import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { preparationCases } from '../../support/postgres-messages.ts';
-import { converse, dial, type Proxied, resp, roundTrip, useProxies } from '../../support/proxied.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { converse, dial, type Proxied, resp, roundTrip, useProxies } from '../../support/recording-proxy.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 
-const place = processesPlace();
+const place = processesRuntime();
 let node: ServerNode;
 let via: Proxied;
 /** The proxy's clock, which moves only when a test moves it. */

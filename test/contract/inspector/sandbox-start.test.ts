@@ -6,8 +6,8 @@ import { startSandbox } from '../../../src/inspector/sandbox/sandbox.ts';
 import { accessFile } from '../../../src/inspector/sandbox/saved-access.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { parseSettings } from '../../../src/protocol/settings.ts';
-import { releaseAll, sweep } from '../../../src/runtimes/leftovers.ts';
-import { testLaboratory } from '../../support/laboratory.ts';
+import { releaseAll, sweep } from '../../../src/runtimes/cleanup/sweep.ts';
+import { testLabSession } from '../../support/lab-session.ts';
 import { treeOf } from '../../support/processes.ts';
 import { type TestSandbox, type TestSandboxOptions, testSandbox } from '../../support/sandbox.ts';
 import { query } from '../../support/sandbox-contract.ts';
@@ -95,7 +95,7 @@ describe('starting a sandbox', function () {
     const sandbox = await start();
     await query(sandbox, 'redis', 'SET mine 42');
     const { signal } = new AbortController();
-    const laboratory = await testLaboratory(
+    const laboratory = await testLabSession(
       labs.filter(({ id }) => id === 'redis-lock'),
       { runtime: 'processes' },
     );

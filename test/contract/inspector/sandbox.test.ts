@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import pg from 'pg';
 import { inspectedKinds, type LockRecord } from '../../../src/protocol/inspector/records.ts';
-import { releaseAll } from '../../../src/runtimes/leftovers.ts';
+import { releaseAll } from '../../../src/runtimes/cleanup/sweep.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
 import { faultsOf, query, sandboxContract, withZooKeeper } from '../../support/sandbox-contract.ts';
 

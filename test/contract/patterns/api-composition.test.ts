@@ -1,7 +1,7 @@
 /** The cases that a composition of several owners' answers has to handle, each on the pattern and on twins that do not. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
 
 type Pattern = typeof import('../../../src/patterns/api-composition.ts');
 
@@ -167,8 +167,8 @@ describe('a composition of what several owners know', function () {
   for (const { name, check, twins } of cases) {
     it(name, async () => check((await import('../../../src/patterns/api-composition.ts')) as Pattern));
     for (const [twin, bug] of Object.entries(twins)) {
-      itOfTwin(`${name}: a twin ${twin} is caught`, async () => {
-        const pattern = await twinOf<Pattern>(file, [bug]);
+      itOnMutant(`${name}: a twin ${twin} is caught`, async () => {
+        const pattern = await mutantOf<Pattern>(file, [bug]);
         await assert.rejects(check(pattern));
       });
     }

@@ -8,17 +8,17 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Database, Delivery, Notice, Session } from '../../../src/patterns/best-effort-notification.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { Commands } from '../../support/commands.ts';
+import { Commands } from '../../support/command-boundaries.ts';
 import { type Around, TestDatabase } from '../../support/databases.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
-import { untilWaiting } from './waiting.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
+import { untilWaiting } from './lock-waits.ts';
 
 type Pattern = typeof import('../../../src/patterns/best-effort-notification.ts');
 type Answer = (response: ServerResponse, notice: Notice) => void | Promise<void>;
 
 const file = join(import.meta.dirname, '../../../src/patterns/best-effort-notification.ts');
-const place = processesPlace();
+const place = processesRuntime();
 
 let node: ServerNode;
 /** The test's own sessions at the payments, which tell, and at the orders, which are told. */
@@ -478,8 +478,8 @@ describe('best-effort notification', function () {
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/best-effort-notification.ts')));
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await assert.rejects(run(twin), assert.AssertionError);
     });
   }

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
-import type { Endpoint } from '../../../src/servers/service.ts';
+import type { Endpoint } from '../../../src/servers/core/admin.ts';
 
 /** A connection as a client of a pattern has it: it never sends a command twice, and reconnects at once. */
 export async function patternRedis({ host, port, password }: Endpoint, link?: number): Promise<Redis> {

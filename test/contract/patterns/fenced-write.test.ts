@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import pg from 'pg';
-import { orderContent, order as orderId } from '../../../src/labs/order-store.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { order as orderId, orderSchema } from '../../../src/workloads/locks/protected-store.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 
 type Pattern = typeof import('../../../src/patterns/fenced-write.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/fenced-write.ts');
-const place = processesPlace();
+const place = processesRuntime();
 
 let node: ServerNode;
 let one: pg.Client;
@@ -84,7 +84,7 @@ describe('a fenced write', function () {
   });
   after(() => place.close());
   beforeEach(async () => {
-    await serviceOf('postgres').fill?.(node.endpoint, orderContent);
+    await adminOf('postgres').fill?.(node.endpoint, orderSchema);
     [one, other] = [new pg.Client({ ...node.endpoint }), new pg.Client({ ...node.endpoint })];
     for (const client of [one, other]) {
       client.on('error', () => {});
@@ -93,13 +93,13 @@ describe('a fenced write', function () {
   });
   afterEach(async () => {
     await Promise.all([one.end(), other.end()]);
-    await serviceOf('postgres').reset(node.endpoint);
+    await adminOf('postgres').reset(node.endpoint);
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/fenced-write.ts')));
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await assert.rejects(run(twin), assert.AssertionError);
     });
   }

@@ -8,10 +8,10 @@ import type {
   RedisIdempotencyKeys,
 } from '../../../src/patterns/idempotency-key-redis.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
-import { type Fate, Mortal } from './mortal.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
+import { type Fate, Mortal } from './crashable-process.ts';
 
 type Pattern = typeof import('../../../src/patterns/idempotency-key-redis.ts');
 
@@ -21,7 +21,7 @@ interface Payment {
 }
 
 const file = join(import.meta.dirname, '../../../src/patterns/idempotency-key-redis.ts');
-const place = processesPlace();
+const place = processesRuntime();
 const payment: Payment = { customer: 'ann', amount: 25 };
 /** Longest wait for what must not take long, ms. */
 const soon = 5000;
@@ -227,21 +227,21 @@ describe('idempotency keys in a Redis', function () {
   beforeEach(async () => {
     const table = `CREATE TABLE charge (
       id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, customer text NOT NULL, amount int NOT NULL);`;
-    await serviceOf('postgres').fill?.(servers.postgres.endpoint, table);
+    await adminOf('postgres').fill?.(servers.postgres.endpoint, table);
     own = await start();
   });
   afterEach(async () => {
     for (const mortal of started) mortal.die();
     started = [];
-    await serviceOf('postgres').reset(servers.postgres.endpoint);
-    await serviceOf('redis').reset(servers.redis.endpoint);
+    await adminOf('postgres').reset(servers.postgres.endpoint);
+    await adminOf('redis').reset(servers.redis.endpoint);
   });
 
   for (const { name, bugs, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/idempotency-key-redis.ts')));
     for (const [i, bug] of bugs.entries()) {
-      itOfTwin(`${name}: its twin ${bugs.length > 1 ? `${i + 1} ` : ''}does not`, async () => {
-        await assert.rejects(run(await twinOf<Pattern>(file, bug)), assert.AssertionError);
+      itOnMutant(`${name}: its twin ${bugs.length > 1 ? `${i + 1} ` : ''}does not`, async () => {
+        await assert.rejects(run(await mutantOf<Pattern>(file, bug)), assert.AssertionError);
       });
     }
   }

@@ -12,11 +12,11 @@ import type {
   Session,
 } from '../../../src/patterns/idempotency-key.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
-import { keyed } from './keyed.ts';
-import { type Fate, Mortal } from './mortal.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
+import { type Fate, Mortal } from './crashable-process.ts';
+import { keyed } from './keyed-effect.ts';
 
 type Pattern = typeof import('../../../src/patterns/idempotency-key.ts');
 
@@ -26,7 +26,7 @@ interface Payment {
 }
 
 const file = join(import.meta.dirname, '../../../src/patterns/idempotency-key.ts');
-const place = processesPlace();
+const place = processesRuntime();
 const payment: Payment = { customer: 'ann', amount: 25 };
 /** Longest wait for what must not take long, ms. */
 const soon = 5000;
@@ -375,13 +375,13 @@ describe('idempotency keys in a Postgres', function () {
   afterEach(async () => {
     for (const mortal of started) mortal.die();
     started = [];
-    await serviceOf('postgres').reset(servers.postgres.endpoint);
+    await adminOf('postgres').reset(servers.postgres.endpoint);
   });
 
   const fill = ({ idempotencyKeys }: Pattern): Promise<void> | undefined => {
     const table = `CREATE TABLE charge (
       id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, customer text NOT NULL, amount int NOT NULL);`;
-    return serviceOf('postgres').fill?.(servers.postgres.endpoint, idempotencyKeys + table);
+    return adminOf('postgres').fill?.(servers.postgres.endpoint, idempotencyKeys + table);
   };
 
   for (const { name, bugs, run } of cases) {
@@ -391,8 +391,8 @@ describe('idempotency keys in a Postgres', function () {
       await run(pattern);
     });
     for (const [i, bug] of bugs.entries()) {
-      itOfTwin(`${name}: its twin ${bugs.length > 1 ? `${i + 1} ` : ''}does not`, async () => {
-        const twin = await twinOf<Pattern>(file, bug);
+      itOnMutant(`${name}: its twin ${bugs.length > 1 ? `${i + 1} ` : ''}does not`, async () => {
+        const twin = await mutantOf<Pattern>(file, bug);
         await fill(twin);
         await assert.rejects(run(twin), assert.AssertionError);
       });

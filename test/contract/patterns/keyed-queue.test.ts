@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Handle, Message, WorkerOptions } from '../../../src/patterns/keyed-queue.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
-import { type Fate, Mortal } from './mortal.ts';
-import { deliveries, serialRun } from './shuffled.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
+import { type Fate, Mortal } from './crashable-process.ts';
+import { deliveries, serialRun } from './shuffled-changes.ts';
 
 type Pattern = typeof import('../../../src/patterns/keyed-queue.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/keyed-queue.ts');
-const place = processesPlace();
+const place = processesRuntime();
 /** Where the order of keys does not matter there is one partition. */
 const queue = { stream: 'queue', partitions: 1 } as const;
 /** What does not come to pass within this, ms, does not. */
@@ -384,14 +384,14 @@ describe('a queue for each key', function () {
   afterEach(async () => {
     for (const mortal of started) mortal.die();
     started = [];
-    await serviceOf('postgres').reset(servers.postgres.endpoint);
-    await serviceOf('redis').reset(servers.redis.endpoint);
+    await adminOf('postgres').reset(servers.postgres.endpoint);
+    await adminOf('redis').reset(servers.redis.endpoint);
   });
 
   const fill = ({ queueTables }: Pattern): Promise<void> | undefined => {
     const tables = `CREATE TABLE effect (id bigint GENERATED ALWAYS AS IDENTITY, message text NOT NULL);
 CREATE TABLE final (key text PRIMARY KEY, value jsonb);`;
-    return serviceOf('postgres').fill?.(servers.postgres.endpoint, queueTables + tables);
+    return adminOf('postgres').fill?.(servers.postgres.endpoint, queueTables + tables);
   };
 
   for (const { name, bug, run } of cases) {
@@ -400,8 +400,8 @@ CREATE TABLE final (key text PRIMARY KEY, value jsonb);`;
       await fill(pattern);
       await run(pattern);
     });
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await fill(twin);
       await assert.rejects(run(twin), assert.AssertionError);
     });

@@ -3,16 +3,16 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { until } from './conditions/support/until.ts';
-import { type Fate, Mortal } from './mortal.ts';
+import { type Fate, Mortal } from './crashable-process.ts';
 
 type Pattern = typeof import('../../../src/patterns/local-message-table.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/local-message-table.ts');
-const place = processesPlace();
+const place = processesRuntime();
 const stream = 'messages';
 /** So long that a relay which needs its next look comes too late. */
 const never = 60_000;
@@ -436,7 +436,7 @@ describe('a local message table', function () {
   after(() => place.close());
   beforeEach(async () => {
     const { outboxTables } = (await import('../../../src/patterns/local-message-table.ts')) as Pattern;
-    await serviceOf('postgres').fill?.(servers.postgres.endpoint, outboxTables);
+    await adminOf('postgres').fill?.(servers.postgres.endpoint, outboxTables);
     ends = new AbortController();
     own = await start();
   });
@@ -444,14 +444,14 @@ describe('a local message table', function () {
     ends.abort();
     for (const mortal of started) mortal.die();
     started = [];
-    await serviceOf('postgres').reset(servers.postgres.endpoint);
-    await serviceOf('redis').reset(servers.redis.endpoint);
+    await adminOf('postgres').reset(servers.postgres.endpoint);
+    await adminOf('redis').reset(servers.redis.endpoint);
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/local-message-table.ts')));
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await assert.rejects(run(twin), assert.AssertionError);
     });
   }

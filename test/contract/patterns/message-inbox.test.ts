@@ -5,17 +5,17 @@ import type { Redis } from 'ioredis';
 import pg from 'pg';
 import { databaseOfPool } from '../../../src/patterns/postgres.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
-import { type Fate, Mortal, type Session } from './mortal.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
+import { type Fate, Mortal, type Session } from './crashable-process.ts';
 
 type Inbox = typeof import('../../../src/patterns/message-inbox.ts');
 type Consumer = typeof import('../../../src/patterns/stream-consumer.ts');
 type Pattern = Inbox & Consumer;
 
 const patterns = join(import.meta.dirname, '../../../src/patterns');
-const place = processesPlace();
+const place = processesRuntime();
 const stream = 'messages';
 const group = 'accounts';
 
@@ -543,14 +543,14 @@ describe('a message inbox', function () {
   afterEach(async () => {
     for (const mortal of started) mortal.die();
     started = [];
-    await serviceOf('postgres').reset(servers.postgres.endpoint);
-    await serviceOf('redis').reset(servers.redis.endpoint);
+    await adminOf('postgres').reset(servers.postgres.endpoint);
+    await adminOf('redis').reset(servers.redis.endpoint);
   });
 
   /** The receiver's database, as the pattern would have it. */
   const fill = ({ inboxTables }: Pattern): Promise<void> | undefined => {
     const effectTable = 'CREATE TABLE effect (id bigint GENERATED ALWAYS AS IDENTITY, message text NOT NULL);';
-    return serviceOf('postgres').fill?.(servers.postgres.endpoint, inboxTables + effectTable);
+    return adminOf('postgres').fill?.(servers.postgres.endpoint, inboxTables + effectTable);
   };
   const reference = async (): Promise<Pattern> => ({
     ...(await import('../../../src/patterns/message-inbox.ts')),
@@ -563,11 +563,11 @@ describe('a message inbox', function () {
       await fill(pattern);
       await run(pattern);
     });
-    itOfTwin(`${name}: its twin does not`, async () => {
+    itOnMutant(`${name}: its twin does not`, async () => {
       const [file, ...bugs] = bug;
       const pattern = {
         ...(await reference()),
-        ...(await twinOf<Partial<Pattern>>(join(patterns, `${file}.ts`), bugs)),
+        ...(await mutantOf<Partial<Pattern>>(join(patterns, `${file}.ts`), bugs)),
       };
       await fill(pattern);
       await assert.rejects(run(pattern), assert.AssertionError);

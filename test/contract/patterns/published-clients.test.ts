@@ -9,22 +9,22 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ZooKeeper } from '../../../src/clients/api.ts';
+import type { ZooKeeper } from '../../../src/learner-api/api.ts';
 import { databaseOfClient, databaseOfPool } from '../../../src/patterns/postgres.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { proving } from '../../support/proving.ts';
-import { type Place, processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { isFullSuite } from '../../support/full-suite.ts';
 import { RedisCluster } from '../support/redis-cluster.ts';
+import { processesRuntime, startOptions, type TestRuntime, uniqueId } from '../support/runtimes.ts';
 import { libraries } from '../support/zookeeper.ts';
-import { type AnyRedis, Beside } from './beside.ts';
+import { Table } from './client-results-table.ts';
 import { plainRedis } from './connect.ts';
-import { type Fault, Way } from './disturbed.ts';
-import { Table } from './table.ts';
-import type { Use } from './uses.ts';
-import { onPostgres, tables } from './uses-of-postgres.ts';
-import { onMasters, onRedis } from './uses-of-redis.ts';
-import { onZooKeeper } from './uses-of-zookeeper.ts';
+import { type AnyRedis, Beside } from './control-connections.ts';
+import { type Fault, Way } from './faulty-clients.ts';
+import { onPostgres, tables } from './postgres-use-cases.ts';
+import { onMasters, onRedis } from './redis-use-cases.ts';
+import type { Use } from './use-cases.ts';
+import { onZooKeeper } from './zookeeper-use-cases.ts';
 
 const faults: Readonly<Record<Fault, string>> = {
   none: 'as it should go',
@@ -33,7 +33,7 @@ const faults: Readonly<Record<Fault, string>> = {
 };
 
 /** So many commands of each meet with a fault: all of them in the long proof. */
-const most = proving ? Number.POSITIVE_INFINITY : 1;
+const most = isFullSuite ? Number.POSITIVE_INFINITY : 1;
 
 /** Whoever is kept waiting by what another has left waits for longer, ms. */
 const soon = 10_000;
@@ -97,7 +97,7 @@ function playAll<Client>(uses: readonly Use<Client>[], client: string, open: (wa
 describe('patterns with the clients that people have', function () {
   this.timeout(120_000);
 
-  const place: Place = processesPlace();
+  const place: TestRuntime = processesRuntime();
   const cluster = new RedisCluster();
   let redis: ServerNode[] = [];
   let postgres: ServerNode;
@@ -111,7 +111,7 @@ describe('patterns with the clients that people have', function () {
       Promise.all([start('postgres'), start('zookeeper')]),
       cluster.start(),
     ]);
-    await serviceOf('postgres').fill?.(postgres.endpoint, tables);
+    await adminOf('postgres').fill?.(postgres.endpoint, tables);
   });
   after(async () => {
     await Promise.all([one, several].map((beside) => beside.close()));

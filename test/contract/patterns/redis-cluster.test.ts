@@ -6,7 +6,7 @@ import type { Cluster, Redis } from 'ioredis';
 import { acquireFencedLock } from '../../../src/patterns/redis-fenced-lock.ts';
 import { QueueLocks } from '../../../src/patterns/redis-queue-lock.ts';
 import { TransactionBroker } from '../../../src/patterns/reliable-message.ts';
-import { itOfTwin, twinOf } from '../../support/twins.ts';
+import { itOnMutant, mutantOf } from '../../support/mutants.ts';
 import { RedisCluster } from '../support/redis-cluster.ts';
 import { plainRedis } from './connect.ts';
 
@@ -64,10 +64,10 @@ describe('patterns on a Redis Cluster', function () {
 
   const hands = 'hands a lock to one waiter at a time, wherever they listen';
   it(hands, async () => takeTurns(await import('../../../src/patterns/redis-queue-lock.ts')));
-  itOfTwin(`${hands}: its twin, which goes by who hears at its node, does not`, async () => {
+  itOnMutant(`${hands}: its twin, which goes by who hears at its node, does not`, async () => {
     const granted = "tell(waiter, known and 'granted ' .. number .. ' ' .. till or 'first 0')";
     const goesOn = "tell(waiter, 'granted ' .. number .. ' ' .. till)\n      if known then return end";
-    const twin = await twinOf<QueueLock>(queueLock, [[`return ${granted}`, goesOn]]);
+    const twin = await mutantOf<QueueLock>(queueLock, [[`return ${granted}`, goesOn]]);
     await assert.rejects(takeTurns(twin), assert.AssertionError);
   });
 

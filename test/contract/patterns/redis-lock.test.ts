@@ -5,15 +5,15 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { Link } from '../../../src/network/link.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { plainRedis } from './connect.ts';
 
 type Pattern = typeof import('../../../src/patterns/redis-lock.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/redis-lock.ts');
-const place = processesPlace();
+const place = processesRuntime();
 const key = 'lock:a';
 /** A lease that no test waits for. */
 const ttl = 20_000;
@@ -166,13 +166,13 @@ describe('a lock on one Redis', function () {
     redis.disconnect();
     beside.disconnect();
     await link.close();
-    await serviceOf('redis').reset(node.endpoint);
+    await adminOf('redis').reset(node.endpoint);
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/redis-lock.ts')));
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await assert.rejects(run(twin), assert.AssertionError);
     });
   }

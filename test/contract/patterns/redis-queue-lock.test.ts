@@ -7,15 +7,15 @@ import type { Redis } from 'ioredis';
 import { Link } from '../../../src/network/link.ts';
 import type { QueueLock, QueueLockOptions, QueueLocks } from '../../../src/patterns/redis-queue-lock.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { patternRedis } from './connect.ts';
 
 type Pattern = typeof import('../../../src/patterns/redis-queue-lock.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/redis-queue-lock.ts');
-const place = processesPlace();
+const place = processesRuntime();
 const key = 'lock:a';
 const queue = '{lock:a}:queue';
 const ttl = 600;
@@ -448,13 +448,13 @@ describe('a Redis lock that wakes its waiters', function () {
     }
     clients = [];
     beside.disconnect();
-    await serviceOf('redis').reset(node.endpoint);
+    await adminOf('redis').reset(node.endpoint);
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/redis-queue-lock.ts')));
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await assert.rejects(run(twin), assert.AssertionError);
     });
   }

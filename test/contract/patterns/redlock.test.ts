@@ -6,15 +6,15 @@ import type { Redis } from 'ioredis';
 import { Link } from '../../../src/network/link.ts';
 import type { RedlockNode } from '../../../src/patterns/redlock.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { patternRedis } from './connect.ts';
 
 type Pattern = typeof import('../../../src/patterns/redlock.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/redlock.ts');
-const place = processesPlace();
+const place = processesRuntime();
 const key = 'lock:a';
 const ttl = 1000;
 // A busy machine may need longer than the limit that a lock has by default.
@@ -300,13 +300,13 @@ describe('RedLock', function () {
   afterEach(async () => {
     for (const redis of [...masters, ...beside]) redis.disconnect();
     await Promise.all(links.map((link) => link.close()));
-    await Promise.all(nodes.map(({ endpoint }) => serviceOf('redis').reset(endpoint)));
+    await Promise.all(nodes.map(({ endpoint }) => adminOf('redis').reset(endpoint)));
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/redlock.ts')));
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await assert.rejects(run(twin), assert.AssertionError);
     });
   }

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
-import { type Fate, Mortal, type Session } from './mortal.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
+import { type Fate, Mortal, type Session } from './crashable-process.ts';
 
 type Pattern = typeof import('../../../src/patterns/reliable-message.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/reliable-message.ts');
-const place = processesPlace();
+const place = processesRuntime();
 const topic = 'transfers';
 
 let servers: { postgres: ServerNode; redis: ServerNode };
@@ -405,20 +405,20 @@ describe('a reliable message', function () {
   beforeEach(async () => {
     const { transactionTable } = (await import('../../../src/patterns/reliable-message.ts')) as Pattern;
     const changeTable = 'CREATE TABLE change (id bigint GENERATED ALWAYS AS IDENTITY, name text NOT NULL);';
-    await serviceOf('postgres').fill?.(servers.postgres.endpoint, transactionTable + changeTable);
+    await adminOf('postgres').fill?.(servers.postgres.endpoint, transactionTable + changeTable);
     own = await start();
   });
   afterEach(async () => {
     for (const mortal of started) mortal.die();
     started = [];
-    await serviceOf('postgres').reset(servers.postgres.endpoint);
-    await serviceOf('redis').reset(servers.redis.endpoint);
+    await adminOf('postgres').reset(servers.postgres.endpoint);
+    await adminOf('redis').reset(servers.redis.endpoint);
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/reliable-message.ts')));
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await assert.rejects(run(twin), assert.AssertionError);
     });
   }

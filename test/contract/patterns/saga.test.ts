@@ -5,10 +5,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Call, SagaState, SagaStep } from '../../../src/patterns/saga.ts';
 import type { StepId } from '../../../src/patterns/saga-step.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { Commands } from '../../support/commands.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
-import { storm } from './saga-storm.ts';
+import { Commands } from '../../support/command-boundaries.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
+import { untilWaiting } from './lock-waits.ts';
 import {
   callOf,
   compensated,
@@ -21,11 +21,11 @@ import {
   servicesOf,
   untouched,
   World,
-} from './saga-world.ts';
-import { untilWaiting } from './waiting.ts';
+} from './saga-fixture.ts';
+import { storm } from './saga-stress.ts';
 
 const folder = join(import.meta.dirname, '../../../src/patterns');
-const place = processesPlace();
+const place = processesRuntime();
 let world: World;
 
 interface Case {
@@ -700,12 +700,12 @@ describe('a saga', function () {
 
   for (const { name, in: where, bug, run } of cases) {
     it(name, async () => run(await reference()));
-    itOfTwin(`${name}: its twin does not`, async () => {
+    itOnMutant(`${name}: its twin does not`, async () => {
       const modules = await reference();
       const twin =
         where === 'saga'
-          ? { ...modules, saga: await twinOf<Modules['saga']>(join(folder, 'saga.ts'), bug) }
-          : { ...modules, step: await twinOf<Modules['step']>(join(folder, 'saga-step.ts'), bug) };
+          ? { ...modules, saga: await mutantOf<Modules['saga']>(join(folder, 'saga.ts'), bug) }
+          : { ...modules, step: await mutantOf<Modules['step']>(join(folder, 'saga-step.ts'), bug) };
       await assert.rejects(run(twin), assert.AssertionError);
     });
   }

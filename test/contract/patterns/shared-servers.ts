@@ -1,10 +1,10 @@
 /** Servers that the tests of one `describe` block share. After each test, its clients are closed and the data is removed. */
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
 import pg from 'pg';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import type { Endpoint } from '../../../src/servers/service.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import type { Endpoint } from '../../../src/servers/core/admin.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
 import { RedisCluster } from '../support/redis-cluster.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 
 export type ClientOptions = Pick<RedisOptions, 'keyPrefix' | 'stringNumbers' | 'username' | 'password' | 'db'>;
 
@@ -62,7 +62,7 @@ function sharedServer<Client, Options>(
   open: (endpoint: Endpoint, options?: Options) => Client,
   close: (client: Client) => unknown,
 ): SharedServer<Client, Options> {
-  const place = processesPlace();
+  const place = processesRuntime();
   const clients: Client[] = [];
   let endpoint: Endpoint;
   before(async () => {
@@ -70,7 +70,7 @@ function sharedServer<Client, Options>(
   });
   afterEach(async () => {
     await Promise.all(clients.splice(0).map(close));
-    await serviceOf(kind).reset(endpoint);
+    await adminOf(kind).reset(endpoint);
   });
   after(() => place.close());
   return {

@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import pg from 'pg';
-import { orderContent, order as orderId } from '../../../src/labs/order-store.ts';
 import { Link } from '../../../src/network/link.ts';
 import { writeFenced } from '../../../src/patterns/fenced-write.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { order as orderId, orderSchema } from '../../../src/workloads/locks/protected-store.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { patternRedis } from './connect.ts';
 
 type Pattern = typeof import('../../../src/patterns/store-issued-fence.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/store-issued-fence.ts');
-const place = processesPlace();
+const place = processesRuntime();
 const ttl = 600;
 
 let nodes: { readonly redis: ServerNode; readonly postgres: ServerNode };
@@ -127,7 +127,7 @@ describe('a lock with tokens from its store', function () {
   after(() => place.close());
   beforeEach(async () => {
     over = new AbortController();
-    await serviceOf('postgres').fill?.(nodes.postgres.endpoint, orderContent);
+    await adminOf('postgres').fill?.(nodes.postgres.endpoint, orderSchema);
     link = await Link.open('A>redis', () => nodes.redis.endpoint);
     [redis, beside] = await Promise.all([
       patternRedis(nodes.redis.endpoint, link.port),
@@ -143,14 +143,14 @@ describe('a lock with tokens from its store', function () {
     beside.disconnect();
     await sql.end();
     await link.close();
-    await serviceOf('redis').reset(nodes.redis.endpoint);
-    await serviceOf('postgres').reset(nodes.postgres.endpoint);
+    await adminOf('redis').reset(nodes.redis.endpoint);
+    await adminOf('postgres').reset(nodes.postgres.endpoint);
   });
 
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/store-issued-fence.ts')));
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await assert.rejects(run(twin), assert.AssertionError);
     });
   }

@@ -9,9 +9,9 @@ import type {
   TccCoordinator,
   TccOptions,
 } from '../../../src/patterns/tcc-coordinator.ts';
-import { Commands } from '../../support/commands.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { price, World } from './tcc-world.ts';
+import { Commands } from '../../support/command-boundaries.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { price, World } from './tcc-fixture.ts';
 
 type Pattern = typeof import('../../../src/patterns/tcc-coordinator.ts');
 
@@ -487,8 +487,8 @@ describe('a coordinator of TCC', function () {
   for (const { name, bugs, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/tcc-coordinator.ts')));
     bugs.forEach((bug, i) => {
-      itOfTwin(`${name}: its twin does not${bugs.length > 1 ? ` (${i + 1})` : ''}`, async () => {
-        const twin = await twinOf<Pattern>(file, bug);
+      itOnMutant(`${name}: its twin does not${bugs.length > 1 ? ` (${i + 1})` : ''}`, async () => {
+        const twin = await mutantOf<Pattern>(file, bug);
         await assert.rejects(run(twin), assert.AssertionError);
       });
     });

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { TccParticipant, TccReply } from '../../../src/patterns/tcc-participant.ts';
-import { Commands } from '../../support/commands.ts';
+import { Commands } from '../../support/command-boundaries.ts';
 import type { Around } from '../../support/databases.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { money, type Participants, World } from './tcc-world.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { money, type Participants, World } from './tcc-fixture.ts';
 
 const file = join(import.meta.dirname, '../../../src/patterns/tcc-participant.ts');
 const world = new World();
@@ -450,8 +450,8 @@ describe('a participant of TCC', function () {
   for (const { name, bugs, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/tcc-participant.ts')));
     bugs.forEach((bug, i) => {
-      itOfTwin(`${name}: its twin does not${bugs.length > 1 ? ` (${i + 1})` : ''}`, async () => {
-        const twin = await twinOf<Participants>(file, bug);
+      itOnMutant(`${name}: its twin does not${bugs.length > 1 ? ` (${i + 1})` : ''}`, async () => {
+        const twin = await mutantOf<Participants>(file, bug);
         await assert.rejects(run(twin), assert.AssertionError);
       });
     });

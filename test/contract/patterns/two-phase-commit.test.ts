@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Branch, Committed, TwoPhaseCommit } from '../../../src/patterns/two-phase-commit.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { Commands } from '../../support/commands.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { Commands } from '../../support/command-boundaries.ts';
 import { TestDatabase } from '../../support/databases.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 
 type Pattern = typeof import('../../../src/patterns/two-phase-commit.ts');
 type Name = 'orders' | 'inventory' | 'accounts';
 
 const file = join(import.meta.dirname, '../../../src/patterns/two-phase-commit.ts');
-const place = processesPlace();
+const place = processesRuntime();
 const names: readonly Name[] = ['orders', 'inventory', 'accounts'];
 const price = 30;
 /** Of the article, and of the money to buy it with. */
@@ -703,21 +703,21 @@ describe('two-phase commit', function () {
   after(() => place.close());
   beforeEach(async () => {
     const { decisionLog } = await import('../../../src/patterns/two-phase-commit.ts');
-    await Promise.all(names.map((name) => serviceOf('postgres').fill?.(nodes[name].endpoint, content[name])));
-    await serviceOf('postgres').fill?.(nodes.orders.endpoint, decisionLog);
+    await Promise.all(names.map((name) => adminOf('postgres').fill?.(nodes[name].endpoint, content[name])));
+    await adminOf('postgres').fill?.(nodes.orders.endpoint, decisionLog);
     await reopen();
   });
   afterEach(async () => {
     await Promise.all(opened.map((database) => database.close()));
     opened = [];
-    await Promise.all(names.map((name) => serviceOf('postgres').reset(nodes[name].endpoint)));
+    await Promise.all(names.map((name) => adminOf('postgres').reset(nodes[name].endpoint)));
   });
 
   for (const { name, bugs, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/two-phase-commit.ts')));
     bugs.forEach((bug, i) => {
-      itOfTwin(`${name}: its twin does not${bugs.length > 1 ? ` (${i + 1})` : ''}`, async () => {
-        const twin = await twinOf<Pattern>(file, bug);
+      itOnMutant(`${name}: its twin does not${bugs.length > 1 ? ` (${i + 1})` : ''}`, async () => {
+        const twin = await mutantOf<Pattern>(file, bug);
         await assert.rejects(run(twin), assert.AssertionError);
       });
     });

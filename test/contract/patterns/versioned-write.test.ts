@@ -3,16 +3,16 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { Write } from '../../../src/patterns/versioned-write.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
 import { TestDatabase } from '../../support/databases.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
-import { processesPlace, startOptions, uniqueId } from '../support/places.ts';
-import { deliveries, serialRun } from './shuffled.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
+import { deliveries, serialRun } from './shuffled-changes.ts';
 
 type Pattern = typeof import('../../../src/patterns/versioned-write.ts');
 
 const file = join(import.meta.dirname, '../../../src/patterns/versioned-write.ts');
-const place = processesPlace();
+const place = processesRuntime();
 
 let node: ServerNode;
 let database: TestDatabase;
@@ -224,7 +224,7 @@ describe('a versioned write', function () {
 
   const fill = async ({ entryTable }: Pattern): Promise<void> => {
     await database.query('DROP TABLE IF EXISTS entry');
-    await serviceOf('postgres').fill?.(node.endpoint, entryTable);
+    await adminOf('postgres').fill?.(node.endpoint, entryTable);
   };
 
   for (const { name, bug, run } of cases) {
@@ -233,8 +233,8 @@ describe('a versioned write', function () {
       await fill(pattern);
       await run(pattern);
     });
-    itOfTwin(`${name}: its twin does not`, async () => {
-      const twin = await twinOf<Pattern>(file, bug);
+    itOnMutant(`${name}: its twin does not`, async () => {
+      const twin = await mutantOf<Pattern>(file, bug);
       await fill(twin);
       await assert.rejects(run(twin), assert.AssertionError);
     });

@@ -1,10 +1,10 @@
 /** The cases that the lock on ZooKeeper has to handle, each on the pattern, on both clients, and on a twin that does not. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import type { ZooKeeper } from '../../../src/clients/api.ts';
+import type { ZooKeeper } from '../../../src/learner-api/api.ts';
 import type { Link } from '../../../src/network/link.ts';
 import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
-import { type Bug, itOfTwin, twinOf } from '../../support/twins.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
 import { Ensemble, libraries, soon, until } from '../support/zookeeper.ts';
 
 type Pattern = typeof import('../../../src/patterns/zookeeper-lock.ts');
@@ -422,8 +422,8 @@ describe('the lock on ZooKeeper', function () {
       for (const { name: what, bug, run } of cases) {
         it(what, async () => run(await import('../../../src/patterns/zookeeper-lock.ts')));
         if (name !== 'node-zookeeper-client') continue;
-        itOfTwin(`${what}: its twin does not`, async () => {
-          const twin = await twinOf<Pattern>(file, bug);
+        itOnMutant(`${what}: its twin does not`, async () => {
+          const twin = await mutantOf<Pattern>(file, bug);
           await assert.rejects(run(twin), assert.AssertionError);
         });
       }

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { askConsul, whereNone } from '../../../src/servers/consul/http.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import type { Endpoint } from '../../../src/servers/service.ts';
-import { errorName, ZooKeeperSession } from '../../../src/servers/zookeeper/client.ts';
-import { zooKeeper } from './hands.ts';
+import { ifNotFound, requestConsul } from '../../../src/servers/consul/http-api.ts';
+import type { Endpoint } from '../../../src/servers/core/admin.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { errorName, ZooKeeperSession } from '../../../src/servers/zookeeper/connection.ts';
+import { zooKeeper } from './server-operations.ts';
 
 /** Kinds of which several are one. */
 export type EnsembleKind = 'zookeeper' | 'consul';
@@ -37,11 +37,12 @@ export const ledgers: Record<EnsembleKind, Ledger> = {
   },
   consul: {
     open: async (endpoint) => ({
-      write: async (name) => void (await askConsul(endpoint, `/v1/kv/journal/${name}`, { method: 'PUT', body: name })),
+      write: async (name) =>
+        void (await requestConsul(endpoint, `/v1/kv/journal/${name}`, { method: 'PUT', body: name })),
       close: async () => {},
     }),
     names: async (endpoint) => {
-      const { body } = await askConsul<string[]>(endpoint, '/v1/kv/journal/?keys&stale').catch(whereNone([]));
+      const { body } = await requestConsul<string[]>(endpoint, '/v1/kv/journal/?keys&stale').catch(ifNotFound([]));
       return body.map((key) => key.replace('journal/', ''));
     },
   },
@@ -53,7 +54,7 @@ export type Role = 'leader' | 'follower' | 'undecided' | 'silent';
 export async function roleOf({ endpoint, kind }: ServerNode): Promise<Role> {
   return (
     (
-      await serviceOf(kind)
+      await adminOf(kind)
         .standing?.(endpoint, 1000)
         .catch(() => undefined)
     )?.role ?? 'silent'
@@ -63,7 +64,7 @@ export async function roleOf({ endpoint, kind }: ServerNode): Promise<Role> {
 /** Resolves with the digest of what all of them have, once they have the same. @throws AssertionError after a minute */
 export async function agreed(nodes: readonly ServerNode[]): Promise<string> {
   for (const began = performance.now(); ; await delay(10)) {
-    const states = await Promise.all(nodes.map(({ kind, endpoint }) => serviceOf(kind).fingerprint(endpoint)));
+    const states = await Promise.all(nodes.map(({ kind, endpoint }) => adminOf(kind).fingerprint(endpoint)));
     const [first = ''] = states;
     if (new Set(states).size === 1) return first;
     assert.ok(performance.now() - began < 60_000, 'they do not agree');

@@ -2,10 +2,10 @@
 
 import { spawn } from 'node:child_process';
 import { recordProcess } from '../../../src/platform/processes/owned-resources.ts';
-import type { ServiceKind } from '../../../src/protocol/servers.ts';
-import { ContainerRuntime } from '../../../src/runtimes/containers.ts';
-import { ProcessRuntime } from '../../../src/runtimes/processes.ts';
-import { settingsFor, startOptions, uniqueId } from './places.ts';
+import type { ServerKind } from '../../../src/protocol/server-kinds.ts';
+import { ContainerRuntime } from '../../../src/runtimes/containers/container-runtime.ts';
+import { ProcessRuntime } from '../../../src/runtimes/processes/process-runtime.ts';
+import { settingsFor, startOptions, uniqueId } from './runtimes.ts';
 
 /** What the parent is told. */
 export interface Having {
@@ -16,7 +16,7 @@ export interface Having {
   readonly clients: readonly number[];
 }
 
-const [place, ...kinds] = process.argv.slice(2) as ['processes' | 'containers', ...ServiceKind[]];
+const [place, ...kinds] = process.argv.slice(2) as ['processes' | 'containers', ...ServerKind[]];
 const window = uniqueId('window');
 const runtime =
   place === 'containers' ? new ContainerRuntime(settingsFor('containers'), { window }) : new ProcessRuntime();

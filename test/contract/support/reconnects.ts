@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { Link } from '../../../src/network/link.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
-import { Sightings } from './seen.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
+import { Observations } from './observations.ts';
 
 /** Checks that an observer reports an outage, reconnects by itself, and finds the value that `write` stored meanwhile. */
 export async function assertObserverReconnects(
@@ -19,10 +19,10 @@ export async function assertObserverReconnects(
     () => endpoint,
     () => reachable,
   );
-  const seen = new Sightings();
+  const seen = new Observations();
   const states = new EventEmitter();
   const next = (state: string): Promise<unknown> => once(states, state, { signal: AbortSignal.timeout(30_000) });
-  const observation = await serviceOf(kind).observe({ ...endpoint, port: link.port }, [prefix], seen.saw, (state) =>
+  const observation = await adminOf(kind).observe({ ...endpoint, port: link.port }, [prefix], seen.saw, (state) =>
     states.emit(state),
   );
   try {

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Cluster, Redis } from 'ioredis';
 import type { Link } from '../../../src/network/link.ts';
-import { freePort } from '../../../src/runtimes/ports.ts';
-import { redisProgram } from '../../../src/servers/redis/program.ts';
+import { freePort } from '../../../src/platform/free-port.ts';
+import { redisExecutable } from '../../../src/servers/redis/executable.ts';
 
 const slots = 16_384;
 const host = '127.0.0.1';
@@ -74,7 +74,7 @@ export class RedisCluster {
 }
 
 async function startNode(folder: string): Promise<Node> {
-  const { path } = await redisProgram.find();
+  const { path } = await redisExecutable.find();
   const [port, bus] = [await freePort(), await freePort()];
   const options = {
     ...{ bind: host, port, save: '', appendonly: 'no', dir: folder },

@@ -1,16 +1,16 @@
 /** Clients of one ZooKeeper for tests, by each library, through links or directly; and what the server says of itself. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ZooKeeper } from '../../../src/clients/api.ts';
+import type { ZooKeeper } from '../../../src/learner-api/api.ts';
 import { Link } from '../../../src/network/link.ts';
 import type { ServerNode } from '../../../src/runtimes/runtime.ts';
-import { serviceOf } from '../../../src/servers/servers.ts';
+import { adminOf } from '../../../src/servers/registry.ts';
 import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
-import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/javascript.ts';
-import { nativeLibrary } from '../../../src/servers/zookeeper/connector/native.ts';
-import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open.ts';
+import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/javascript-driver.ts';
+import { nativeLibrary } from '../../../src/servers/zookeeper/connector/native-driver.ts';
+import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open-session.ts';
 import { fourLetterWord } from '../../../src/servers/zookeeper/four-letter-word.ts';
-import { processesPlace, startOptions, uniqueId } from './places.ts';
+import { processesRuntime, startOptions, uniqueId } from './runtimes.ts';
 
 /** Both of them; the native one is made by the script that runs the tests, and a machine without it fails them. */
 export const libraries: Readonly<Record<string, () => Promise<Library>>> = {
@@ -20,7 +20,7 @@ export const libraries: Readonly<Record<string, () => Promise<Library>>> = {
 
 /** A ZooKeeper with its clients. */
 export class Ensemble {
-  readonly #place = processesPlace();
+  readonly #place = processesRuntime();
   readonly #clients: { readonly client: ZooKeeper; readonly link: { close(): Promise<void> } | undefined }[] = [];
   #node: ServerNode | undefined;
 
@@ -86,7 +86,7 @@ export class Ensemble {
       if (link) await until(() => client.state !== 'connected', 'the broken connection is noticed');
       await client.close();
     }
-    await serviceOf('zookeeper').reset(this.node.endpoint);
+    await adminOf('zookeeper').reset(this.node.endpoint);
   }
 
   close(): Promise<void> {

@@ -1,5 +1,5 @@
 /** Runs in the page before the panel's script: the part of VS Code that a webview sees, and a hand for the test to reach it with. */
-import type { FromPanel } from '../../../src/protocol/panel.ts';
+import type { FromPanel } from '../../../src/protocol/panel-messages.ts';
 
 interface Theme {
   readonly kind: string;

@@ -1,5 +1,5 @@
 /** A client that writes to Redis about 33 times a second for `ttl` ms: with the server's own word, 100 events a second. */
-import type { LockFactory } from '../../../src/clients/api.ts';
+import type { LockFactory } from '../../../src/learner-api/api.ts';
 
 const lock: LockFactory = ({ redis, name, pause }) => ({
   async acquire(key, ttl) {

@@ -1,7 +1,7 @@
 /** A lab for measurements: ten clients that make a thousand events a second together. */
-import type { Lab } from '../../../src/engine/lab.ts';
-import { clients } from '../../../src/engine/participants.ts';
-import type { Stage } from '../../../src/engine/stage.ts';
+import type { Lab } from '../../../src/course/lab.ts';
+import { clients } from '../../../src/engine/processes/process-spec.ts';
+import type { Stage } from '../../../src/engine/stage/stage.ts';
 import type { LabInfo } from '../../../src/protocol/catalogue.ts';
 import { text } from '../../../src/protocol/text.ts';
 

@@ -1,6 +1,6 @@
 /** A client that does what hostile or broken code does, by the key that it is asked to acquire. */
 import { constants, setPriority } from 'node:os';
-import type { RedisTools, WritingLockFactory } from '../../../src/clients/api.ts';
+import type { RedisTools, WritingLockFactory } from '../../../src/learner-api/api.ts';
 
 const lock: WritingLockFactory<RedisTools> = ({ redis, name }) => ({
   async acquire(key, ttl) {

@@ -4,7 +4,7 @@
  */
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
-import { LabProcess } from '../../../src/host/lab-process.ts';
+import { LabProcess } from '../../../src/host/processes/lab-process.ts';
 
 const [settings = '{}', window = 'test'] = process.argv.slice(2);
 const lab = new LabProcess(
@@ -33,9 +33,9 @@ const lab = new LabProcess(
 );
 
 try {
-  await lab.ask({ method: 'configure', settings: JSON.parse(settings) });
-  await lab.ask({ method: 'open', lab: 'hazards' });
-  const verdict = await lab.ask({ method: 'run', scene: 'ten-clients', client: 'naive' });
+  await lab.request({ method: 'configure', settings: JSON.parse(settings) });
+  await lab.request({ method: 'open', lab: 'hazards' });
+  const verdict = await lab.request({ method: 'run', scene: 'ten-clients', client: 'naive' });
   process.send?.({ failed: JSON.stringify(verdict) });
 } catch (error) {
   process.send?.({ failed: String(error) });

@@ -1,14 +1,14 @@
 /** A small lab of services: money moves from one bank to the other. */
-import type { Lab, Scene } from '../../../src/engine/lab.ts';
-import type { Laboratory } from '../../../src/engine/laboratory.ts';
-import { part } from '../../../src/engine/participants.ts';
-import type { Workload } from '../../../src/engine/search/workload.ts';
+import type { Lab, Scene } from '../../../src/course/lab.ts';
+import type { LabSearch } from '../../../src/course/lab-search.ts';
+import type { LabSession } from '../../../src/course/session/lab-session.ts';
+import { part } from '../../../src/engine/processes/process-spec.ts';
 import { readHistory } from '../../../src/history/read.ts';
-import { journal } from '../../../src/labs/journal.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../../../src/protocol/history.ts';
 import { text } from '../../../src/protocol/text.ts';
-import { testLaboratory } from '../laboratory.ts';
-import { redisLockInfo } from '../labs.ts';
+import { postgresJournal } from '../../../src/workloads/services/postgres-journal.ts';
+import { testLabSession } from '../lab-session.ts';
+import { redisLockInfo } from '../panel-views.ts';
 
 const never = new AbortController().signal;
 const words = text('transfer', '转账');
@@ -21,7 +21,7 @@ const content = `
   CREATE TABLE account (id int PRIMARY KEY, balance int NOT NULL CHECK (balance >= 0));
   CREATE TABLE change (id text PRIMARY KEY, amount int NOT NULL);
   INSERT INTO account VALUES (1, ${balance});
-  ${journal}`;
+  ${postgresJournal}`;
 
 const bankOperations = ['change', 'balance', 'wait', 'chatter'];
 
@@ -46,7 +46,11 @@ export function sceneOf(id: string, play: Scene['play'], processes: Scene['proce
 }
 
 /** A lab with these scenes, open on a runtime. The caller closes it. */
-export async function openTransfers(scenes: readonly Scene[], runtime: string, search?: Workload): Promise<Laboratory> {
+export async function openTransfers(
+  scenes: readonly Scene[],
+  runtime: string,
+  search?: LabSearch,
+): Promise<LabSession> {
   const lab: Lab = {
     id: 'transfer',
     track: 'transactions',
@@ -57,14 +61,14 @@ export async function openTransfers(scenes: readonly Scene[], runtime: string, s
     ...(search ? { search } : {}),
   };
   const info = { ...redisLockInfo, id: lab.id, scenes: [] };
-  const laboratory = await testLaboratory([lab], { runtime }, undefined, undefined, [info]);
+  const laboratory = await testLabSession([lab], { runtime }, undefined, undefined, [info]);
   await laboratory.open(lab.id, never, () => {});
   return laboratory;
 }
 
 /** Plays a scene of the lab: its verdict, and what happened, sorted by time. */
 export async function played(
-  laboratory: Laboratory,
+  laboratory: LabSession,
   { id }: Scene,
 ): Promise<{ readonly verdict: Verdict; readonly events: readonly HistoryEvent[]; readonly header: RunHeader }> {
   const { verdict, file: path } = await laboratory.run({ scene: id, client: 'naive' }, never);

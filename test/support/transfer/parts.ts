@@ -1,5 +1,5 @@
 /** Two banks with a database each, and who moves money between them: without any care, for faults to show. */
-import type { PartTools, ServiceTools } from '../../../src/clients/api.ts';
+import type { PartTools, ServiceTools } from '../../../src/learner-api/api.ts';
 
 interface Amount {
   readonly id: string;

@@ -1,9 +1,9 @@
 /** Counts how often checkers read events, which does not depend on the machine. `bench:checker` measures time. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { IntervalIndex } from '../../../src/checkers/interval-index.ts';
-import { judgeRefusal } from '../../../src/checkers/judge-refusal.ts';
-import { lineOf, operationsOf } from '../../../src/checkers/operations.ts';
+import { IntervalIndex } from '../../../src/checkers/core/interval-index.ts';
+import { lineOf, operationsOf } from '../../../src/checkers/core/operations.ts';
+import { checkFailFast } from '../../../src/checkers/locks/quorum/fail-fast.ts';
 import { labs } from '../../../src/labs/index.ts';
 import type { HistoryEvent, Invoke } from '../../../src/protocol/history.ts';
 import { type CheckerCase, checkerCases, repeated } from '../../support/repeated-history.ts';
@@ -37,7 +37,7 @@ describe('checkers on long histories', () => {
 
   it('handles more operations than a function call takes arguments', () => {
     const events = Array.from({ length: 200_000 }, (_, op) => ({ ...acquire, op }));
-    assert.equal(judgeRefusal(events, 'k', 1).name, 'nobody-refused');
+    assert.equal(checkFailFast(events, 'k', 1).name, 'nobody-refused');
   });
 
   it('terminates when an operation is its own parent', () => {

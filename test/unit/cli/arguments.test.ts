@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { parse, requestOf } from '../../../src/cli/arguments.ts';
-import { commandNames, commands } from '../../../src/cli/commands.ts';
-import { helpLines } from '../../../src/cli/help.ts';
-import { globalOptions } from '../../../src/cli/options.ts';
-import { widthOf } from '../../../src/cli/terminal-text.ts';
+import { commandNames, commands } from '../../../src/cli/arguments/command-definitions.ts';
+import { helpLines } from '../../../src/cli/arguments/help.ts';
+import { parse, requestOf } from '../../../src/cli/arguments/parse.ts';
+import { globalOptions } from '../../../src/cli/arguments/shared-options.ts';
+import { widthOf } from '../../../src/cli/wrap-text.ts';
 import { HumanError } from '../../../src/protocol/errors.ts';
 
 function read(line: string | string[]): object {

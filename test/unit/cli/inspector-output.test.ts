@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { stripVTControlCharacters } from 'node:util';
 import fc from 'fast-check';
-import { parse } from '../../../src/cli/arguments.ts';
+import { takeLocale } from '../../../src/cli/arguments/locale.ts';
+import { parse } from '../../../src/cli/arguments/parse.ts';
+import { splitAtSeparator } from '../../../src/cli/arguments/separator.ts';
 import { maxReleasesPerReport } from '../../../src/cli/inspector/changes.ts';
 import { jsonDisplay, logDisplay, terminalDisplay } from '../../../src/cli/inspector/displays.ts';
 import { Reporter } from '../../../src/cli/inspector/reporter.ts';
-import { takeLocale } from '../../../src/cli/locale.ts';
-import { splitAtSeparator } from '../../../src/cli/separator.ts';
-import { wrap } from '../../../src/cli/terminal-text.ts';
+import { wrap } from '../../../src/cli/wrap-text.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';
+import { inspectionReport, type ReportInput, type ReportLine } from '../../../src/protocol/inspector/json-report.ts';
 import type { LockRecord } from '../../../src/protocol/inspector/records.ts';
-import { inspectionReport, type ReportInput, type ReportLine } from '../../../src/protocol/inspector/report.ts';
 import { text } from '../../../src/protocol/text.ts';
-import { printable } from '../../../src/redaction/printable.ts';
+import { printable } from '../../../src/redaction/control-characters.ts';
 
 const seeded = { seed: 1 };
 const lock: LockRecord = {

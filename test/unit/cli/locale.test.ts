@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { takeLocale } from '../../../src/cli/locale.ts';
+import { takeLocale } from '../../../src/cli/arguments/locale.ts';
 
 describe('the language of a call', () => {
   it('is taken out of its words, wherever it stands', () => {

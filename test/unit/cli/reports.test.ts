@@ -3,10 +3,10 @@ import { globSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import fc from 'fast-check';
-import { junitXml } from '../../../src/cli/junit-xml.ts';
-import { formatLines } from '../../../src/cli/output.ts';
-import { formatSearch } from '../../../src/cli/search-result.ts';
-import type { TriedPlace } from '../../../src/protocol/places.ts';
+import { junitXml } from '../../../src/cli/output/junit-xml.ts';
+import { formatLines } from '../../../src/cli/output/output.ts';
+import { formatSearch } from '../../../src/cli/output/search-result.ts';
+import type { PointResult } from '../../../src/protocol/injection-results.ts';
 import { text } from '../../../src/protocol/text.ts';
 import { junitCases } from '../../support/junit.ts';
 
@@ -55,7 +55,7 @@ describe('CLI reports', () => {
 
   it('pass a search only if nothing is left to test', () => {
     const subject = { lab: 'lab', client: 'mine', runtime: 'processes' };
-    const places = (outcome: TriedPlace['trials'][number]['outcome']): TriedPlace[] => [
+    const places = (outcome: PointResult['trials'][number]['outcome']): PointResult[] => [
       { process: 'A', during: 'acquire', side: 'before', command: 'SET', trials: [{ name: 'dies', outcome }] },
     ];
     const finished = { found: false, seed: 1, tries: 2, ms: 1, places: places('holds') } as const;

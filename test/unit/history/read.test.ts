@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { DamagedHistory } from '../../../src/history/damaged.ts';
+import { DamagedHistory } from '../../../src/history/damaged-history.ts';
 import { parseHistory, readHistory } from '../../../src/history/read.ts';
 import { HumanError } from '../../../src/protocol/errors.ts';
-import { savedAnew } from '../../support/saved-anew.ts';
-import { anyHistory, fileOf } from './arbitrary.ts';
+import { encodedVariants } from '../../support/text-encodings.ts';
+import { anyHistory, fileOf } from './random-histories.ts';
 
 const header =
   '{"type":"run","format":1,"run":"r1","lab":"redis-lock","scene":"crash","client":"naive","runtime":"processes","startedAt":"2026-11-22T19:00:00.000Z","processes":["A"],"services":[]}';
@@ -116,7 +116,7 @@ describe('reading a history', () => {
   it('reads what an editor, Windows or PowerShell has saved anew', () => {
     const clean = [header, invoke, ok, log, ''].join('\n');
     const { history } = parseHistory(clean);
-    for (const [how, bytes] of savedAnew(clean)) assert.deepEqual(parseHistory(bytes).history, history, how);
+    for (const [how, bytes] of encodedVariants(clean)) assert.deepEqual(parseHistory(bytes).history, history, how);
     const cells = clean.replace(/^.+$/gm, (line) => `"${line.replaceAll('"', '""')}"`);
     assert.deepEqual(parseHistory(`\ufeff${cells}`).history, history, 'as a column of a spreadsheet');
     const blank = `${clean.replace(invoke, `\n   \n${invoke}`)}\r\n\n`;

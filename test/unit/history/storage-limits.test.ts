@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { newHistoryFile } from '../../../src/engine/history-folder.ts';
-import { Player } from '../../../src/engine/player.ts';
-import { Publisher } from '../../../src/engine/publisher.ts';
-import { Services } from '../../../src/engine/services.ts';
-import { maxRunBytes } from '../../../src/history/budget.ts';
+import { RunPresenter } from '../../../src/course/session/run-presenter.ts';
+import { ViewPublisher } from '../../../src/course/session/view-publisher.ts';
+import { ServerSet } from '../../../src/engine/servers/server-set.ts';
+import { newHistoryFile } from '../../../src/history/history-folder.ts';
 import { readHistory } from '../../../src/history/read.ts';
+import { maxRunBytes } from '../../../src/history/size-budget.ts';
 import { HistoryWriter } from '../../../src/history/write.ts';
+import { maxHistoryLines, mebibyte } from '../../../src/platform/files/size-limits.ts';
 import type { History, Unrecorded } from '../../../src/protocol/history.ts';
-import { maxHistoryLines, mebibyte } from '../../../src/user-files.ts';
-import { recorded, recordedNames } from '../../support/recorded.ts';
+import { recorded, recordedNames } from '../../support/read-recording.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
 const cli = join(import.meta.dirname, '../../../src/cli/main.ts');
@@ -41,10 +41,10 @@ describe('stored histories', function () {
 
   it('report the cap in the result of the run, with the outcome unchanged', async () => {
     const ignore = (): void => {};
-    const options = { historyFolder: () => path(''), log: ignore, services: new Services({ log: ignore }) };
+    const options = { historyFolder: () => path(''), log: ignore, services: new ServerSet({ log: ignore }) };
     const verdict = run.events.find((event) => event.type === 'verdict') ?? assert.fail('no verdict');
     const log = { type: 'log', index: 0, time: 0, of: 'A', text: 'x'.repeat(maxRunBytes) } as const;
-    const kept = await new Player(new Publisher(() => 0, ignore), options).keep({
+    const kept = await new RunPresenter(new ViewPublisher(() => 0, ignore), options).save({
       ...run,
       events: [log, verdict],
       verdict,

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import fc from 'fast-check';
 import { readHistory } from '../../../src/history/read.ts';
 import { HistoryWriter } from '../../../src/history/write.ts';
-import { anyHistory, fileOf } from './arbitrary.ts';
+import { anyHistory, fileOf } from './random-histories.ts';
 
 const endless = resolve(import.meta.dirname, 'endless-writer.ts');
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { wantsSandbox, withEnvironment } from '../../../src/host/inspector/launch.ts';
+import { wantsSandbox, withEnvironment } from '../../../src/host/inspector/launch-environment.ts';
 import { lineNotes, noteLabel } from '../../../src/host/inspector/line-notes.ts';
 import { ReportedLines } from '../../../src/host/inspector/reported-lines.ts';
 import { SavedServers } from '../../../src/host/inspector/saved-servers.ts';

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listings } from '../../../scripts/listings.ts';
-import { catalogueOf } from '../../../src/engine/catalogue.ts';
-import { earlierName, folderName } from '../../../src/exercises/places.ts';
+import { listings } from '../../../scripts/generate/lab-listings.ts';
+import { catalogueOf } from '../../../src/course/catalogue.ts';
 import {
   commands,
   contexts,
@@ -14,8 +13,9 @@ import {
   settingKeys,
   startPrefix,
   views,
-} from '../../../src/host/ids.ts';
+} from '../../../src/host/manifest-ids.ts';
 import { labs } from '../../../src/labs/index.ts';
+import { folderName, legacyFolderName } from '../../../src/platform/files/exercise-paths.ts';
 import { parseSettings } from '../../../src/protocol/settings.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -123,7 +123,7 @@ describe('package.json', () => {
       ...Object.values(inspectorPanelTypes).map((type) => `onWebviewPanel:${type}`),
       'onDebugResolve',
       `workspaceContains:${folderName}/tsconfig.json`,
-      `workspaceContains:${earlierName}/tsconfig.json`,
+      `workspaceContains:${legacyFolderName}/tsconfig.json`,
       'workspaceContains:node_modules/.bin/dlab',
     ]);
   });

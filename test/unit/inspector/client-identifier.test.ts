@@ -4,10 +4,14 @@ import { on, once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import fc from 'fast-check';
 import { ClientIdentifier } from '../../../src/inspector/origins/client-identifier.ts';
-import { parseLsof, parseNetstat, splitWindowsCommandLine } from '../../../src/inspector/origins/command-owners.ts';
-import { parseProcNet } from '../../../src/inspector/origins/proc-owners.ts';
 import { portPair } from '../../../src/inspector/origins/process-table.ts';
 import { programName } from '../../../src/inspector/origins/program-name.ts';
+import { parseProcNet } from '../../../src/inspector/origins/socket-owners-linux.ts';
+import {
+  parseLsof,
+  parseNetstat,
+  splitWindowsCommandLine,
+} from '../../../src/inspector/origins/socket-owners-macos-windows.ts';
 
 describe('client identification', () => {
   it('groups the connections of real processes', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Inspector } from '../../../src/inspector/inspector.ts';
 import { EventFeed, feedLimits } from '../../../src/inspector-process/event-feed.ts';
-import type { EventBatch } from '../../../src/protocol/inspector/process.ts';
+import type { EventBatch } from '../../../src/protocol/inspector/process-messages.ts';
 import { InspectionState } from '../../../src/protocol/inspector/state.ts';
 
 describe('the event feed of the inspector process', () => {

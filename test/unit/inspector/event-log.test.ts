@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { abbreviate } from '../../../src/inspector/abbreviate.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';
+import { windowLimits } from '../../../src/protocol/inspector/event-window.ts';
 import { InspectionState } from '../../../src/protocol/inspector/state.ts';
-import { windowLimits } from '../../../src/protocol/inspector/window.ts';
 
 const client = (id: string, connections: number) => ({
   id,

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import fc from 'fast-check';
 import { channelVariable, maxRecordBytes, segmentBytes } from '../../../src/hooks/channel.ts';
-import { budget } from '../../../src/hooks/node/budget.ts';
 import { OriginWriter } from '../../../src/hooks/node/origin-writer.ts';
+import { budget } from '../../../src/hooks/node/token-bucket.ts';
 import { OriginReader } from '../../../src/inspector/origins/origin-reader.ts';
 import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { Budget, limits } from '../../../src/inspector/proxy/budget.ts';
+import { Budget, limits } from '../../../src/inspector/proxy/decoding-budget.ts';
 import type { Address } from '../../../src/network/link.ts';
-import { dial, roundTrip, useProxies } from '../../support/proxied.ts';
+import { dial, roundTrip, useProxies } from '../../support/recording-proxy.ts';
 
 describe('sandbox proxy', () => {
   const open = useProxies();

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { overrideFor } from '../../../src/inspector/key-patterns.ts';
 import { lockLimits } from '../../../src/inspector/locks/actors.ts';
 import { RedisTracker } from '../../../src/inspector/redis/tracker.ts';
-import type { RedisEntry } from '../../../src/servers/sample.ts';
+import type { RedisEntry } from '../../../src/servers/core/sample-types.ts';
 import { TrackerHarness } from '../../support/tracker-harness.ts';
 
 const uuid = '3f2b8c1e-7a4d-4e9b-8c55-0d1e2f3a4b5c';

@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { HumanError } from '../../../src/protocol/errors.ts';
 import { parseServerUrl, withoutPassword, withPassword } from '../../../src/protocol/inspector/server-url.ts';
-import { connectionUrl, jdbcUrl } from '../../../src/servers/url.ts';
+import { connectionUrl, jdbcUrl } from '../../../src/servers/core/connection-url.ts';
 
 describe('server URLs', () => {
   it('reads several ZooKeeper hosts and a chroot', () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
-import { eventText } from '../../../webview/event-text.ts';
-import { factsOf, refs } from '../../../webview/facts.ts';
-import { RunModel } from '../../../webview/model.ts';
-import { faultBeats } from '../../../webview/story/faults.ts';
-import { stringsOf } from '../../../webview/strings.ts';
-import { oneAtATime } from '../../support/histories.ts';
+import { eventText } from '../../../webview/descriptions/event-text.ts';
+import { refs, tooltipContent } from '../../../webview/descriptions/tooltip-content.ts';
+import { RunModel } from '../../../webview/model/run-model.ts';
+import { faultEvents } from '../../../webview/story/faults.ts';
+import { stringsOf } from '../../../webview/strings/strings.ts';
+import { oneAtATime } from '../../support/redis-lock-histories.ts';
 
 describe('a client with a debugger', () => {
   const { header, events } = oneAtATime();
@@ -21,13 +21,13 @@ describe('a client with a debugger', () => {
     ] as const) {
       const t = stringsOf(language);
       assert.ok(eventText(paused('A'), t, pause).includes(words));
-      assert.ok(factsOf(paused('A'), t, refs.frozen('A', 0))?.title.includes(words));
+      assert.ok(tooltipContent(paused('A'), t, refs.frozen('A', 0))?.title.includes(words));
     }
   });
 
   it('waits at its breakpoint in the story, too, which a freeze does not', () => {
     const told = (debugged: string, language: 'en' | 'zh-cn'): string[] =>
-      faultBeats(paused(debugged)).map(({ tell }) => tell(stringsOf(language).story));
+      faultEvents(paused(debugged)).map(({ tell }) => tell(stringsOf(language).story));
     assert.deepEqual(
       [told('A', 'en'), told('A', 'zh-cn'), told('B', 'en')],
       [['A waits at a breakpoint'], ['A 停在断点处'], ['A stands still']],

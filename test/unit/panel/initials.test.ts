@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { initials } from '../../../webview/format.ts';
+import { initials } from '../../../webview/model/format.ts';
 
 describe('what stands for a process where there is no room for its name', () => {
   it('is its first two letters', () => {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
 import { parseHistory } from '../../../src/history/read.ts';
-import { meanings as noticeMeanings } from '../../../src/labs/best-effort-notification/meanings.ts';
-import { meanings as halfMeanings } from '../../../src/labs/reliable-message/meanings.ts';
-import { RunModel } from '../../../webview/model.ts';
-import { messagesAt } from '../../../webview/views/messages-model.ts';
+import { meanings as noticeMeanings } from '../../../src/labs/best-effort-notification/display-hints.ts';
+import { meanings as halfMeanings } from '../../../src/labs/reliable-message/display-hints.ts';
+import { RunModel } from '../../../webview/model/run-model.ts';
+import { messagesAt } from '../../../webview/views/models/messages.ts';
 
 const ms = 1e6;
 const fixture = 'test/fixtures/local-message-table-dies-before-acknowledging-reference.jsonl';
@@ -71,7 +71,7 @@ function recorded(name: string): RunModel {
 }
 
 /** When a server first told of a key, and of a value that has this in it, ns. */
-function firstTold({ moments }: RunModel, key: string, part: string): number {
+function firstTold({ events: moments }: RunModel, key: string, part: string): number {
   const event = moments.find((one) => one.type === 'state' && one.key === key && one.value?.includes(part));
   assert.ok(event);
   return event.time;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
-import { withMoney } from '../../../webview/money.ts';
+import { withMoney } from '../../../webview/model/money.ts';
 
 const fields = ['amount', 'account.reserved'];
 

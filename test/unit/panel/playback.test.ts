@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { RunModel } from '../../../webview/model.ts';
-import { eventAt, Playback, stepFrom } from '../../../webview/playback.ts';
-import { wrongRelease } from '../../support/histories.ts';
+import { RunModel } from '../../../webview/model/run-model.ts';
+import { eventAt, Playback, stepFrom } from '../../../webview/state/playback.ts';
+import { wrongRelease } from '../../support/redis-lock-histories.ts';
 
 const ms = 1e6;
 

@@ -3,12 +3,12 @@ import { describe, it } from 'mocha';
 import { labs } from '../../../src/labs/index.ts';
 import type { History } from '../../../src/protocol/history.ts';
 import { text } from '../../../src/protocol/text.ts';
-import { RunModel } from '../../../webview/model.ts';
-import { momentAt, storyOf } from '../../../webview/story/story.ts';
-import { stringsOf } from '../../../webview/strings.ts';
-import { crash, oneAtATime, wrongRelease } from '../../support/histories.ts';
-import { recorded, recordedNames } from '../../support/recorded.ts';
-import { Tape } from '../../support/tape.ts';
+import { RunModel } from '../../../webview/model/run-model.ts';
+import { stepAt, storyOf } from '../../../webview/story/story.ts';
+import { stringsOf } from '../../../webview/strings/strings.ts';
+import { HistoryBuilder } from '../../support/history-builder.ts';
+import { recorded, recordedNames } from '../../support/read-recording.ts';
+import { crash, oneAtATime, wrongRelease } from '../../support/redis-lock-histories.ts';
 
 /** What is told of a run; what is to blame has an asterisk. */
 function told({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): string[] {
@@ -48,7 +48,7 @@ describe('the story of a run', () => {
   });
 
   it('has a lock removed when the command came, though its sender had heard of its own grant just before', () => {
-    const tape = new Tape('wrong-release', 'naive', ['A', 'B']);
+    const tape = new HistoryBuilder('wrong-release', 'naive', ['A', 'B']);
     tape.acquire('B', 20, 600, 'B', 600);
     const late = tape.operation('A', 'acquire', [10, 625]);
     const guilty = tape.release('A', 738, 'redis.del', 1, 'A');
@@ -60,7 +60,7 @@ describe('the story of a run', () => {
   });
 
   it('tells an outage where it began, and nothing of how it was placed', () => {
-    const tape = new Tape('wrong-release', 'naive', ['A', 'B']);
+    const tape = new HistoryBuilder('wrong-release', 'naive', ['A', 'B']);
     tape.fault('stop', 'A', 10, 12);
     tape.fault('cut', 'A>redis', 11, 801);
     for (const at of [15, 800]) tape.fault('sever', 'A>redis', at, at + 0.1);
@@ -158,7 +158,7 @@ describe('the story of a run', () => {
       assert.ok(moments.filter(({ isCause }) => isCause).length <= 1, name);
       for (const [i, { seen, time }] of moments.entries()) {
         assert.ok(seen <= model.end && time >= (moments[i - 1]?.time ?? 0), `${name}: ${i}`);
-        assert.equal(momentAt(moments, seen), i, `${name}: the playhead tells each moment from the next`);
+        assert.equal(stepAt(moments, seen), i, `${name}: the playhead tells each moment from the next`);
       }
     }
     // Of a few nothing can be told that is more than their verdict.

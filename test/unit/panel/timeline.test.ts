@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, it } from 'mocha';
-import { eventText } from '../../../webview/event-text.ts';
-import { factsOf, refs } from '../../../webview/facts.ts';
-import { RunModel } from '../../../webview/model.ts';
-import { stringsOf } from '../../../webview/strings.ts';
+import { eventText } from '../../../webview/descriptions/event-text.ts';
+import { refs, tooltipContent } from '../../../webview/descriptions/tooltip-content.ts';
+import { RunModel } from '../../../webview/model/run-model.ts';
+import { stringsOf } from '../../../webview/strings/strings.ts';
 import { placeLabels } from '../../../webview/timeline/labels.ts';
 import { fittingEnd, scaleOf, ticksOf } from '../../../webview/timeline/scale.ts';
-import { lostReply, wrongRelease } from '../../support/histories.ts';
+import { lostReply, wrongRelease } from '../../support/redis-lock-histories.ts';
 
 describe('the axis', () => {
   it('gives a time its place and a place its time', () => {
@@ -74,7 +74,7 @@ describe('what is said of things', () => {
 
   it('names the command, its reply and its line', () => {
     const guilty = model.verdict?.guilty ?? -1;
-    assert.deepEqual(factsOf(model, t, refs.operation(guilty)), {
+    assert.deepEqual(tooltipContent(model, t, refs.operation(guilty)), {
       title: 'DEL lock:order-42',
       process: 'A',
       rows: [
@@ -88,13 +88,13 @@ describe('what is said of things', () => {
   });
 
   it('tells how long a client believed beyond its lease', () => {
-    const rows = new Map(factsOf(model, t, refs.hold('A', 0))?.rows);
+    const rows = new Map(tooltipContent(model, t, refs.hold('A', 0))?.rows);
     assert.equal(rows.get('beyond its lease'), '324 ms');
     assert.equal(rows.get('line'), 'naive.ts:9');
   });
 
   it('tells whose command took a key from its owner', () => {
-    const facts = factsOf(model, t, refs.span('redis', 0, 1));
+    const facts = tooltipContent(model, t, refs.span('redis', 0, 1));
     assert.deepEqual([facts?.process, new Map(facts?.rows).get('ended by')], ['B', 'A: DEL lock:order-42']);
   });
 
@@ -102,7 +102,7 @@ describe('what is said of things', () => {
     const lost = lostReply();
     const run = new RunModel(lost.header, lost.events);
     const op = run.client('A')?.commands[0]?.op ?? -1;
-    assert.equal(new Map(factsOf(run, t, refs.operation(op))?.rows).get('reply'), 'none came: nobody knows');
+    assert.equal(new Map(tooltipContent(run, t, refs.operation(op))?.rows).get('reply'), 'none came: nobody knows');
   });
 
   it('knows nothing of what is not there', () => {
@@ -116,7 +116,7 @@ describe('what is said of things', () => {
       'nonsense',
       '',
     ]) {
-      assert.equal(factsOf(model, t, ref), undefined, ref);
+      assert.equal(tooltipContent(model, t, ref), undefined, ref);
     }
   });
 

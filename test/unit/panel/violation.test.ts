@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent, Verdict } from '../../../src/protocol/history.ts';
-import { RunModel } from '../../../webview/model.ts';
-import { stringsOf } from '../../../webview/strings.ts';
-import { violationWords } from '../../../webview/violation.ts';
-import { wrongRelease } from '../../support/histories.ts';
-import { recorded } from '../../support/recorded.ts';
+import { violationText } from '../../../webview/descriptions/violation-label.ts';
+import { RunModel } from '../../../webview/model/run-model.ts';
+import { stringsOf } from '../../../webview/strings/strings.ts';
+import { recorded } from '../../support/read-recording.ts';
+import { wrongRelease } from '../../support/redis-lock-histories.ts';
 
 const [from, second] = [10, 1e9];
 
@@ -28,7 +28,7 @@ function calledAfter(ends: { readonly to: number; readonly first?: number }, ...
     ...{ type: 'verdict', index: done.length, time: ends.to, outcome: 'violated', expected: true },
     ...{ sentence: { en: '', 'zh-cn': '' }, operations: names.map((_, op) => op), interval: { from, to: ends.to } },
   };
-  return violationWords(new RunModel(header, [...done, verdict]), stringsOf('en'));
+  return violationText(new RunModel(header, [...done, verdict]), stringsOf('en'));
 }
 
 describe('the stretch of a violation', () => {
@@ -50,8 +50,8 @@ describe('the stretch of a violation', () => {
   it('is called by the name of what was found, in both languages', () => {
     const { header, events } = recorded('saga/naive/late-refusal');
     const model = new RunModel(header, events);
-    assert.match(violationWords(model, stringsOf('en')), /^half done · /);
-    assert.match(violationWords(model, stringsOf('zh-cn')), /^只做了一半 · /);
+    assert.match(violationText(model, stringsOf('en')), /^half done · /);
+    assert.match(violationText(model, stringsOf('zh-cn')), /^只做了一半 · /);
   });
 
   it('has no length where it is a moment', () => {

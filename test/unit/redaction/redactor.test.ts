@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
-import { redactUrl } from '../../../src/redaction/credentials.ts';
+import { redactUrl } from '../../../src/redaction/credential-patterns.ts';
 import { redactEvent } from '../../../src/redaction/events.ts';
 import { Redactor } from '../../../src/redaction/redactor.ts';
-import { recorded, recordedNames } from '../../support/recorded.ts';
+import { recorded, recordedNames } from '../../support/read-recording.ts';
 
 const seeded = { seed: 44, numRuns: 150 };
 const awkward = fc.string({ unit: fc.constantFrom(...'aZ9 \\/"\'@:%+,$(.\r密é😀'), minLength: 3 });

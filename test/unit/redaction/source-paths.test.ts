@@ -4,7 +4,7 @@ import { parseHistory, readHistory } from '../../../src/history/read.ts';
 import { HistoryWriter } from '../../../src/history/write.ts';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { text } from '../../../src/protocol/text.ts';
-import { recorded } from '../../support/recorded.ts';
+import { recorded } from '../../support/read-recording.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 import { withEnvironment } from '../../support/with-environment.ts';
 

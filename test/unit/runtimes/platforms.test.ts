@@ -3,23 +3,23 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { catalogueOf } from '../../../src/engine/catalogue.ts';
-import { platformOptions } from '../../../src/engine/client-process.ts';
-import { labProcessOptions } from '../../../src/host/lab-process-options.ts';
+import { catalogueOf } from '../../../src/course/catalogue.ts';
+import { platformOptions } from '../../../src/engine/processes/client-process.ts';
+import { forkOptions } from '../../../src/host/processes/fork-options.ts';
 import { labs } from '../../../src/labs/index.ts';
+import { accessHint } from '../../../src/platform/executables/install-hints.ts';
+import { isAlive, isDead } from '../../../src/platform/processes/process-identity.ts';
+import { parseEngineAddress } from '../../../src/runtimes/containers/docker-address.ts';
+import { DockerApi } from '../../../src/runtimes/containers/docker-api.ts';
+import { findPublishedHost } from '../../../src/runtimes/containers/published-host.ts';
 import { tooOldFor } from '../../../src/runtimes/doctor.ts';
-import { Engine } from '../../../src/runtimes/engine.ts';
-import { reachOf } from '../../../src/runtimes/engine-address.ts';
-import { hostOf } from '../../../src/runtimes/engine-host.ts';
-import { isAlive, isDead } from '../../../src/runtimes/owner.ts';
-import { accessHint } from '../../../src/servers/install.ts';
-import { processSettings } from '../../../src/servers/postgres/program.ts';
-import { isOlder } from '../../../src/servers/versions.ts';
-import { propertiesOf } from '../../../src/servers/zookeeper/program.ts';
+import { isOlder } from '../../../src/servers/core/versions.ts';
+import { processSettings } from '../../../src/servers/postgres/executable.ts';
+import { propertiesOf } from '../../../src/servers/zookeeper/executable.ts';
 import { withEnvironment } from '../../support/with-environment.ts';
 
 /** An engine that tells of itself. */
-class Described extends Engine {
+class Described extends DockerApi {
   readonly #info: object;
 
   constructor(info: object) {
@@ -36,27 +36,32 @@ class Described extends Engine {
 describe('an engine’s address', () => {
   it('is a pipe on Windows, by the name that Windows has for it', () => {
     for (const pipe of ['docker_engine', 'dockerDesktopLinuxEngine']) {
-      assert.deepEqual(reachOf(`npipe:////./pipe/${pipe}`), { socketPath: `\\\\.\\pipe\\${pipe}`, secure: false });
+      assert.deepEqual(parseEngineAddress(`npipe:////./pipe/${pipe}`), {
+        socketPath: `\\\\.\\pipe\\${pipe}`,
+        secure: false,
+      });
     }
   });
 
   it('is a path with any letters', () => {
     const path = '/Users/小明 的/100%/docker.sock';
-    assert.deepEqual(reachOf(`unix://${path}`), { socketPath: path, secure: false });
+    assert.deepEqual(parseEngineAddress(`unix://${path}`), { socketPath: path, secure: false });
   });
 
   it('is one of TLS where DOCKER_TLS_VERIFY is set to anything', async () => {
     const far = { host: 'engine.example', port: 2376, secure: true };
     for (const value of ['1', 'true', '0']) {
-      const reach = await withEnvironment({ DOCKER_TLS_VERIFY: value }, () => reachOf('tcp://engine.example'));
+      const reach = await withEnvironment({ DOCKER_TLS_VERIFY: value }, () =>
+        parseEngineAddress('tcp://engine.example'),
+      );
       assert.deepEqual(reach, far, value);
     }
-    const plain = await withEnvironment({ DOCKER_TLS_VERIFY: '' }, () => reachOf('tcp://engine.example'));
+    const plain = await withEnvironment({ DOCKER_TLS_VERIFY: '' }, () => parseEngineAddress('tcp://engine.example'));
     assert.deepEqual(plain, { ...far, port: 2375, secure: false });
   });
 
   it('over SSH is refused with the reason and a way that works', () => {
-    assert.throws(() => reachOf('ssh://me@engine.example'), {
+    assert.throws(() => parseEngineAddress('ssh://me@engine.example'), {
       code: 'bad-engine-address',
       message: /its containers' ports open on that machine, not here/,
     });
@@ -65,9 +70,15 @@ describe('an engine’s address', () => {
 
 describe('from a dev container', () => {
   it('Docker Desktop’s containers are reached by its name for the machine, others at the gateway', async () => {
-    const desktop = await hostOf(new Described({ Name: 'docker-desktop', OperatingSystem: 'Docker Desktop' }), true);
+    const desktop = await findPublishedHost(
+      new Described({ Name: 'docker-desktop', OperatingSystem: 'Docker Desktop' }),
+      true,
+    );
     assert.deepEqual(desktop, { host: 'host.docker.internal', publishAt: '127.0.0.1' });
-    const linux = await hostOf(new Described({ Name: 'their-machine', OperatingSystem: 'Debian GNU/Linux 13' }), true);
+    const linux = await findPublishedHost(
+      new Described({ Name: 'their-machine', OperatingSystem: 'Debian GNU/Linux 13' }),
+      true,
+    );
     assert.deepEqual(linux, { host: '172.17.0.1', publishAt: '172.17.0.1' });
   });
 });
@@ -104,8 +115,8 @@ describe('on Windows', () => {
   });
 
   it('the lab process outlives the editor for as long as it takes to end its servers', () => {
-    assert.equal(labProcessOptions('dist', 'window', 'win32').detached, true);
-    assert.equal(labProcessOptions('dist', 'window', 'linux').detached, false);
+    assert.equal(forkOptions('dist', 'window', 'win32').detached, true);
+    assert.equal(forkOptions('dist', 'window', 'linux').detached, false);
   });
 });
 

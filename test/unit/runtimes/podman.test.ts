@@ -1,14 +1,14 @@
 /** Differences between Podman's API and Docker's, with the responses of Podman 4.3.1. */
 import assert from 'node:assert/strict';
-import { killContainer } from '../../../src/runtimes/container-body.ts';
-import { Engine, engineName } from '../../../src/runtimes/engine.ts';
-import { canPull } from '../../../src/runtimes/image.ts';
-import { withoutUnpublishedPorts } from '../../../src/runtimes/testcontainers.ts';
+import { killContainer } from '../../../src/runtimes/containers/container-instance.ts';
+import { DockerApi, engineName } from '../../../src/runtimes/containers/docker-api.ts';
+import { canPull } from '../../../src/runtimes/containers/pull-image.ts';
+import { withoutUnpublishedPorts } from '../../../src/runtimes/containers/testcontainers.ts';
 import { type FakeEngine, fakeEngine } from '../../contract/support/fake-engine.ts';
 
 describe('Podman', () => {
   let fake: FakeEngine;
-  let engine: Engine;
+  let engine: DockerApi;
   before(async () => {
     const manifest = (image: string): string => `/v4.0.0/libpod/manifests/${image}/json`;
     fake = await fakeEngine((response) => response.end(), {
@@ -28,7 +28,7 @@ describe('Podman', () => {
       ],
       '/containers/broken/kill?signal=KILL': [500, { message: 'permission denied' }],
     });
-    engine = new Engine(fake.address);
+    engine = new DockerApi(fake.address);
   });
   after(() => fake.close());
 

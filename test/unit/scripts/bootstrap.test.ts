@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { installed } from '../../../scripts/bootstrap.mjs';
-import { root } from '../../../scripts/setup/places.ts';
+import { root } from '../../../scripts/setup/project-paths.ts';
 
 type Packages = Record<string, { version: string; optional?: boolean }>;
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { provideChinese } from '../../../scripts/setup/chinese.ts';
-import { speak } from '../../../scripts/setup/code-server.ts';
+import { provideChinese } from '../../../scripts/setup/chinese-language-pack.ts';
+import { setLocale } from '../../../scripts/setup/code-server.ts';
 
 interface Pack {
   readonly translations: Readonly<Record<string, string>>;
@@ -33,14 +33,14 @@ describe('VS Code’s Chinese', () => {
 
   it('is spoken where the machine is Chinese, until the person chooses another', async () => {
     const chosen = join(folder, 'data', 'User', 'argv.json');
-    await speak(folder, 'en', undefined);
+    await setLocale(folder, 'en', undefined);
     assert.ok(!existsSync(chosen), 'the browser decides');
-    await speak(folder, 'zh-cn', undefined);
+    await setLocale(folder, 'zh-cn', undefined);
     assert.deepEqual(JSON.parse(readFileSync(chosen, 'utf8')), { locale: 'zh-cn' });
     writeFileSync(chosen, '{"locale":"en"}');
-    await speak(folder, 'zh-cn', undefined);
+    await setLocale(folder, 'zh-cn', undefined);
     assert.deepEqual(JSON.parse(readFileSync(chosen, 'utf8')), { locale: 'en' });
-    await speak(folder, 'zh-cn', 'zh-cn');
+    await setLocale(folder, 'zh-cn', 'zh-cn');
     assert.deepEqual(JSON.parse(readFileSync(chosen, 'utf8')), { locale: 'zh-cn' });
   });
 });

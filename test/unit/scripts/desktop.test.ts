@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { hasScreen } from '../../../scripts/setup/desktop.ts';
+import { hasScreen } from '../../../scripts/setup/desktop-vscode.ts';
 
 describe('whether a window of VS Code could appear', () => {
   it('on Linux only with a display, or through a remote connection', () => {

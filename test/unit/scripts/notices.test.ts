@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { noticesFor } from '../../../scripts/notices.ts';
+import { noticesFor } from '../../../scripts/generate/license-notices.ts';
 
 describe('third-party notices', () => {
   let base: string;

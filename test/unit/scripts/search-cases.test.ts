@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { labs } from '../../../src/labs/index.ts';
-import { labFixturesFolder } from '../../../src/paths.ts';
+import { labFixturesFolder } from '../../../src/platform/package-paths.ts';
 import { sampleOfAnswers, searchCasesOf } from '../../support/search-cases.ts';
 
 describe('the cases of the search suite', () => {

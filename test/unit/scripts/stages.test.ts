@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { stagesOf, titlePattern } from '../../../scripts/tests/stages.ts';
+import { selectStages, titlePattern } from '../../../scripts/tests/stages.ts';
 
 function selected(...names: string[]): string[] {
-  const stages = stagesOf(names);
+  const stages = selectStages(names);
   assert.ok(typeof stages !== 'string', String(stages));
   return stages.map(({ name }) => name);
 }
@@ -20,7 +20,7 @@ describe('selecting tests by name', () => {
   });
 
   it('lists the suites and labs after an unknown name', () => {
-    assert.match(String(stagesOf(['search', 'redis'])), /'redis'.*\n.*search.*\n.*redis-lock/);
+    assert.match(String(selectStages(['search', 'redis'])), /'redis'.*\n.*search.*\n.*redis-lock/);
   });
 
   it('matches only whole lab IDs in titles', () => {

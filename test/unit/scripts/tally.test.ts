@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { failuresAgain, lastLine, readResults, timesOf } from '../../../scripts/tests/tally.ts';
+import { failureSummary, readResults, timingSummary, totalsLine } from '../../../scripts/tests/tally.ts';
 
 const b = { title: 'b', why: 'Error: no\n    at b.test.ts:1' };
 
@@ -12,19 +12,19 @@ describe('adding up results', () => {
   });
 
   it('tells every failure again, whole', () => {
-    const told = failuresAgain({ passed: 2, failures: [b] });
+    const told = failureSummary({ passed: 2, failures: [b] });
     assert.match(told, /✘ b\n {6}Error: no\n {10}at b.test.ts:1/);
-    assert.equal(failuresAgain({ passed: 2, failures: [] }), '');
+    assert.equal(failureSummary({ passed: 2, failures: [] }), '');
   });
 
   it('tells when each stage was at work, the first first', () => {
     const lint = { name: 'lint', from: 400, to: 3_700 };
-    const told = timesOf([{ name: 'labs', from: 59_600, to: 185_000 }, lint]);
+    const told = timingSummary([{ name: 'labs', from: 59_600, to: 185_000 }, lint]);
     assert.match(told, /\n {2}0:00 – {2}0:04 {4}3 s {2}lint\n {2}1:00 – {2}3:05 {2}125 s {2}labs\n$/);
   });
 
   it('ends in one plain line', () => {
-    assert.equal(lastLine({ passed: 12, failures: [] }), '12 passed, 0 failed');
-    assert.equal(lastLine({ passed: 12, failures: [b] }), '12 passed, 1 failed');
+    assert.equal(totalsLine({ passed: 12, failures: [] }), '12 passed, 0 failed');
+    assert.equal(totalsLine({ passed: 12, failures: [b] }), '12 passed, 1 failed');
   });
 });

@@ -3,7 +3,7 @@ import { execSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sampleWorkspace } from '../../../scripts/setup/workspace.ts';
+import { sampleWorkspace } from '../../../scripts/setup/sample-workspace.ts';
 
 describe('the sample workspace', () => {
   let home: string;

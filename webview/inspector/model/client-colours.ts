@@ -1,7 +1,7 @@
 /** Gives each client a lasting colour, avoiding the colours of connected clients where possible. */
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { changeOf } from '../../../src/protocol/inspector/state.ts';
-import { colours } from '../../timeline/picture.ts';
+import { colours } from '../../timeline/drawing-context.ts';
 
 const rememberedClients = 2000;
 

@@ -1,9 +1,9 @@
 /** The retained events of an inspection, with indexes that are updated as events arrive. */
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import { EventWindow } from '../../../src/protocol/inspector/event-window.ts';
 import type { Snapshot } from '../../../src/protocol/inspector/records.ts';
 import type { Inspection, InspectionHeader } from '../../../src/protocol/inspector/state.ts';
 import { type WaitNode, waitTrees } from '../../../src/protocol/inspector/wait-graph.ts';
-import { EventWindow } from '../../../src/protocol/inspector/window.ts';
 import { ClientColours } from './client-colours.ts';
 import { CommandLog } from './command-log.ts';
 import { SpanIndex } from './spans.ts';

@@ -1,6 +1,6 @@
 /** The commands around the playhead. Attached servers are only sampled, so they have none. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { verbOf } from '../../../src/protocol/commands.ts';
+import { verbOf } from '../../../src/protocol/command-classification.ts';
 import { formatDuration } from '../../../src/protocol/duration.ts';
 import type { Completion, Invoke } from '../../../src/protocol/history.ts';
 import type { SessionView } from '../context.ts';

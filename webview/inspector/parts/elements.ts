@@ -3,10 +3,10 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { formatDuration } from '../../../src/protocol/duration.ts';
 import type { SourceLine } from '../../../src/protocol/history.ts';
 import type { SandboxFault } from '../../../src/protocol/inspector/controls.ts';
+import { labels } from '../../../src/protocol/inspector/labels.ts';
 import type { Holder } from '../../../src/protocol/inspector/records.ts';
-import { labels } from '../../../src/protocol/inspector/words.ts';
 import type { Text } from '../../../src/protocol/text.ts';
-import { placeText, shorten } from '../../format.ts';
+import { shorten, sourceLineText } from '../../model/format.ts';
 import type { SessionView, View } from '../context.ts';
 import { tickingDuration } from '../format.ts';
 import { toggle } from '../preferences.ts';
@@ -67,8 +67,8 @@ export function detailsButton(view: SessionView, id: string, label: Text): Templ
 export function sourceLink({ post }: View, line: SourceLine | undefined): Content {
   if (!line) return nothing;
   return post
-    ? html`<button class="link source" title=${line.file} @click=${() => post({ type: 'goto', line })}>${placeText(line)}</button>`
-    : html`<span class="dim source" title=${line.file}>${placeText(line)}</span>`;
+    ? html`<button class="link source" title=${line.file} @click=${() => post({ type: 'goto', line })}>${sourceLineText(line)}</button>`
+    : html`<span class="dim source" title=${line.file}>${sourceLineText(line)}</span>`;
 }
 
 export function tag({ say }: View, label: Text, style = '', hint?: Text): TemplateResult {

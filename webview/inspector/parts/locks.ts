@@ -1,8 +1,8 @@
 /** The locks at the playhead, with their holders, leases and waiters. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { expiryText, labels, lockKinds, renewalsText } from '../../../src/protocol/inspector/labels.ts';
 import type { Holder, LockRecord, Waiter } from '../../../src/protocol/inspector/records.ts';
-import { expiryText, labels, lockKinds, renewalsText } from '../../../src/protocol/inspector/words.ts';
-import { serviceName } from '../../../src/protocol/servers.ts';
+import { serverName } from '../../../src/protocol/server-kinds.ts';
 import type { SessionView } from '../context.ts';
 import type { Row } from '../model/stable-rows.ts';
 import { strings } from '../strings.ts';
@@ -50,7 +50,7 @@ export function locksSection(view: SessionView): TemplateResult {
 function lockRow(view: SessionView, { item: lock, gone }: Row<LockRecord>): TemplateResult {
   const { say, post } = view;
   const { id, name, server, database, kind, holders, waiters } = lock;
-  const facts = [serviceName(server), say(lockKinds[kind]), database && say(strings.database(database))];
+  const facts = [serverName(server), say(lockKinds[kind]), database && say(strings.database(database))];
   const ignore = (): void => post?.({ type: 'not-a-lock', name });
   const controls = html`<p class="link-row">
     ${faultButton(view, { kind: 'expire', lock: id }, { label: strings.expire, hint: strings.expireHint, isLink: true, disabled: gone || holders.length === 0 })}

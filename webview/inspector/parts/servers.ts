@@ -1,8 +1,8 @@
 /** The servers, their errors, and what the Inspector cannot see on them. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { serverStates } from '../../../src/protocol/inspector/labels.ts';
 import type { ServerRecord } from '../../../src/protocol/inspector/records.ts';
-import { serverStates } from '../../../src/protocol/inspector/words.ts';
-import { serviceName } from '../../../src/protocol/servers.ts';
+import { serverName } from '../../../src/protocol/server-kinds.ts';
 import { icons } from '../../parts/icons.ts';
 import type { SessionView } from '../context.ts';
 import { strings } from '../strings.ts';
@@ -16,10 +16,10 @@ export function serverList(view: SessionView): TemplateResult {
     const restart = faultButton(
       view,
       { kind: 'restart', server: id },
-      { label: strings.restart(serviceName(id)), icon: icons.restart },
+      { label: strings.restart(serverName(id)), icon: icons.restart },
     );
     return html`<li class=${dotStyles[state]} data-server=${id} data-state=${state} title=${address}>
-      <i class="state-dot" role="img" aria-label=${say(serverStates[state])}></i><b>${serviceName(id)}</b>
+      <i class="state-dot" role="img" aria-label=${say(serverStates[state])}></i><b>${serverName(id)}</b>
       <span class="dim">${state === 'connected' ? version : say(serverStates[state])} ${view.status.mode === 'attach' && address ? `· ${address}` : ''}</span>
       ${offersFaults(view) ? html`<span data-restart=${id}>${restart}</span>` : nothing}
     </li>`;
@@ -32,7 +32,7 @@ const isUrgent = ({ code }: ServerRecord['limitations'][number]): boolean =>
 
 export function serverNotices({ say, moment }: SessionView): TemplateResult {
   const limitations = moment.servers.flatMap(({ id, limitations: all }) =>
-    all.map((one) => ({ ...one, server: serviceName(id) })),
+    all.map((one) => ({ ...one, server: serverName(id) })),
   );
   const routine = [
     ...Map.groupBy(
@@ -44,7 +44,7 @@ export function serverNotices({ say, moment }: SessionView): TemplateResult {
     <div role="alert">
       ${moment.servers.map(({ id, error }) =>
         error
-          ? html`<p class="notice severe"><b>${serviceName(id)}</b> · ${say(error.text)} ${error.next ? say(error.next) : nothing}</p>`
+          ? html`<p class="notice severe"><b>${serverName(id)}</b> · ${say(error.text)} ${error.next ? say(error.next) : nothing}</p>`
           : nothing,
       )}
       ${limitations.filter(isUrgent).map(({ server, code, text }) => html`<p class="notice caution" data-limitation=${code}><b>${server}</b> · ${say(text)}</p>`)}

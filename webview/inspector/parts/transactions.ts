@@ -1,8 +1,8 @@
 /** The open transactions at the playhead, with their statements. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { labels, transactionText } from '../../../src/protocol/inspector/labels.ts';
 import type { TransactionRecord } from '../../../src/protocol/inspector/records.ts';
-import { labels, transactionText } from '../../../src/protocol/inspector/words.ts';
-import { serviceName } from '../../../src/protocol/servers.ts';
+import { serverName } from '../../../src/protocol/server-kinds.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';
 import type { Row } from '../model/stable-rows.ts';
@@ -36,7 +36,7 @@ function transactionRow(view: SessionView, { item, gone }: Row<TransactionRecord
   const { id, state, server, session, tables, statements } = item;
   const last = statements.at(-1);
   const facts = [
-    serviceName(server),
+    serverName(server),
     session && `${say(strings.session)} ${session}`,
     tables.length > 0 && say(strings.locksOn(tables)),
   ];

@@ -1,7 +1,7 @@
 /** The wait-for trees of all servers, each with its root blocker on top. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { labels, partyText } from '../../../src/protocol/inspector/labels.ts';
 import { type Party, serverOf, stateSince, type WaitNode } from '../../../src/protocol/inspector/wait-graph.ts';
-import { labels, partyText } from '../../../src/protocol/inspector/words.ts';
 import type { SessionView } from '../context.ts';
 import { strings } from '../strings.ts';
 import { actorName, elapsed, inferredTag, sourceLink, staleTag, tag } from './elements.ts';

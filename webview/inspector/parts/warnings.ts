@@ -1,7 +1,7 @@
 /** Warnings with their evidence. They stay listed wherever the playhead is. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { labels, warningTitles } from '../../../src/protocol/inspector/labels.ts';
 import type { Evidence, WarningRecord } from '../../../src/protocol/inspector/records.ts';
-import { labels, warningTitles } from '../../../src/protocol/inspector/words.ts';
 import { icons } from '../../parts/icons.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';

@@ -1,8 +1,8 @@
 /** The timeline's lanes and spans in words. */
 import { formatDuration } from '../../../src/protocol/duration.ts';
+import { changeCauses, labels, lockKinds, warningTitles } from '../../../src/protocol/inspector/labels.ts';
 import type { ChangeCause } from '../../../src/protocol/inspector/state.ts';
-import { changeCauses, labels, lockKinds, warningTitles } from '../../../src/protocol/inspector/words.ts';
-import { serviceName } from '../../../src/protocol/servers.ts';
+import { serverName } from '../../../src/protocol/server-kinds.ts';
 import type { SessionView } from '../context.ts';
 import type { Span } from '../model/spans.ts';
 import { faultNames, strings } from '../strings.ts';
@@ -17,7 +17,7 @@ export function laneText({ say }: SessionView, { group, members, spans }: Lane):
   }
   if (subject?.group !== 'transaction') return say(group === 'fault' ? strings.faults : labels.warnings);
   const { gid, server, session = '' } = subject.record;
-  return gid ?? `${serviceName(server)} ${session}`;
+  return gid ?? `${serverName(server)} ${session}`;
 }
 
 export function barText({ say }: SessionView, { subject, client }: Span): string {
@@ -39,7 +39,7 @@ export function spanText(view: SessionView, span: Span): string {
   const name =
     subject.group === 'lock'
       ? subject.record.name
-      : subject.record.waitingFor?.name || serviceName(subject.record.server);
+      : subject.record.waitingFor?.name || serverName(subject.record.server);
   if (kind === 'renewal') return say(strings.renewedBy(client, name));
   if (kind === 'wait') return say(strings.waitedBy(client, name, length));
   const summary = say(kind === 'hold' ? strings.heldBy(client, name, length) : strings.transactionOf(client, length));

@@ -1,8 +1,8 @@
 /** Draws one lane: holds or transactions as bars, waits below them, and marks on top. */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
-import { fitText, pageFonts, textWidth } from '../../timeline/measure.ts';
-import { bar, box, cross, horizontal, Paths, vertical } from '../../timeline/paths.ts';
 import type { Scale } from '../../timeline/scale.ts';
+import { bar, box, cross, horizontal, Paths, vertical } from '../../timeline/svg-paths.ts';
+import { fitText, pageFonts, textWidth } from '../../timeline/text-width.ts';
 import type { SessionView } from '../context.ts';
 import type { Span } from '../model/spans.ts';
 import { barText, laneText } from './describe.ts';

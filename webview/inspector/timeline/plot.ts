@@ -1,9 +1,9 @@
 /** Draws the lanes, and turns pointer and keyboard input into playhead movements. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { playhead, playheadBox, timeAxis } from '../../timeline/axis.ts';
-import { box } from '../../timeline/paths.ts';
 import { type Scale, scaleOf, type Tick, tickStep } from '../../timeline/scale.ts';
-import { drag, type Transport, track, transportKey } from '../../timeline/track.ts';
+import { drag, type Transport, track, transportKey } from '../../timeline/scrubber-track.ts';
+import { box } from '../../timeline/svg-paths.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';
 import { strings } from '../strings.ts';

@@ -2,7 +2,7 @@
 import { html, type TemplateResult } from 'lit';
 import type { Text } from '../../../src/protocol/text.ts';
 import { icons } from '../../parts/icons.ts';
-import { bar, cross, horizontal, vertical } from '../../timeline/paths.ts';
+import { bar, cross, horizontal, vertical } from '../../timeline/svg-paths.ts';
 import type { SessionView } from '../context.ts';
 import { button, sourceLink } from '../parts/elements.ts';
 import { section } from '../parts/section.ts';

@@ -1,6 +1,7 @@
 /** A simulated Redis for one run of a script. Each fact that the script reads is a choice whose default is the tracked state. */
-import type { Content } from '../content.ts';
-import { setOptions, ttlOf } from '../effects.ts';
+
+import { setOptions, ttlOf } from '../command-effects.ts';
+import type { Content } from '../lock-detection.ts';
 import { Estimate, stringOf, Table, tableOf, unknown, type Value } from './values.ts';
 
 export interface Assumptions {

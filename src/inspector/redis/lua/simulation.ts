@@ -3,8 +3,8 @@
  * server sent, the closest state that does is used. The result therefore does not depend on the order in which replies arrive.
  */
 import type { Chunk } from 'luaparse';
-import { type Content, type Owner, ownersOf, tokenOf } from '../content.ts';
-import type { Effect } from '../effects.ts';
+import type { Effect } from '../command-effects.ts';
+import { type Content, type Owner, ownersOf, tokenOf } from '../lock-detection.ts';
 import { evaluate } from './evaluator.ts';
 import { type Assumptions, foreignValue, Keyspace, type SimulatedKey } from './keyspace.ts';
 import { Estimate, Table, unknown, type Value } from './values.ts';

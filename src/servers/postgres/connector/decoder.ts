@@ -1,8 +1,8 @@
 /** Decodes one Postgres connection. Source: https://www.postgresql.org/docs/current/protocol-flow.html */
-import type { DecodedReply, Decoder, DecoderListener } from '../../../clients/programs/decoder.ts';
-import { Fields } from '../../../clients/programs/fields.ts';
-import { MessageSplitter } from '../../../clients/programs/message-splitter.ts';
-import { PendingQueue } from '../../../clients/programs/pending-queue.ts';
+import type { DecodedReply, Decoder, DecoderListener } from '../../../instrumentation/wire/decoder.ts';
+import { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
+import { MessageSplitter } from '../../../instrumentation/wire/message-splitter.ts';
+import { PendingQueue } from '../../../instrumentation/wire/pending-queue.ts';
 import { framing, headerLength, readDatabase, readError, type ServerError } from './messages.ts';
 import { Portal, Result, Statement } from './statements.ts';
 
@@ -28,11 +28,11 @@ function remember<T>(map: Map<string, T>, name: string, value: T, limit: number)
 export class PostgresDecoder implements Decoder {
   readonly #listener: DecoderListener;
   readonly #client = new MessageSplitter(framing, (bytes, start, end) => {
-    if (bytes[start] === 0) this.#onStartup(new Fields(bytes, start + 4, end));
-    else this.#onRequest(String.fromCharCode(bytes[start] ?? 0), new Fields(bytes, start + headerLength, end));
+    if (bytes[start] === 0) this.#onStartup(new FieldReader(bytes, start + 4, end));
+    else this.#onRequest(String.fromCharCode(bytes[start] ?? 0), new FieldReader(bytes, start + headerLength, end));
   });
   readonly #server = new MessageSplitter(framing, (bytes, start, end) =>
-    this.#onResponse(String.fromCharCode(bytes[start] ?? 0), new Fields(bytes, start + headerLength, end)),
+    this.#onResponse(String.fromCharCode(bytes[start] ?? 0), new FieldReader(bytes, start + headerLength, end)),
   );
   readonly #statements = new Map<string, Statement>();
   readonly #portals = new Map<string, Portal>();
@@ -74,7 +74,7 @@ export class PostgresDecoder implements Decoder {
     this.#server.push(answer === 'E' ? chunk : chunk.subarray(1));
   }
 
-  #onStartup(fields: Fields): void {
+  #onStartup(fields: FieldReader): void {
     const code = fields.int();
     if (code === startupCodes.ssl || code === startupCodes.gss) this.#isNegotiating = true;
     else if (code !== startupCodes.cancel) {
@@ -83,7 +83,7 @@ export class PostgresDecoder implements Decoder {
     }
   }
 
-  #onRequest(type: string, fields: Fields): void {
+  #onRequest(type: string, fields: FieldReader): void {
     if (this.#skipsToSync && type !== 'S') return;
     switch (type) {
       case 'Q':
@@ -119,15 +119,15 @@ export class PostgresDecoder implements Decoder {
     }
   }
 
-  #statement(fields: Fields): Statement {
+  #statement(fields: FieldReader): Statement {
     return this.#statements.get(fields.terminated()) ?? new Statement('EXECUTE');
   }
 
-  #portal(fields: Fields): Portal {
+  #portal(fields: FieldReader): Portal {
     return this.#portals.get(fields.terminated()) ?? new Portal(new Statement('FETCH'));
   }
 
-  #parse(fields: Fields): void {
+  #parse(fields: FieldReader): void {
     const [name, sql] = [fields.terminated(), fields.terminated()];
     const types = fields.list(2, () => fields.int(Math.min(4, fields.remaining)));
     const statement = new Statement(sql, types);
@@ -163,7 +163,7 @@ export class PostgresDecoder implements Decoder {
     return this.#current;
   }
 
-  #onResponse(type: string, fields: Fields): void {
+  #onResponse(type: string, fields: FieldReader): void {
     if (this.#isStarting) {
       if (type === 'K') this.#listener.session?.(String(fields.int()));
       this.#isStarting = type !== 'Z';
@@ -221,7 +221,7 @@ export class PostgresDecoder implements Decoder {
     else this.#isCopyingIn = true;
   }
 
-  #onError(failed: Step, fields: Fields): void {
+  #onError(failed: Step, fields: FieldReader): void {
     const { error, isFatal } = readError(fields);
     this.#isCopyingIn = false;
     if (failed.type !== 'query' && failed.type !== 'sync') this.#failPipeline(failed, error);

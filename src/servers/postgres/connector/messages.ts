@@ -1,7 +1,7 @@
 /** Postgres message formats. Source: https://www.postgresql.org/docs/current/protocol-message-formats.html */
-import { type DecodedReply, tlsHandshake } from '../../../clients/programs/decoder.ts';
-import type { Fields } from '../../../clients/programs/fields.ts';
-import type { Framing } from '../../../clients/programs/message-splitter.ts';
+import { type DecodedReply, tlsHandshake } from '../../../instrumentation/wire/decoder.ts';
+import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
+import type { Framing } from '../../../instrumentation/wire/message-splitter.ts';
 
 /** The type byte and the length. */
 export const headerLength = 5;
@@ -24,7 +24,7 @@ export const framing: Framing = {
 export type ServerError = NonNullable<DecodedReply['error']>;
 
 /** Reads an ErrorResponse. After a fatal error, the server closes the connection. */
-export function readError(fields: Fields): { readonly error: ServerError; readonly isFatal: boolean } {
+export function readError(fields: FieldReader): { readonly error: ServerError; readonly isFatal: boolean } {
   const parts: Record<string, string> = {};
   for (let part = fields.terminated(); part !== ''; part = fields.terminated()) parts[part.charAt(0)] = part.slice(1);
   const { C: code = '', M: message = '', D: detail, V: severity } = parts;
@@ -32,7 +32,7 @@ export function readError(fields: Fields): { readonly error: ServerError; readon
 }
 
 /** Reads the database name from the parameters of a StartupMessage. */
-export function readDatabase(fields: Fields): string {
+export function readDatabase(fields: FieldReader): string {
   const parameters = new Map<string, string>();
   while (fields.remaining > 1) parameters.set(fields.terminated(), fields.terminated());
   return parameters.get('database') || (parameters.get('user') ?? '');

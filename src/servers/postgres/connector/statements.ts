@@ -1,7 +1,7 @@
 /** The statements, portals and results of a Postgres connection. */
-import { rowsTold, toldRows } from '../../../clients/database.ts';
-import { type DecodedReply, type OnReply, redacted } from '../../../clients/programs/decoder.ts';
-import type { Fields } from '../../../clients/programs/fields.ts';
+import { maxRecordedRows, recordedRows } from '../../../instrumentation/sql-database.ts';
+import { type DecodedReply, type OnReply, redacted } from '../../../instrumentation/wire/decoder.ts';
+import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
 import type { ServerError } from './messages.ts';
 import { valuesOf } from './values.ts';
 
@@ -31,7 +31,7 @@ export class Statement {
   }
 
   /** Reads a RowDescription. */
-  describe(fields: Fields): void {
+  describe(fields: FieldReader): void {
     this.columns = fields.list(2, () => ({ name: fields.terminated(), type: fields.take(18).readInt32BE(6) }));
   }
 }
@@ -44,11 +44,11 @@ interface Binding {
 /** A statement with its parameters, which are decoded only if they are needed. */
 export class Portal {
   readonly statement: Statement;
-  readonly #fields: Fields | undefined;
+  readonly #fields: FieldReader | undefined;
   #binding: Binding | undefined;
 
   /** @param fields the rest of the Bind message, after the two names */
-  constructor(statement: Statement, fields?: Fields) {
+  constructor(statement: Statement, fields?: FieldReader) {
     this.statement = statement;
     this.#fields = fields;
   }
@@ -79,8 +79,8 @@ export class Result {
     this.#onReply = onReply;
   }
 
-  addRow(fields: Fields): void {
-    if (++this.#rowsReceived > rowsTold) return;
+  addRow(fields: FieldReader): void {
+    if (++this.#rowsReceived > maxRecordedRows) return;
     const { columns } = this.#portal.statement;
     const types = columns.map((column) => column.type);
     const values = valuesOf(fields, types, this.#portal.binding.resultFormats);
@@ -98,7 +98,7 @@ export class Result {
     const { sql, redactedSql } = this.#portal.statement;
     // A syntax error can quote the password.
     const error = this.error && sql !== redactedSql ? { code: this.error.code, message: redacted } : this.error;
-    const outcome = error ? { error } : { value: toldRows({ rows: this.#rows, rowCount }) };
+    const outcome = error ? { error } : { value: recordedRows({ rows: this.#rows, rowCount }) };
     this.#onReply({ ...outcome, tags: this.#tags, ...(transaction && { transaction }) });
   }
 }

@@ -1,5 +1,5 @@
 /** Values as they pass between a program and its Postgres: as text, or in the binary form of their type. */
-import type { Fields } from '../../../clients/programs/fields.ts';
+import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
 
 const int = (bytes: Buffer): number => bytes.readIntBE(0, bytes.length);
 
@@ -57,7 +57,7 @@ const binary: Readonly<Record<number, (bytes: Buffer) => unknown>> = {
  * The parameters of a statement, or a row. One of another binary type is told in hexadecimal.
  * @param formats 1 is binary: one for each, one for all, or none
  */
-export function valuesOf(fields: Fields, types: readonly number[], formats: readonly number[]): unknown[] {
+export function valuesOf(fields: FieldReader, types: readonly number[], formats: readonly number[]): unknown[] {
   return fields.list(2, (i) => {
     const length = fields.remaining < 4 ? Number.POSITIVE_INFINITY : fields.int();
     if (length < 0) return null;

@@ -1,5 +1,5 @@
 /** How the lab relay handles Postgres connections. */
-import type { Wire } from '../../../clients/programs/wire.ts';
+import type { WireProtocol } from '../../../instrumentation/wire/wire-protocol.ts';
 import { PostgresDecoder } from './decoder.ts';
 import { framing } from './messages.ts';
 
@@ -9,7 +9,10 @@ const maxBuffered = 64 * 2 ** 20;
 const preparing = 'PBDC';
 const flush = Buffer.from('H\0\0\0\x04');
 
-export const addresses: Wire['addresses'] = ({ host, port, user = '', password = '', database = '' }, client) => {
+export const addresses: WireProtocol['addresses'] = (
+  { host, port, user = '', password = '', database = '' },
+  client,
+) => {
   const [who, secret, name, path] = [user, password, client, database].map(encodeURIComponent);
   const at = `${host}:${port}/${path}?sslmode=disable`;
   return {
@@ -19,9 +22,9 @@ export const addresses: Wire['addresses'] = ({ host, port, user = '', password =
 };
 
 /** Labs identify a Postgres client by its application name, not by its session. */
-export const decoder: Wire['decoder'] = (listener) => new PostgresDecoder({ ...listener, session: undefined });
+export const decoder: WireProtocol['decoder'] = (listener) => new PostgresDecoder({ ...listener, session: undefined });
 
-export const frameRequest: Wire['frameRequest'] = (bytes) => {
+export const frameRequest: WireProtocol['frameRequest'] = (bytes) => {
   let hasExecute = false;
   for (let start = 0; ; ) {
     const length = framing.lengthAt(bytes, start);

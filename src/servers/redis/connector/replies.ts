@@ -1,5 +1,5 @@
 /** Matches what a Redis server sends to the requests that wait for replies. */
-import { PendingQueue } from '../../../clients/programs/pending-queue.ts';
+import { PendingQueue } from '../../../instrumentation/wire/pending-queue.ts';
 import { subscriptionCommands } from './commands.ts';
 import { pushType, Refusal, RespParser, skipScalar } from './resp.ts';
 

@@ -1,5 +1,5 @@
 /** Splits what a Redis client sends into requests, and decodes their words on demand. */
-import { tlsHandshake } from '../../../clients/programs/decoder.ts';
+import { tlsHandshake } from '../../../instrumentation/wire/decoder.ts';
 import { type CommandTraits, traitsAt, traitsOf } from './commands.ts';
 import { maxString, RespParser } from './resp.ts';
 

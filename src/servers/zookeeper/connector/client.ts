@@ -1,8 +1,8 @@
 /** The ZooKeeper that a client's code is handed: one session after the other, whose end is known by our own clock. */
-import type { NodeMode, NodeStat, SessionState, Watch, ZooKeeper } from '../../../clients/api.ts';
+import type { NodeMode, NodeStat, SessionState, Watch, ZooKeeper } from '../../../learner-api/api.ts';
 import type { Driver, Library } from './driver.ts';
-import { ZooKeeperError } from './failure.ts';
-import { LastHeard } from './last-heard.ts';
+import { ZooKeeperError } from './errors.ts';
+import { SessionClock } from './session-clock.ts';
 
 /** So long a server is asked to end a session that we leave, ms. */
 const closing = 500;
@@ -18,7 +18,7 @@ export class ZooKeeperClient implements ZooKeeper {
   #driver: Driver;
   #timeout: number;
   /** undefined: no request of the present session was answered yet. */
-  #heard: LastHeard | undefined;
+  #heard: SessionClock | undefined;
   /** The connection is up, and a request was answered on it. */
   #linked = false;
   #asking = false;
@@ -162,11 +162,11 @@ export class ZooKeeperClient implements ZooKeeper {
   #answered(driver: Driver, sent: number): void {
     if (driver !== this.#driver) return;
     if (this.#heard) {
-      this.#heard.heard(sent);
+      this.#heard.recordResponse(sent);
     } else {
       this.#timeout = driver.timeout;
       this.#session = driver.session;
-      this.#heard = new LastHeard(this.#timeout, sent);
+      this.#heard = new SessionClock(this.#timeout, sent);
     }
     this.#linked = true;
     this.#look();
@@ -200,7 +200,7 @@ export class ZooKeeperClient implements ZooKeeper {
     if (byClock === 'lost') return this.#lose();
     if (byClock) this.#state = byClock === 'connected' && this.#linked ? 'connected' : 'suspended';
     if (this.#state === 'connected') {
-      if (!this.#asking && now >= (this.#heard?.askAt ?? 0)) void this.#ask();
+      if (!this.#asking && now >= (this.#heard?.pingAt ?? 0)) void this.#ask();
     } else {
       this.#giveUp('ConnectionLoss');
       this.#tryAgain(now);
@@ -234,7 +234,7 @@ export class ZooKeeperClient implements ZooKeeper {
     if (!this.#heard || this.#state !== 'connected') {
       return Math.min(this.#heard?.validUntil ?? Number.POSITIVE_INFINITY, this.#triedAt + this.#timeout / 3);
     }
-    return this.#asking ? this.#heard.suspectAt : Math.min(this.#heard.askAt, this.#heard.suspectAt);
+    return this.#asking ? this.#heard.suspectAt : Math.min(this.#heard.pingAt, this.#heard.suspectAt);
   }
 
   /** The session is over. What the server still has of it goes with it, now or when the server notices. */

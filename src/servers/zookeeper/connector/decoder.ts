@@ -1,10 +1,10 @@
 /** Decodes the requests and responses of one ZooKeeper connection. */
-import type { DecodedReply, Decoder, DecoderListener } from '../../../clients/programs/decoder.ts';
-import { Fields } from '../../../clients/programs/fields.ts';
-import { type Framing, MessageSplitter } from '../../../clients/programs/message-splitter.ts';
-import { zooKeeperError } from './failure.ts';
+import type { DecodedReply, Decoder, DecoderListener } from '../../../instrumentation/wire/decoder.ts';
+import { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
+import { type Framing, MessageSplitter } from '../../../instrumentation/wire/message-splitter.ts';
+import { zooKeeperError } from './errors.ts';
 import { type Operation, operations, text } from './operations.ts';
-import { tell } from './protocol.ts';
+import { notifyWatch } from './protocol.ts';
 
 /** Reserved request IDs. */
 export const xids = { event: -1, ping: -2 } as const;
@@ -22,7 +22,7 @@ export const framing: Framing = {
   },
 };
 
-type OnResponse = (fields: Fields, error: number) => void;
+type OnResponse = (fields: FieldReader, error: number) => void;
 
 function failure(error: number, path: string): DecodedReply {
   const { code, message } = zooKeeperError(error, path);
@@ -36,7 +36,7 @@ function operationOf(opcode: number): Operation {
 }
 
 /** Yields the opcode of each part of a multi. The caller reads the part's body. */
-function* partsOf(fields: Fields): Generator<number> {
+function* partsOf(fields: FieldReader): Generator<number> {
   while (fields.remaining > 0) {
     const [opcode, isDone] = [fields.int(), fields.int(1), fields.int()];
     if (isDone) return;
@@ -44,7 +44,7 @@ function* partsOf(fields: Fields): Generator<number> {
   }
 }
 
-function multiReply(fields: Fields, paths: readonly string[]): DecodedReply {
+function multiReply(fields: FieldReader, paths: readonly string[]): DecodedReply {
   const value: unknown[] = [];
   for (const opcode of partsOf(fields)) {
     // In a failed multi, the parts before the failing one have error code 0.
@@ -58,10 +58,10 @@ function multiReply(fields: Fields, paths: readonly string[]): DecodedReply {
 export class ZooKeeperDecoder implements Decoder {
   readonly #listener: DecoderListener;
   readonly #client = new MessageSplitter(framing, (bytes, start, end) =>
-    this.#onRequest(new Fields(bytes, start + 4, end)),
+    this.#onRequest(new FieldReader(bytes, start + 4, end)),
   );
   readonly #server = new MessageSplitter(framing, (bytes, start, end) =>
-    this.#onResponse(new Fields(bytes, start + 4, end)),
+    this.#onResponse(new FieldReader(bytes, start + 4, end)),
   );
   /** By request ID. The server stops reading when too many requests are outstanding. */
   readonly #pending = new Map<number, OnResponse | undefined>();
@@ -90,7 +90,7 @@ export class ZooKeeperDecoder implements Decoder {
     if (!this.#isFourLetterWord) this.#server.push(chunk);
   }
 
-  #onRequest(fields: Fields): void {
+  #onRequest(fields: FieldReader): void {
     if (this.#state === 'new') {
       this.#state = 'connecting';
       return;
@@ -102,7 +102,7 @@ export class ZooKeeperDecoder implements Decoder {
     else this.#pending.set(xid, operations[opcode] && this.#report(operations[opcode], fields));
   }
 
-  #report({ name, args: readArgs, result }: Operation, fields: Fields): OnResponse | undefined {
+  #report({ name, args: readArgs, result }: Operation, fields: FieldReader): OnResponse | undefined {
     const path = text(fields);
     // Client libraries read this node to find the other servers.
     if (path === '/zookeeper/config') return undefined;
@@ -116,7 +116,7 @@ export class ZooKeeperDecoder implements Decoder {
     };
   }
 
-  #reportMulti(fields: Fields): OnResponse | undefined {
+  #reportMulti(fields: FieldReader): OnResponse | undefined {
     if (!this.#listener.admit(true)) return undefined;
     const parts = Array.from(partsOf(fields), (opcode) => {
       const { name, args } = operationOf(opcode);
@@ -133,7 +133,7 @@ export class ZooKeeperDecoder implements Decoder {
     return (_, error) => onReply(error === 0 ? { value: null } : failure(error, ''));
   }
 
-  #onResponse(fields: Fields): void {
+  #onResponse(fields: FieldReader): void {
     if (this.#state !== 'connected') {
       this.#state = 'connected';
       const [, timeout, id] = [fields.int(), fields.int(), fields.long()];
@@ -143,7 +143,7 @@ export class ZooKeeperDecoder implements Decoder {
     const [xid, , error] = [fields.int(), fields.skip(8), fields.int()];
     if (xid === xids.event) {
       const [type, , path] = [fields.int(), fields.int(), text(fields)];
-      tell((event) => this.#listener.watchFired?.(path, event.type), type, path);
+      notifyWatch((event) => this.#listener.watchFired?.(path, event.type), type, path);
       return;
     }
     const onResponse = this.#pending.get(xid);

@@ -1,5 +1,5 @@
 /** What is asked of a library that speaks ZooKeeper's protocol: one session, and nothing decided. */
-import type { NodeStat, ZooKeeper } from '../../../clients/api.ts';
+import type { NodeStat, ZooKeeper } from '../../../learner-api/api.ts';
 
 /** What a library tells of its session. */
 export interface DriverEvents {

@@ -1,16 +1,16 @@
 /** The bodies of ZooKeeper requests and responses. Source: zookeeper.jute, ZooDefs and CreateMode of ZooKeeper 3.9. */
-import type { Fields } from '../../../clients/programs/fields.ts';
+import type { FieldReader } from '../../../instrumentation/wire/field-reader.ts';
 import { modeFlags } from './protocol.ts';
 
 /** Longer node data is truncated to this many bytes. */
 const maxText = 64 * 1024;
 
-export const text = (fields: Fields): string => fields.counted()?.toString('utf8', 0, maxText) ?? '';
-const watch = (fields: Fields): string[] => (fields.int(1) === 0 ? [] : ['watch']);
-const version = (fields: Fields): number[] => [fields.int()].filter((wanted) => wanted >= 0);
+export const text = (fields: FieldReader): string => fields.counted()?.toString('utf8', 0, maxText) ?? '';
+const watch = (fields: FieldReader): string[] => (fields.int(1) === 0 ? [] : ['watch']);
+const version = (fields: FieldReader): number[] => [fields.int()].filter((wanted) => wanted >= 0);
 const nothing = (): null => null;
 
-function dataAndMode(fields: Fields): string[] {
+function dataAndMode(fields: FieldReader): string[] {
   const data = text(fields);
   // The ACL is not reported, because it can contain password digests.
   fields.list(4, () => [fields.int(), fields.counted(), fields.counted()]);
@@ -19,7 +19,7 @@ function dataAndMode(fields: Fields): string[] {
   return [data, Object.entries(modeFlags).find(([, known]) => known === flags)?.[0] ?? 'persistent'];
 }
 
-function stat(fields: Fields): unknown {
+function stat(fields: FieldReader): unknown {
   const czxid = String(fields.long());
   fields.skip(24);
   const dataVersion = fields.int();
@@ -30,7 +30,10 @@ function stat(fields: Fields): unknown {
 }
 
 /** Reads a value and discards the field after it. */
-function followedBy<T>(read: (fields: Fields) => T, discard: (fields: Fields) => unknown): (fields: Fields) => T {
+function followedBy<T>(
+  read: (fields: FieldReader) => T,
+  discard: (fields: FieldReader) => unknown,
+): (fields: FieldReader) => T {
   return (fields) => {
     const value = read(fields);
     discard(fields);
@@ -42,8 +45,8 @@ export interface Operation {
   /** As in lab histories. */
   readonly name: string;
   /** Reads the arguments after the path. */
-  args(fields: Fields): unknown[];
-  result(fields: Fields): unknown;
+  args(fields: FieldReader): unknown[];
+  result(fields: FieldReader): unknown;
 }
 
 const createWithStat: Operation = { name: 'create', args: dataAndMode, result: followedBy(text, stat) };

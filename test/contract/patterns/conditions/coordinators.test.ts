@@ -4,7 +4,7 @@ import { databaseOfClient, databaseOfPool } from '../../../../src/patterns/postg
 import { type Call, nextLeaseEnd, resumeSagas, runSaga, type SagaStep } from '../../../../src/patterns/saga.ts';
 import { type Branch, TransactionAborted } from '../../../../src/patterns/two-phase-commit.ts';
 import { TestDatabase } from '../../../support/databases.ts';
-import { effect } from '../beside.ts';
+import { effect } from '../control-connections.ts';
 import { atEveryAbortPoint } from './support/abort-points.ts';
 import { coordinators, sagaServices, sagaSteps, twoPhaseCommit } from './support/coordinators.ts';
 import { commitOutcomes, LostCommit } from './support/lost-commit.ts';

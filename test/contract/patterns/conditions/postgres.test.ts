@@ -1,7 +1,7 @@
 /** The `pg` adapters: no statement runs outside its transaction, and no transaction outlives its session. */
 import assert from 'node:assert/strict';
 import { type Database, databaseOfClient, databaseOfPool, type Session } from '../../../../src/patterns/postgres.ts';
-import { effect } from '../beside.ts';
+import { effect } from '../control-connections.ts';
 import { atEveryAbortPoint } from './support/abort-points.ts';
 import { commitOutcomes, LostCommit } from './support/lost-commit.ts';
 import { type PgBouncer, startPgBouncer } from './support/pgbouncer.ts';

@@ -7,7 +7,7 @@ import { writeFenced } from '../../../../src/patterns/fenced-write.ts';
 import { RedisIdempotencyKeys } from '../../../../src/patterns/idempotency-key-redis.ts';
 import { QueueLocks } from '../../../../src/patterns/redis-queue-lock.ts';
 import { acquireRedlock } from '../../../../src/patterns/redlock.ts';
-import type { AnyRedis } from '../beside.ts';
+import type { AnyRedis } from '../control-connections.ts';
 import { lockNames, lockOf } from '../lock-adapters.ts';
 import { ordersTable, sharedPostgres, sharedRedis } from '../shared-servers.ts';
 import { atEveryAbortPoint } from './support/abort-points.ts';

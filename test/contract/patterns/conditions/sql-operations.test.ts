@@ -5,8 +5,8 @@ import { IdempotencyKeys } from '../../../../src/patterns/idempotency-key.ts';
 import { databaseOfClient, databaseOfPool, type Session } from '../../../../src/patterns/postgres.ts';
 import { runStatement, runStep, StepRefused } from '../../../../src/patterns/saga-step.ts';
 import { TccParticipant } from '../../../../src/patterns/tcc-participant.ts';
-import { proving } from '../../../support/proving.ts';
-import { effect } from '../beside.ts';
+import { isFullSuite } from '../../../support/full-suite.ts';
+import { effect } from '../control-connections.ts';
 import { atEveryAbortPoint } from './support/abort-points.ts';
 import { commitOutcomes, LostCommit } from './support/lost-commit.ts';
 import { type PgBouncer, startPgBouncer } from './support/pgbouncer.ts';
@@ -66,7 +66,7 @@ describe('Postgres patterns under failure conditions', () => {
         });
       }
 
-      for (const kind of proving ? ['client', 'pool'] : ['client']) {
+      for (const kind of isFullSuite ? ['client', 'pool'] : ['client']) {
         it(`applies once when retried after an abort at any point, on a ${kind}`, async () => {
           const [pool, client] = [sql.pool(), await sql.client()];
           await atEveryAbortPoint(async (point) => {

@@ -1,6 +1,6 @@
 /** The ZooKeeper lock under aborts and session expiry. */
 import assert from 'node:assert/strict';
-import type { ZooKeeper } from '../../../../src/clients/api.ts';
+import type { ZooKeeper } from '../../../../src/learner-api/api.ts';
 import { acquireZooKeeperLock } from '../../../../src/patterns/zookeeper-lock.ts';
 import type { Library } from '../../../../src/servers/zookeeper/connector/driver.ts';
 import { Ensemble, libraries } from '../../support/zookeeper.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { root } from '../../../../scripts/setup/places.ts';
+import { root } from '../../../../scripts/setup/project-paths.ts';
 
 describe('client adapters written for earlier releases', function () {
   this.timeout(300_000);

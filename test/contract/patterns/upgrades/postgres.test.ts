@@ -10,7 +10,7 @@ import type * as twoPhase from '../../../../src/patterns/two-phase-commit.ts';
 import * as versioned from '../../../../src/patterns/versioned-write.ts';
 import { type Session, TestDatabase } from '../../../support/databases.ts';
 import { releasedPattern, releases } from '../../../support/released-patterns.ts';
-import { effect } from '../beside.ts';
+import { effect } from '../control-connections.ts';
 import { patternOf } from '../lock-adapters.ts';
 import { sharedPostgres } from '../shared-servers.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { releases } from '../../../support/released-patterns.ts';
-import type { AnyRedis } from '../beside.ts';
 import { until } from '../conditions/support/until.ts';
+import type { AnyRedis } from '../control-connections.ts';
 import { type LockName, lockOf, type Version } from '../lock-adapters.ts';
 import { sharedCluster, sharedRedis } from '../shared-servers.ts';
 

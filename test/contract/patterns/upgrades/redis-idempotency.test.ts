@@ -4,8 +4,8 @@ import { randomUUID } from 'node:crypto';
 import fc from 'fast-check';
 import type * as Pattern from '../../../../src/patterns/idempotency-key-redis.ts';
 import { releases } from '../../../support/released-patterns.ts';
-import type { AnyRedis } from '../beside.ts';
 import { until } from '../conditions/support/until.ts';
+import type { AnyRedis } from '../control-connections.ts';
 import { patternOf, type Version } from '../lock-adapters.ts';
 import { sharedCluster, sharedRedis } from '../shared-servers.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { waitTimeoutError } from '../../../../src/engine/recording/wait-timeout.ts';
 import { failIfAlwaysThrows } from '../../../../src/engine/search/always-throws.ts';
-import type { Stage } from '../../../../src/engine/stage.ts';
-import { stuck } from '../../../../src/engine/stuck.ts';
+import type { Stage } from '../../../../src/engine/stage/stage.ts';
 import type { Unrecorded } from '../../../../src/protocol/history.ts';
 
 function call(operation: string, type: 'ok' | 'info', fields: object = {}): object[] {
@@ -26,7 +26,7 @@ describe('an operation that throws during a search', () => {
   });
 
   it('is reported as the cause of a stuck workload', async () => {
-    const play = (): Promise<void> => Promise.reject(stuck('the release', 1000));
+    const play = (): Promise<void> => Promise.reject(waitTimeoutError('the release', 1000));
     await assert.rejects(failIfAlwaysThrows(stageWith(threw, threw), play), { code: 'threw' });
     await assert.rejects(failIfAlwaysThrows(stageWith(), play), { code: 'scene-stuck' });
   });

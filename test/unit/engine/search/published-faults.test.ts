@@ -1,12 +1,12 @@
 /** The literal names and shapes in this file have been released, and must not change. */
 import assert from 'node:assert/strict';
-import type { Moment } from '../../../../src/engine/search/moment.ts';
-import type { Place } from '../../../../src/engine/search/place.ts';
-import { attemptsAt } from '../../../../src/engine/search/trial.ts';
+import { injectionsAt } from '../../../../src/engine/search/fault-case-plan.ts';
+import type { InjectionPoint } from '../../../../src/engine/search/injection-points.ts';
+import type { Trigger } from '../../../../src/engine/search/triggers.ts';
 import { faultCaseIds } from '../../../../src/protocol/fault-cases.ts';
 import { publishedNames, toPublishedFault } from '../../../../src/protocol/published-faults.ts';
 
-const point: Place = {
+const point: InjectionPoint = {
   process: 'A',
   during: 'acquire',
   side: 'after',
@@ -19,7 +19,7 @@ const from = { when: 'crash-point', process: 'A', nth: 1 } as const;
 describe('published fault names', () => {
   it('keep the name, kind and target of all 13 fault cases', () => {
     const each = faultCaseIds.map((id) => ({ id, until: { most: 100 } }));
-    const rows = attemptsAt([point], { visited: [], each }).map(({ caseId, fault }) => {
+    const rows = injectionsAt([point], { visited: [], each }).map(({ caseId, fault }) => {
       const { kind, target } = toPublishedFault(fault);
       return [publishedNames[caseId], kind, target];
     });
@@ -41,7 +41,7 @@ describe('published fault names', () => {
   });
 
   it('keep the name of every trigger', () => {
-    const names: Record<Moment['when'], string> = {
+    const names: Record<Trigger['when'], string> = {
       start: 'start',
       begins: 'begins',
       succeeds: 'succeeds',

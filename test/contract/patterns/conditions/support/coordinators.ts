@@ -5,7 +5,7 @@ import { compensateStep, runStep, type StepId } from '../../../../../src/pattern
 import { TccCancelled, TccCoordinator } from '../../../../../src/patterns/tcc-coordinator.ts';
 import { TccParticipant } from '../../../../../src/patterns/tcc-participant.ts';
 import { TransactionAborted, TwoPhaseCommit } from '../../../../../src/patterns/two-phase-commit.ts';
-import { effect } from '../../beside.ts';
+import { effect } from '../../control-connections.ts';
 
 export interface Coordinator {
   readonly name: string;

@@ -12,7 +12,7 @@
  */
 import pg from 'pg';
 import { Link } from '../../../../../src/network/link.ts';
-import type { Endpoint } from '../../../../../src/servers/service.ts';
+import type { Endpoint } from '../../../../../src/servers/core/admin.ts';
 import { until } from './until.ts';
 
 /** The client cannot know which of these happened, so a pattern must handle both. */

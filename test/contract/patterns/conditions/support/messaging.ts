@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { Redis, type RedisOptions } from 'ioredis';
 import pg from 'pg';
 import { type Database, databaseOfClient, databaseOfPool, type Session } from '../../../../../src/patterns/postgres.ts';
-import type { Endpoint } from '../../../../../src/servers/service.ts';
-import { processesPlace, startOptions, uniqueId } from '../../../support/places.ts';
+import type { Endpoint } from '../../../../../src/servers/core/admin.ts';
+import { processesRuntime, startOptions, uniqueId } from '../../../support/runtimes.ts';
 import { type AbortPoint, atEveryAbortPoint } from './abort-points.ts';
 import { LostCommit } from './lost-commit.ts';
 import { startPgBouncer } from './pgbouncer.ts';
@@ -38,7 +38,7 @@ export class MessagingFixture {
 
   /** Registers Mocha hooks, so call it inside `describe`. Each test starts with empty tables created by `schema`. */
   constructor(schema: string) {
-    const place = processesPlace();
+    const place = processesRuntime();
     let pool: pg.Pool | undefined;
     before(async () => {
       const start = async (kind: 'postgres' | 'redis'): Promise<Endpoint> =>

@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process';
 import { chown, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../../../../src/runtimes/ports.ts';
-import { accountFor } from '../../../../../src/servers/account.ts';
-import { firstExecutable, onPath } from '../../../../../src/servers/find.ts';
-import type { Endpoint } from '../../../../../src/servers/service.ts';
+import { firstExecutable, onPath } from '../../../../../src/platform/executables/find-executable.ts';
+import { freePort } from '../../../../../src/platform/free-port.ts';
+import type { Endpoint } from '../../../../../src/servers/core/admin.ts';
+import { accountFor } from '../../../../../src/servers/core/os-account.ts';
 
 export interface PgBouncer {
   /** Connect with `new pg.Pool(endpoint)`. `TestDatabase` uses named statements, which PgBouncer before 1.21 does not support. */

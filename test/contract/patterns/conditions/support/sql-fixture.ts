@@ -8,8 +8,8 @@ import { tccLog } from '../../../../../src/patterns/tcc-coordinator.ts';
 import { tccFence } from '../../../../../src/patterns/tcc-participant.ts';
 import { decisionLog } from '../../../../../src/patterns/two-phase-commit.ts';
 import { entryTable } from '../../../../../src/patterns/versioned-write.ts';
-import type { Endpoint } from '../../../../../src/servers/service.ts';
-import { processesPlace, startOptions, uniqueId } from '../../../support/places.ts';
+import type { Endpoint } from '../../../../../src/servers/core/admin.ts';
+import { processesRuntime, startOptions, uniqueId } from '../../../support/runtimes.ts';
 import { until } from './until.ts';
 
 const schemas = {
@@ -32,7 +32,7 @@ export class SqlFixture {
   readonly #opened: (pg.Pool | pg.Client)[] = [];
 
   constructor() {
-    const place = processesPlace();
+    const place = processesRuntime();
     before(async () => {
       this.endpoint = (await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions())).endpoint;
       await this.pool().query(Object.values(schemas).join(';'));

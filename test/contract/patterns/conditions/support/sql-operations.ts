@@ -6,7 +6,7 @@ import type { Database, Session } from '../../../../../src/patterns/postgres.ts'
 import { compensateStep, runStatement, runStep } from '../../../../../src/patterns/saga-step.ts';
 import { TccParticipant } from '../../../../../src/patterns/tcc-participant.ts';
 import { writeNewer, writeNext } from '../../../../../src/patterns/versioned-write.ts';
-import { keyed } from '../../keyed.ts';
+import { keyed } from '../../keyed-effect.ts';
 
 /** The user's code. Given a session, it inserts one row into `effect`. */
 export type Handler = (session?: Session) => Promise<void>;

@@ -1,0 +1,119 @@
+/**
+ * How soon what a client does is on the screen, the whole way: ten client processes, a real Redis, the lab process, the
+ * host's end of it in this process, and the panel in a real browser, at about 1,000 events a second. Told of the first run in
+ * a page, which has yet to be compiled, and of the next.
+ * usage: [CHROMIUM=/usr/bin/chromium] node scripts/bench/live-latency.ts
+ *
+ * A client stamps its events; the page tells when the frame that has them is painted. The clocks are the machine's. Messages
+ * reach the page as JSON over a connection, as those of VS Code's extension host do.
+ */
+
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { cpus } from 'node:os';
+import { join } from 'node:path';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { setTimeout as delay } from 'node:timers/promises';
+import { WindowSession } from '../../src/host/labs/window-session.ts';
+import { LabProcess } from '../../src/host/processes/lab-process.ts';
+import type { HistoryEvent } from '../../src/protocol/history.ts';
+import type { ViewMessage } from '../../src/protocol/panel-state.ts';
+import { PanelBrowser } from '../../test/support/panel-browser.ts';
+import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';
+
+const entry = join(import.meta.dirname, '../../test/support/busy/lab-process.ts');
+const browser = await PanelBrowser.start();
+const panel = await browser.open({ connects: true });
+const events: HistoryEvent[] = [];
+const arrivals: number[] = [];
+/** Zero of the run's clock, ms since 1970: the least that a message allows. */
+let zero = Number.POSITIVE_INFINITY;
+/** The run's header has come. */
+let counting = false;
+
+function take(message: ViewMessage): void {
+  const at = performance.timeOrigin + performance.now();
+  const changes = message.type === 'batch' ? message.changes : [];
+  if (changes.some((change) => change.type === 'run')) counting = true;
+  if (counting && message.now > 0) zero = Math.min(zero, at - message.now / 1e6);
+  for (const change of changes) {
+    if (!counting || change.type !== 'events') continue;
+    for (const event of change.events) {
+      events.push(event);
+      arrivals.push(at);
+    }
+  }
+  stream.write(`data: ${JSON.stringify({ type: 'view', message })}\n\n`);
+}
+
+const server = createServer().listen(0, '127.0.0.1');
+await once(server, 'listening');
+const connected = once(server, 'request');
+const { port } = server.address() as AddressInfo;
+await panel.page.evaluate(
+  `void (new EventSource('http://127.0.0.1:${port}').onmessage = ({ data }) => window.postMessage(JSON.parse(data), '*'))`,
+);
+const [, stream] = (await connected) as [unknown, ServerResponse];
+stream.writeHead(200, { 'content-type': 'text/event-stream', 'access-control-allow-origin': '*' });
+
+const session = new WindowSession();
+const lab = new LabProcess(() => fork(entry, [], { stdio: ['ignore', 'pipe', 'inherit', 'ipc'] }), {
+  view: (message) => take(session.receive(message)),
+  log: () => {},
+  up: () => {},
+  down: () => {},
+});
+const loop = monitorEventLoopDelay({ resolution: 5 });
+try {
+  await lab.request({ method: 'configure', settings: { runtime: 'processes' } });
+  await lab.request({ method: 'snapshot' });
+  await lab.request({ method: 'open', lab: 'busy' });
+  await panel.page.evaluate('host.watch()');
+  await atRest();
+  await measure('first');
+  await measure('next');
+} finally {
+  await lab.dispose();
+  await browser.close();
+  server.close();
+}
+
+/** A full Chromium goes on loading its own windows for seconds. An editor is long done with that when a scene is run. */
+async function atRest(): Promise<void> {
+  const idle = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
+  for (let second = 0; second < 60; second++) {
+    const before = idle();
+    await delay(1000);
+    if (idle() - before > 900) return;
+  }
+  throw new Error('The machine does not come to rest.');
+}
+
+async function measure(which: string): Promise<void> {
+  const before = await panel.page.evaluate<Painted>('host.painted()');
+  [events.length, arrivals.length, zero, counting] = [0, 0, Number.POSITIVE_INFINITY, false];
+  loop.reset();
+  loop.enable();
+  await lab.request({ method: 'run', scene: 'busy', client: 'naive' });
+  loop.disable();
+  await panel.until(`host.painted().seen.at(-1)?.[0] >= ${events.length}`);
+  const { seen, longTasks, frames } = await panel.page.evaluate<Painted>('host.painted()');
+
+  const stamps = events.map((event) => zero + event.time / 1e6);
+  const toHost = stamps.map((stamp, i) => (arrivals[i] ?? 0) - stamp);
+  const toScreen = paintLatencies(stamps, seen.slice(before.seen.length));
+  const seconds = ((stamps.at(-1) ?? 0) - (stamps[0] ?? 0)) / 1000;
+  const many = longTasks.length - before.longTasks.length;
+  console.log(
+    `${which} run: ${events.length} events in ${seconds.toFixed(1)} s, ${frames - before.frames} frames painted, ${many} long tasks in the page`,
+  );
+  console.log(`  from a client's stamp to the host:   ${latencySummary(toHost)}`);
+  console.log(`  from a client's stamp to the screen: ${latencySummary(toScreen)}`);
+  // What the monitor gives includes its own interval.
+  const blocked = [50, 99, 100].map(
+    (share) => `p${share} ${Math.max(0, loop.percentile(share) / 1e6 - 5).toFixed(1)} ms`,
+  );
+  console.log(`  the host's event loop was late by:   ${blocked.join(', ')}`);
+}

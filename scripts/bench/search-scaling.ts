@@ -1,0 +1,34 @@
+/** How a search grows with the commands of the code: a Redis lock's solution, with more and more of them in its release. */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
+import { mine } from '../../src/protocol/catalogue.ts';
+import { countOutcomes } from '../../src/protocol/injection-results.ts';
+import { testLabSession } from '../../test/support/lab-session.ts';
+
+const never = new AbortController().signal;
+const release = /async release\(key.*\{\n/;
+
+const solution = await readFile(join(labsFolder, redisLock.exercise.solution), 'utf8');
+if (!release.test(solution)) throw new Error('The solution has no release(key) to add commands to.');
+const folder = await mkdtemp(join(tmpdir(), 'dlab-growth-'));
+const laboratory = await testLabSession([redisLock], { runtime: 'processes', historyFolder: folder });
+try {
+  await laboratory.open(redisLock.id, never, () => {});
+  for (const more of [0, 4, 12]) {
+    const file = join(folder, `${more}.ts`);
+    await writeFile(file, solution.replace(release, `$&${'await redis.exists(key).catch(() => {});\n'.repeat(more)}`));
+    const limits = { seconds: 600, seed: 1, extent: 'brief' } as const;
+    const result = await laboratory.search({ client: mine, mine: file }, limits, never, () => {});
+    if (result.found) throw new Error(`With ${more} commands more it broke: ${result.verdict.sentence.en}`);
+    const { places = [], orders, tries, ms } = result;
+    const tried = `${places.length} places, ${countOutcomes(places).trials} trials, ${orders?.all} orders`;
+    const runs = `${tries} runs in ${Math.round(ms / 1000)} s, ${((1000 * tries) / ms).toFixed(1)} a second`;
+    console.log(`${String(more).padStart(2)} commands more: ${tried}; ${runs}`);
+  }
+} finally {
+  await laboratory.close();
+  await rm(folder, { recursive: true, force: true });
+}

@@ -1,0 +1,79 @@
+/**
+ * Times how long the servers of labs take until they answer, and says what memory they have then:
+ * `npm run bench:start [containers|processes]…`; medians of three, on every runtime that this machine has.
+ */
+import { execFileSync } from 'node:child_process';
+import { labs } from '../../src/labs/index.ts';
+import { allKinds, commonKinds, type ServerKind } from '../../src/protocol/server-kinds.ts';
+import { parseSettings, type RuntimeKind, type Settings } from '../../src/protocol/settings.ts';
+import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
+import { releaseAll } from '../../src/runtimes/cleanup/sweep.ts';
+import { standInImages } from '../../test/support/images.ts';
+import { median } from './statistics.ts';
+
+const rounds = 3;
+const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
+
+/** The servers of a kind: one, or as many as a lab has where none stands alone. */
+function membersOf(kind: ServerKind): string[] {
+  const used = labs.flatMap(({ services }) => services).filter((service) => service.kind === kind);
+  return used.every(({ group }) => group) ? [...new Set(used.map(({ id }) => id))] : [kind];
+}
+
+/** Resident memory of the processes that this one has started, MB. */
+function resident(): number {
+  const rows = execFileSync('ps', ['-A', '-o', 'ppid=,rss=,comm='], { encoding: 'utf8' }).split('\n');
+  const own = rows
+    .map((row) => row.trim().split(/ +/))
+    .filter(([parent, , name]) => Number(parent) === process.pid && name !== 'ps');
+  return own.reduce((sum, [, kilobytes]) => sum + Number(kilobytes) / 1024, 0);
+}
+
+/** From the call to the last answer. */
+async function timeStart(settings: Settings, kinds: readonly ServerKind[]): Promise<{ ms: number; megabytes: number }> {
+  const runtime = await chooseRuntime(settings, { window: 'bench' });
+  try {
+    const began = performance.now();
+    const starts = kinds.flatMap((kind) =>
+      membersOf(kind).map((id, _, all) =>
+        runtime.start(id, kind, { ...options, group: all.length > 1 ? all : undefined }),
+      ),
+    );
+    await Promise.all(starts);
+    return { ms: performance.now() - began, megabytes: resident() };
+  } finally {
+    await runtime.close();
+  }
+}
+
+/** Rounds in turn, so that what else the machine does is shared by all of them. */
+async function bench(runtime: RuntimeKind): Promise<void> {
+  const settings = parseSettings({ runtime, images: standInImages });
+  const cases = [...allKinds.map((kind) => [kind]), commonKinds];
+  // The first start prepares data, fetches jars and loads the libraries.
+  await timeStart(settings, allKinds);
+  const results = cases.map(() => [] as Awaited<ReturnType<typeof timeStart>>[]);
+  for (let round = 0; round < rounds; round += 1) {
+    for (const [i, kinds] of cases.entries()) results[i]?.push(await timeStart(settings, kinds));
+  }
+  console.log(`\n${runtime}`);
+  for (const [i, kinds] of cases.entries()) {
+    const of = (figure: 'ms' | 'megabytes'): string =>
+      median((results[i] ?? []).map((one) => one[figure]))
+        .toFixed(0)
+        .padStart(6);
+    console.log(
+      `  ${kinds.flatMap(membersOf).join(' ').padEnd(28)} ${of('ms')} ms${runtime === 'processes' ? ` ${of('megabytes')} MB` : ''}`,
+    );
+  }
+}
+
+const asked = process.argv.slice(2) as RuntimeKind[];
+for (const runtime of asked.length > 0 ? asked : (['processes', 'containers'] as const)) {
+  try {
+    await bench(runtime);
+  } catch (error) {
+    console.log(`\n${runtime}\n  ${error instanceof Error ? error.message : error}`);
+  }
+}
+await releaseAll();

@@ -1,0 +1,103 @@
+/** What lists labs and servers outside their folders: commands, settings, their titles, the tables of the docs. Each build brings them up to date. */
+
+import { section, settingKeys, startPrefix } from '../../src/host/manifest-ids.ts';
+import { byTrack, type LabInfo, trackTitles } from '../../src/protocol/catalogue.ts';
+import { allKinds, serverKindInfo } from '../../src/protocol/server-kinds.ts';
+import { type Language, text } from '../../src/protocol/text.ts';
+import { replaceSection } from './generated-sections.ts';
+
+/** A file's text with these labs listed, and no others. */
+type Listing = (content: string, catalogue: readonly LabInfo[]) => string;
+
+export const listings: Readonly<Record<string, Listing>> = {
+  'package.json': manifest,
+  'package.nls.json': (content, labs) => titles(content, labs, 'en'),
+  'package.nls.zh-cn.json': (content, labs) => titles(content, labs, 'zh-cn'),
+  'README.md': (page, labs) => replaceSection(page, 'labs', short(labs, 'en')),
+  'README.zh-cn.md': (page, labs) => replaceSection(page, 'labs', short(labs, 'zh-cn')),
+  'docs/labs.md': (page, labs) => replaceSection(page, 'labs', long(labs, 'en')),
+  'docs/labs.zh-cn.md': (page, labs) => replaceSection(page, 'labs', long(labs, 'zh-cn')),
+};
+
+const titlePrefix = 'command.start.';
+const imagePrefix = 'setting.images.';
+const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
+
+interface Manifest {
+  displayName: string;
+  capabilities: { untrustedWorkspaces: { restrictedConfigurations: string[] } };
+  contributes: { commands: { command: string }[]; configuration: { properties: Record<string, object> } };
+}
+
+function manifest(content: string, labs: readonly LabInfo[]): string {
+  const whole: Manifest = JSON.parse(content);
+  const { contributes, capabilities, displayName: category } = whole;
+  contributes.commands = [
+    ...contributes.commands.filter(({ command }) => !command.startsWith(startPrefix)),
+    ...labs.map(({ id }) => ({ command: startPrefix + id, title: `%${titlePrefix}${id}%`, category })),
+  ];
+  const { properties } = contributes.configuration;
+  for (const kind of allKinds) {
+    const markdownDescription = `%${imagePrefix}${kind}%`;
+    properties[`${section}.images.${kind}`] = {
+      type: 'string',
+      default: serverKindInfo[kind].image,
+      markdownDescription,
+      scope: 'window',
+    };
+  }
+  const keys = settingKeys.map((key) => `${section}.${key}`);
+  contributes.configuration.properties = Object.fromEntries(
+    keys.map((key, order) => [key, { ...properties[key], order }]),
+  );
+  capabilities.untrustedWorkspaces.restrictedConfigurations = keys;
+  return json(whole);
+}
+
+function titles(content: string, labs: readonly LabInfo[], language: Language): string {
+  const isWritten = ([name]: [string, unknown]): boolean =>
+    !name.startsWith(titlePrefix) && !name.startsWith(imagePrefix);
+  const images = allKinds.map((kind) => {
+    const { name } = serverKindInfo[kind];
+    return [imagePrefix + kind, text(`Container image for ${name}.`, `${name} 的容器镜像。`)[language]];
+  });
+  const starts = labs.map(({ id, title }) => [
+    titlePrefix + id,
+    text(`Start ${titleCase(title.en)}`, `开始实验：${title['zh-cn']}`)[language],
+  ]);
+  return json(Object.fromEntries([...Object.entries(JSON.parse(content)).filter(isWritten), ...images, ...starts]));
+}
+
+/** As VS Code writes its commands. */
+function titleCase(title: string): string {
+  return title.replace(/(?<=[ -])(?!(?:an?|the|and|or|in|on|of|to)\b)[a-z]/g, (letter) => letter.toUpperCase());
+}
+
+export const guideOf = ({ id }: LabInfo, language: Language): string =>
+  `src/labs/${id}/${language === 'en' ? 'guide' : 'guide.zh-cn'}.md`;
+
+/** A line for each track. */
+function short(catalogue: readonly LabInfo[], language: Language): string {
+  const [colon, comma] = language === 'en' ? [': ', ' · '] : ['：', ' · '];
+  return byTrack(catalogue)
+    .map(({ track, labs: own }) => {
+      const links = own.map((lab) => `[${lab.title[language]}](${guideOf(lab, language)})`);
+      return `- **${trackTitles[track][language]}**${colon}${links.join(comma)}\n`;
+    })
+    .join('');
+}
+
+/** A table for each track: what the lab answers, and its scenes. */
+function long(catalogue: readonly LabInfo[], language: Language): string {
+  const head = language === 'en' ? '| lab | the question | scenes |' : '| 实验 | 回答什么问题 | 场景 |';
+  return byTrack(catalogue)
+    .map(({ track, labs: own }) => {
+      const rows = own.map((lab) => {
+        const scenes = lab.scenes.map(({ title }) => title[language]).join(' · ');
+        const question = lab.card?.question[language] ?? '';
+        return `| [${lab.title[language]}](../${guideOf(lab, language)}) | ${question} | ${scenes} |`;
+      });
+      return `\n## ${trackTitles[track][language]}\n\n${[head, '| --- | --- | --- |', ...rows].join('\n')}\n`;
+    })
+    .join('');
+}

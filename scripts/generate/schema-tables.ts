@@ -1,0 +1,103 @@
+/** Documentation tables that are generated from schemas and fixtures. `npm run golden` writes them. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { faultKinds, faults, targetKinds } from '../../src/protocol/faults.ts';
+import * as history from '../../src/protocol/history.ts';
+import type { Text } from '../../src/protocol/text.ts';
+import { judge, labFile, scene, stepOptions } from '../../src/workspace-labs/schema.ts';
+import { sceneOnlyMistakes } from '../../test/fixtures/scene-only-mistakes.ts';
+import { root } from '../setup/project-paths.ts';
+import { table } from './generated-sections.ts';
+
+/** What is read here of any of valibot's schemas. */
+interface Schema extends v.GenericSchema {
+  readonly entries?: Readonly<Record<string, Schema>>;
+  readonly wrapped?: Schema;
+  readonly item?: Schema;
+  readonly value?: Schema;
+}
+
+const code = (word: string): string => `\`${word}\``;
+const fieldsOf = ({ entries = {} }: Schema): [string, Schema][] => Object.entries(entries);
+
+function typeOf(schema: Schema): string {
+  const { type, expects, wrapped, item, value, entries } = schema;
+  if (wrapped) return `${typeOf(wrapped)}${type === 'optional' ? ', optional' : ' or null'}`;
+  if (item) return `list of ${typeOf(item)}`;
+  if (value) return `${typeOf(value)} by name`;
+  if (entries) return code(`{${Object.keys(entries).join(', ')}}`);
+  if (type === 'picklist' || type === 'literal') return (expects.match(/[^()| ]+/g) ?? []).map(code).join(', ');
+  return { custom: 'any', lazy: 'object', variant: 'object' }[type] ?? type;
+}
+
+const source = readFileSync(join(root, 'src/protocol/history.ts'), 'utf8');
+
+/** The fields that a constant of `history.ts` declares, each with the comment above it; but for those that all events have. */
+function declared(name: string, schema: Schema): string {
+  const [body = ''] = new RegExp(`const ${name} = .*?^}`, 'ms').exec(source) ?? [];
+  const rows = fieldsOf(schema).flatMap(([field, type]) => {
+    const found = new RegExp(`^(?:  /\\*\\*((?:[^*]|\\*(?!/))*)\\*/\n)?  ${field}:`, 'm').exec(body);
+    return found ? [[code(field), typeOf(type), (found[1] ?? '').replace(/\s*\n \s*\*? ?/g, ' ').trim()]] : [];
+  });
+  return table(['field', 'type', ''], rows);
+}
+
+const aboutOf = (schema: Schema): string => (v.getMetadata(schema) as { about?: Text }).about?.en ?? '';
+
+/** The fields of a part of `lab.json`, with what an editor shows of them. */
+function described(schema: Schema): string {
+  const own = fieldsOf(schema).filter(([field]) => field !== '$schema');
+  return table(
+    ['field', 'type', ''],
+    own.map(([field, type]) => [code(field), typeOf(type), aboutOf(type)]),
+  );
+}
+
+/** Objects of which one is to be chosen. */
+function oneOf(options: readonly Schema[]): string {
+  const named = ([field, { type, expects }]: [string, Schema]): string =>
+    type === 'literal' ? code(`"${field}": ${expects}`) : type === 'optional' ? `[${code(field)}]` : code(field);
+  return table(
+    ['fields, [optional]', ''],
+    options.map((one) => [fieldsOf(one).map(named).join(', '), aboutOf(one)]),
+  );
+}
+
+const courses = { heals: 'until it is undone', instant: 'an instant', stays: 'for good' };
+const blows = targetKinds.flatMap((victim) =>
+  faultKinds.flatMap((kind) => {
+    const blow = faults[kind][victim];
+    return blow ? [{ blow, row: [victim, code(kind), blow.about, courses[blow.duration]] }] : [];
+  }),
+);
+const faultTable = (some: typeof blows): string =>
+  table(
+    ['strikes a', 'fault', '', 'lasts'],
+    some.map(({ row }) => row),
+  );
+
+const { runHeader, runService, completion, watch, fault, passed, serverState, life, logLine, verdict } = history;
+const events = { runHeader, runService, completion, watch, fault, passed, serverState, life, logLine, verdict };
+
+/** By page, and by the name of their place in it. */
+export const schemaTables: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'docs/history.md': {
+    ...Object.fromEntries(Object.entries(events).map(([name, schema]) => [name, declared(name, schema)])),
+    operationFields: declared('operationFields', history.invoke),
+    faults: faultTable(blows),
+  },
+  'docs/search.md': {
+    'scene-only mistakes': table(
+      ['lab', 'mistake', 'scene', 'answers'],
+      sceneOnlyMistakes.map((row) => [code(row.lab), row.mistake, code(row.scene), row.answers.map(code).join(' ')]),
+    ),
+  },
+  'docs/authoring.md': {
+    lab: described(labFile),
+    scene: described(scene),
+    steps: oneOf(stepOptions),
+    faults: faultTable(blows.filter(({ blow }) => !blow.needs)),
+    judges: oneOf(judge.options),
+  },
+};

@@ -1,0 +1,272 @@
+/**
+ * `npm run pictures`: takes the pictures of READMEs, walkthrough and gallery anew, and writes the pages of the gallery.
+ * The gallery shows runs that are kept in the labs' folders; the READMEs show VS Code, which needs `npm run package` before.
+ * The argument `gallery` or `inspector` limits it to those pictures.
+ */
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Browser } from 'playwright-core';
+import { describeLab } from '../../src/course/catalogue.ts';
+import type { Lab, Scene } from '../../src/course/lab.ts';
+import { findScene } from '../../src/course/lookup.ts';
+import { labs } from '../../src/labs/index.ts';
+import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
+import { byTrack, type LabInfo, trackTitles } from '../../src/protocol/catalogue.ts';
+import type { History, Verdict } from '../../src/protocol/history.ts';
+import type { Language } from '../../src/protocol/text.ts';
+import { sharePage } from '../../src/sharing/run-page.ts';
+import { CodeServer } from '../../test/support/code-server.ts';
+import { InspectorEditor } from '../../test/support/inspector-editor.ts';
+import { bundled, startBrowser } from '../../test/support/panel-browser.ts';
+import { PanelPage } from '../../test/support/panel-page.ts';
+import { recorded } from '../../test/support/read-recording.ts';
+import { launchChromium, Window } from '../../test/support/vscode.ts';
+import { installChinese } from '../setup/chinese-language-pack.ts';
+import { root } from '../setup/project-paths.ts';
+import { sampleWorkspace } from '../setup/sample-workspace.ts';
+
+const languages = ['en', 'zh-cn'] as const satisfies readonly Language[];
+const suffix = (language: Language): string => (language === 'en' ? '' : `.${language}`);
+
+interface Shown {
+  readonly lab: LabInfo;
+  readonly run: History;
+  readonly verdict: Verdict;
+}
+
+/** A recorded run, with what the judges of today say of it. */
+async function shownOf(lab: Lab, client: string, scene: Scene): Promise<Shown> {
+  const { header, events } = recorded(`${lab.id}/${client}/${scene.id}`);
+  const told = events.findLast((event) => event.type === 'verdict');
+  if (!told) throw new Error(`The run of ${client} in ${lab.id}, ${scene.id}, has no verdict.`);
+  const before = events.filter((event) => event !== told);
+  const verdict = { ...told, ...scene.judge(before) };
+  return { lab: await describeLab(lab), run: { header, events: [...before, verdict] }, verdict };
+}
+
+/** What a lab is for: its first client in the first scene that breaks it, or in the last where none does. */
+function example(lab: Lab): Promise<Shown> {
+  const client = lab.clients[0]?.id ?? '';
+  const scene = lab.scenes.find(({ expect }) => expect[client] === 'violated') ?? lab.scenes.at(-1);
+  if (!scene) throw new Error(`${lab.id} has no scene.`);
+  return shownOf(lab, client, scene);
+}
+
+/** Around a picture, px. */
+const gap = 12;
+
+/** Runs in a page. */
+const convert = `async (png) => {
+  const image = new Image();
+  image.src = 'data:image/png;base64,' + png;
+  await image.decode();
+  const canvas = new OffscreenCanvas(image.width, image.height);
+  canvas.getContext('2d').drawImage(image, 0, 0);
+  const blob = await canvas.convertToBlob({ type: 'image/webp', quality: 1 });
+  return new Promise((resolve) => {
+    const reader = new FileReader();
+    reader.onload = () => resolve(reader.result);
+    reader.readAsDataURL(blob);
+  });
+}`;
+
+/** Without loss, and smaller than a PNG. */
+async function asWebp(browser: Browser, png: Buffer): Promise<Buffer> {
+  // Any other has a policy of its own for images.
+  const page = await browser.newPage();
+  const url = await page.evaluate<string>(`(${convert})('${png.toString('base64')}')`);
+  await page.close();
+  return Buffer.from(url.slice(url.indexOf(',') + 1), 'base64');
+}
+
+/** Takes pictures of runs as the page shows them that a colleague gets. */
+class Photographer {
+  readonly #browser: Browser;
+  readonly #folder: string;
+
+  private constructor(browser: Browser, folder: string) {
+    this.#browser = browser;
+    this.#folder = folder;
+  }
+
+  static async start(): Promise<Photographer> {
+    const folder = await mkdtemp(join(tmpdir(), 'pictures-'));
+    const files = await bundled({ shared: 'webview/shared-page/main.ts' });
+    await Promise.all([...files].map(([name, content]) => writeFile(join(folder, name), content)));
+    return new Photographer(await startBrowser(), folder);
+  }
+
+  /** Takes the verdict, the story at the moment that it went wrong, and the picture of the run. @param width px */
+  async take({ run, lab }: Shown, language: Language, picture: string, width = 760): Promise<void> {
+    const file = join(this.#folder, 'run.html');
+    const sharing = { lab, language, isOwn: () => false, package: join(labsFolder, '..'), assets: this.#folder };
+    await sharePage(run, file, sharing);
+    const page = await this.#browser.newPage({ locale: language, viewport: { width, height: 1000 } });
+    await page.goto(pathToFileURL(file).href);
+    await page.locator('h2').waitFor();
+    const cause = page.locator('.story .cause');
+    if ((await cause.count()) > 0) {
+      await cause.first().getByRole('button').first().click();
+      await page.locator('.story .cause.now').waitFor();
+    }
+    const [title, end] = await Promise.all(['h2', '.timeline'].map((part) => page.locator(part).boundingBox()));
+    if (!title || !end) throw new Error(`${lab.id} has no picture.`);
+    const top = title.y - gap / 2;
+    const clip = { x: 0, y: top, width, height: end.y + end.height + gap - top };
+    await writeFile(picture, await asWebp(this.#browser, await page.screenshot({ fullPage: true, clip })));
+    await page.close();
+  }
+
+  async close(): Promise<void> {
+    await this.#browser.close();
+    await rm(this.#folder, { recursive: true });
+  }
+}
+
+const words = {
+  en: {
+    title: 'What you will see',
+    other: '[简体中文](gallery.zh-cn.md)',
+    intro:
+      'One run of each lab, on the client that many of us would write. Each was recorded on real servers; the page it is shown on is what **Share This Run…** gives you, and what the command below each picture writes.',
+  },
+  'zh-cn': {
+    title: '你会看到什么',
+    other: '[English](gallery.md)',
+    intro:
+      '每个实验一次运行，用的都是大家常见的写法，在真实的服务器上录制。图中的网页就是**分享这次运行…**导出的网页；图下的命令会在你的机器上再跑一次，并写出同样的网页。',
+  },
+} as const;
+
+function galleryOf(shown: readonly Shown[], language: Language): string {
+  const { title, other, intro } = words[language];
+  const tracks = byTrack(shown.map(({ lab }) => lab)).map(({ track, labs: own }) => {
+    const entries = shown.filter(({ lab }) => own.includes(lab)).map((one) => entryOf(one, language));
+    return `## ${trackTitles[track][language]}\n\n${entries.join('\n\n')}`;
+  });
+  return `# ${title}\n\n${other}\n\n${intro}\n\n${tracks.join('\n\n')}\n`;
+}
+
+function entryOf({ lab, run, verdict }: Shown, language: Language): string {
+  const { scene, client } = run.header;
+  const said = verdict.sentence[language];
+  return [
+    `### ${lab.card?.question[language] ?? lab.title[language]}`,
+    `**${said}** ${verdict.cause?.[language] ?? ''}`.trim(),
+    `![${said}](gallery/${lab.id}${suffix(language)}.webp)`,
+    `\`dlab run ${lab.id} --scene ${scene} --client ${client} --html run.html\``,
+  ].join('\n\n');
+}
+
+async function takeGallery(photographer: Photographer, shown: readonly Shown[]): Promise<void> {
+  const docs = join(root, 'docs');
+  await mkdir(join(docs, 'gallery'), { recursive: true });
+  for (const language of languages) {
+    for (const one of shown) {
+      const picture = join(docs, 'gallery', `${one.lab.id}${suffix(language)}.webp`);
+      await photographer.take(one, language, picture);
+    }
+    await writeFile(join(docs, `gallery${suffix(language)}.md`), galleryOf(shown, language));
+  }
+}
+
+/** The wrong release and how it holds, as the walkthrough has room for it. */
+async function takeWalkthrough(photographer: Photographer): Promise<void> {
+  const scene = findScene(redisLock, 'wrong-release');
+  for (const [step, client] of [
+    ['break', 'naive'],
+    ['hold', 'reference'],
+  ] as const) {
+    const shown = await shownOf(redisLock, client, scene);
+    for (const language of languages) {
+      const picture = join(root, 'media', 'walkthrough', `${step}${suffix(language)}.webp`);
+      await photographer.take(shown, language, picture, 640);
+    }
+  }
+}
+
+/** VS Code with the wrong release in it, beside the code that did it. */
+async function takeEditor(): Promise<void> {
+  await installChinese();
+  const server = await CodeServer.start({ settings: { 'editor.minimap.enabled': false } });
+  const browser = await launchChromium();
+  try {
+    for (const language of languages) {
+      await server.speak(language);
+      const window = await Window.open(browser, server.url, { width: 1400, height: 860 });
+      await window.ready();
+      const panel = new PanelPage(window, language);
+      const [start, title] =
+        language === 'en'
+          ? ['Distributed Lab: Start a Lab…', 'Redis lock']
+          : ['Distributed Lab: 开始实验…', 'Redis 锁'];
+      await window.command(start, title);
+      await panel.scene(2);
+      await panel.run();
+      await panel.verdict(language === 'en' ? 'It broke' : '没守住');
+      // The verdict comes before the run has ended.
+      await window.status(language === 'en' ? / · broken$/ : / · 没守住$/).waitFor();
+      await (await panel.button(language === 'en' ? 'Stop' : '停止')).waitFor({ state: 'hidden' });
+      await window.page.keyboard.press('Control+b');
+      const picture = join(root, 'docs', `wrong-release${suffix(language)}.webp`);
+      await writeFile(picture, await asWebp(browser, await window.page.screenshot()));
+      await window.close();
+    }
+  } finally {
+    await browser.close();
+    await server.close();
+  }
+}
+
+/** The sample program beside the Inspector, while one worker holds the lock and the other waits for it. */
+async function takeInspector(): Promise<void> {
+  await installChinese();
+  const server = await CodeServer.start({
+    settings: { 'editor.fontSize': 13, 'editor.wordWrap': 'bounded', 'editor.wordWrapColumn': 76 },
+  });
+  const browser = await launchChromium();
+  try {
+    for (const language of languages) {
+      await server.speak(language);
+      const home = server.folder(language);
+      const url = server.urlOf(sampleWorkspace(home, home, language));
+      const window = await Window.open(browser, url, { width: 1500, height: 860 });
+      await window.ready();
+      await window.command(language === 'en' ? 'Distributed Lab: Start Services' : 'Distributed Lab: 启动服务');
+      const editor = new InspectorEditor(window);
+      await editor.runInTerminal('node shop/shop.mjs --orders 20 --step-ms 3000');
+      await window.page.keyboard.press('Control+j');
+      const page = await window.inspector('sandbox');
+      await page.locator('[data-lock] button.source').first().click();
+      await window.line('async function lock').waitFor();
+      await window.page.locator('.editor-group-container').nth(1).waitFor();
+      await window.page.keyboard.press('Control+b');
+      await window.page.mouse.move(0, 0);
+      // A few handovers fill the timeline.
+      await window.page.waitForTimeout(15_000);
+      await editor.note('', /2[78] s.* · /);
+      const picture = join(root, 'docs', `inspector${suffix(language)}.webp`);
+      await writeFile(picture, await asWebp(browser, await window.page.screenshot()));
+      await window.close();
+    }
+  } finally {
+    await browser.close();
+    await server.close();
+  }
+}
+
+const only = process.argv[2];
+if (only !== 'inspector') {
+  const photographer = await Photographer.start();
+  try {
+    await takeGallery(photographer, await Promise.all(labs.map(example)));
+    await takeWalkthrough(photographer);
+  } finally {
+    await photographer.close();
+  }
+}
+if (only === undefined) await takeEditor();
+if (only !== 'gallery') await takeInspector();

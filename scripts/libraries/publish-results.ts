@@ -1,0 +1,62 @@
+/**
+ * `npm run libraries -- [lab…] [--times 10] [--seconds 120]` runs third-party libraries in the scenes and the fault search of their
+ * labs, and writes the tables of docs/libraries.md in both languages. One history per table cell is kept in out/libraries/.
+ * It exits with code 1 if a result differs from test/fixtures/library-results.ts.
+ */
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { describeLab } from '../../src/course/catalogue.ts';
+import type { SavedRun } from '../../src/course/session/run-presenter.ts';
+import { labs } from '../../src/labs/index.ts';
+import { versionOf } from '../../src/libraries/library-files.ts';
+import type { Verdict } from '../../src/protocol/history.ts';
+import { type Library, librariesIn } from '../../src/protocol/library-list.ts';
+import { type LibraryRuns, runLibrary, unexpectedResults } from '../../test/support/library-runs.ts';
+import { root } from '../setup/project-paths.ts';
+import { exitWithUsage } from '../usage.ts';
+import { extraScenesOf } from './long-lease-scene.ts';
+import { type Cell, type Result, writeTables } from './result-tables.ts';
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { times: { type: 'string', default: '10' }, seconds: { type: 'string', default: '120' } },
+});
+const [times, seconds] = [Number(values.times), Number(values.seconds)];
+const known = labs.filter(({ id }) => librariesIn(id).length > 0);
+const wanted = known.filter(({ id }) => positionals.length === 0 || positionals.includes(id));
+if (wanted.length < positionals.length || !(times >= 1) || !(seconds >= 1)) {
+  exitWithUsage('libraries -- [lab…] [--times 10] [--seconds 120]', known);
+}
+
+const out = join(root, 'out', 'libraries');
+
+/** Worst first. A table cell shows the worst of its runs. */
+const severity: readonly Verdict['outcome'][] = ['violated', 'aborted', 'unknown', 'holds'];
+
+function cellOf(library: Library, scene: string, runs: readonly SavedRun[]): Cell {
+  const [worst] = runs.toSorted((a, b) => severity.indexOf(a.verdict.outcome) - severity.indexOf(b.verdict.outcome));
+  if (!worst) throw new Error('Each scene must run at least once.');
+  cpSync(worst.file, join(out, `${library.id}-${scene}.jsonl`));
+  const alike = runs.filter(({ verdict }) => verdict.outcome === worst.verdict.outcome).length;
+  return { ...worst.verdict, alike, runs: runs.length };
+}
+
+function resultOf(library: Library, { scenes, search }: LibraryRuns): Result {
+  if (search.found) cpSync(search.file, join(out, `${library.id}-break.jsonl`));
+  const cells = Object.fromEntries([...scenes].map(([scene, runs]) => [scene, cellOf(library, scene, runs)]));
+  return { title: library.title, version: versionOf(library), scenes: cells, places: search.places ?? [] };
+}
+
+for (const lab of wanted) {
+  const results: Result[] = [];
+  for (const library of librariesIn(lab.id)) {
+    const runs = await runLibrary(lab, library, { times, seconds });
+    results.push(resultOf(library, runs));
+    for (const line of unexpectedResults(library, runs)) {
+      console.log(`✗ ${library.id} · ${line}`);
+      process.exitCode = 1;
+    }
+  }
+  writeTables(lab.id, [...(await describeLab(lab)).scenes, ...extraScenesOf(lab.id)], results);
+}

@@ -1,0 +1,62 @@
+/**
+ * `npm run test:places -- <lab> [--seconds 60] [--brief] [file…]` runs the fault search on the given files, or on a lab's solution,
+ * reference and answers, and prints the injection points at which each fails. `--brief` skips random schedules and stops at the
+ * first failure. Files in a `wrong` or `searched` folder must fail and all others must pass; otherwise the exit code is 1.
+ * The word `reference` stands for the lab's reference.
+ */
+import { basename, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { answersOf } from '../src/course/verification/sample-answers.ts';
+import { labs } from '../src/labs/index.ts';
+import { countOutcomes, describePoint } from '../src/protocol/injection-results.ts';
+import { caseLabels } from '../src/protocol/published-faults.ts';
+import type { SearchResult } from '../src/protocol/search-result.ts';
+import { sceneOnlyMistakes } from '../test/fixtures/scene-only-mistakes.ts';
+import { type SearchCase, searchCasesOf } from '../test/support/search-cases.ts';
+import { runSearch } from '../test/support/search-runs.ts';
+import { withLab } from '../test/support/with-labs.ts';
+import { exitWithUsage } from './usage.ts';
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { seconds: { type: 'string', default: '60' }, brief: { type: 'boolean' } },
+});
+const [id, ...named] = positionals;
+const limits = { seconds: Number(values.seconds), seed: 1, extent: values.brief ? 'brief' : undefined } as const;
+const lab = labs.find((known) => known.id === id);
+if (!lab || !(limits.seconds > 0)) exitWithUsage('test:places -- <lab> [--seconds 60] [--brief] [file…]', labs);
+
+const sceneOnly = sceneOnlyMistakes.flatMap((mistake) => (mistake.lab === id ? mistake.answers : []));
+const wrong = answersOf(lab).filter(({ id, kind }) => kind === 'wrong' && !sceneOnly.includes(basename(id)));
+
+function caseOf(name: string): SearchCase {
+  if (name === 'reference') return { id: name, kind: 'right' };
+  const file = resolve(name);
+  return { id: basename(file), kind: /[/\\](wrong|searched)[/\\]/.test(file) ? 'wrong' : 'right', file };
+}
+
+/** The counts of a search, and a line for each fault case that ran and did not pass. */
+function detailsOf({ places = [], tries, ms, orders }: SearchResult): string[] {
+  const counts = Object.entries(countOutcomes(places)).flatMap(([name, count]) =>
+    count > 0 ? `, ${count} ${name}` : [],
+  );
+  if (orders) counts.push(`; ${orders.all - orders.untried} of ${orders.all} interleavings`);
+  const lines = [`${tries} runs in ${Math.round(ms / 1000)} s; ${places.length} injection points${counts.join('')}`];
+  for (const place of places) {
+    for (const { name, outcome, sentence } of place.trials) {
+      if (outcome === 'holds' || outcome === 'untried') continue;
+      lines.push(`${place.process} ${describePoint(place).en}, ${caseLabels[name].en}: ${sentence?.en ?? outcome}`);
+    }
+  }
+  return lines;
+}
+
+await withLab(lab, async (bench) => {
+  for (const code of named.length > 0 ? named.map(caseOf) : [...wrong, ...searchCasesOf(lab)]) {
+    const { result, lines } = await runSearch(bench, lab, code, limits);
+    const isExpected = result.found === (code.kind === 'wrong');
+    if (!isExpected) process.exitCode = 1;
+    const outcome = result.found ? (result.verdict.name ?? result.verdict.reason) : 'held';
+    console.log([`${isExpected ? '✓' : '✗'} ${code.id}: ${outcome}`, ...lines, ...detailsOf(result)].join('\n      '));
+  }
+});

@@ -1,0 +1,88 @@
+import type { Text } from '../../src/protocol/text.ts';
+import { say } from './language.ts';
+
+const frames = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];
+
+/** Without a terminal a long step says this often that it is alive, ms. */
+const heartbeat = 60_000;
+
+/** Shows what the step is at now: 'unpacking'. */
+export type Detail = (text: string) => void;
+
+/** Does a piece of work under its title, with the seconds running on a terminal and plain lines elsewhere. */
+export async function step<T>(title: Text, work: (detail: Detail) => Promise<T>): Promise<T> {
+  const name = say(title);
+  const began = performance.now();
+  const seconds = (): string => `${Math.round((performance.now() - began) / 1000)} s`;
+  const display = process.stdout.isTTY ? onTerminal(name, seconds) : onLines(name, seconds);
+  try {
+    const result = await work(display.detail);
+    display.done('✔', `${name} (${seconds()})`);
+    return result;
+  } catch (error) {
+    display.done('✘', `${name} (${seconds()})`);
+    throw error;
+  }
+}
+
+interface Display {
+  readonly detail: Detail;
+  readonly done: (mark: string, line: string) => void;
+}
+
+/** Of the steps that are under way at once the terminal shows the first. */
+const underWay: symbol[] = [];
+
+/** Prints lines while steps may be under way. */
+export function printMessage(lines: string): void {
+  process.stdout.write(`${process.stdout.isTTY ? '\r\x1b[2K' : ''}${lines}\n`);
+}
+
+/** Leaves the terminal to what asks something there. */
+export async function withoutSteps<T>(work: () => Promise<T>): Promise<T> {
+  const self = Symbol('question');
+  underWay.unshift(self);
+  if (process.stdout.isTTY) process.stdout.write('\r\x1b[2K');
+  try {
+    return await work();
+  } finally {
+    underWay.splice(underWay.indexOf(self), 1);
+  }
+}
+
+function onTerminal(name: string, seconds: () => string): Display {
+  let detail = '';
+  let frame = 0;
+  const self = Symbol(name);
+  underWay.push(self);
+  const draw = (): void => {
+    if (underWay[0] !== self) return;
+    const head = `${frames[frame++ % frames.length]} ${name}  ${seconds()}`;
+    const room = Math.max(0, process.stdout.columns - head.length - 4);
+    process.stdout.write(`\r\x1b[2K${head}${detail && room > 10 ? `  ${detail.slice(0, room)}` : ''}`);
+  };
+  draw();
+  const timer = setInterval(draw, 100);
+  return {
+    detail: (text) => {
+      detail = text;
+    },
+    done: (mark, line) => {
+      clearInterval(timer);
+      underWay.splice(underWay.indexOf(self), 1);
+      process.stdout.write(`\r\x1b[2K${mark} ${line}\n`);
+    },
+  };
+}
+
+function onLines(name: string, seconds: () => string): Display {
+  console.log(`… ${name}`);
+  const timer = setInterval(() => console.log(`  … ${name} (${seconds()})`), heartbeat);
+  return {
+    detail: () => {},
+    done: (mark, line) => {
+      clearInterval(timer);
+      console.log(`${mark} ${line}`);
+    },
+  };
+}

@@ -1,0 +1,98 @@
+/** Puts on the machine what the suites need: on Debian and Ubuntu all by itself, elsewhere it says what to install. */
+import { existsSync } from 'node:fs';
+import type { DoctorFinding } from '../../src/protocol/lab-process-messages.ts';
+import { text } from '../../src/protocol/text.ts';
+import { findPgBouncer } from '../../test/contract/patterns/conditions/support/pgbouncer.ts';
+import { chromiumPath } from '../../test/support/chromium.ts';
+import { install, mayInstall, missing, unlockSudo } from '../setup/apt.ts';
+import { installChinese } from '../setup/chinese-language-pack.ts';
+import { installCodeServer } from '../setup/code-server.ts';
+import { provideConsul } from '../setup/consul.ts';
+import { isEngineRunning, startEngine } from '../setup/container-engine.ts';
+import { buildImages, imagesAreBuilt } from '../setup/images.ts';
+import { say } from '../setup/language.ts';
+import { installOldestEditor } from '../setup/oldest-editor.ts';
+import { step } from '../setup/progress.ts';
+import { run, succeeds } from '../setup/run-command.ts';
+import { installedRuntimes, packagesOf } from '../setup/servers.ts';
+import { provideExtension } from '../setup/vsix.ts';
+import { addonIsMadeWith, installZooKeeperAddon } from '../setup/zookeeper-addon.ts';
+import type { Prerequisite } from './suites.ts';
+
+/**
+ * Begins to provide what is needed and not there, side by side as far as that goes. Each promise resolves when its need is
+ * there, and rejects with a sentence for people when it could not be provided.
+ */
+export function installPrerequisites(needs: ReadonlySet<Prerequisite>): ReadonlyMap<Prerequisite, Promise<unknown>> {
+  const packages = providePackages(needs);
+  const servers = needs.has('servers') ? packages.then(provideServers) : packages;
+  const works: Readonly<Record<Prerequisite, () => Promise<unknown>>> = {
+    servers: () => servers,
+    // One of the images has Consul's program in it.
+    engine: () => Promise.all([packages.then(provideEngine), servers]).then(provideImages),
+    addon: () => packages.then(installZooKeeperAddon),
+    browser: () => packages.then(provideBrowser),
+    vscode: () => Promise.all([installCodeServer(), installChinese()]),
+    'oldest-vscode': () => packages.then(installOldestEditor),
+    package: provideExtension,
+    pip: () => packages,
+  };
+  return new Map(Array.from(needs, (need) => [need, works[need]()]));
+}
+
+/**
+ * All of Debian's packages in one go: apt does one thing at a time. Resolves with what the doctor says of servers that are
+ * missing and cannot be installed.
+ */
+async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readonly DoctorFinding[]> {
+  const servers = needs.has('servers') ? await installedRuntimes() : undefined;
+  if (!(await mayInstall())) return servers?.missing ?? [];
+  const packages = servers ? packagesOf(servers) : [];
+  if (needs.has('engine') && !(await isEngineRunning())) {
+    if (!(await succeeds('docker', ['--version']))) packages.push('docker.io', 'docker-cli');
+    else if (!existsSync('/usr/sbin/dockerd') && !existsSync('/usr/bin/dockerd')) packages.push('docker.io');
+  }
+  if (needs.has('servers'))
+    packages.push(...(await missing(['python3', 'python3-redis', 'python3-kazoo', 'python3-psycopg'])));
+  if (needs.has('servers') && !(await succeeds('go', ['version']))) packages.push('golang-go');
+  if (needs.has('servers') && !(await findPgBouncer())) packages.push('pgbouncer');
+  if (needs.has('pip') && !(await succeeds('python3', ['-m', 'pip', '--version']))) packages.push('python3-pip');
+  if (needs.has('engine')) packages.push(...(await missing(['mmdebstrap', 'debian-archive-keyring'])));
+  if (needs.has('browser')) packages.push(...(await missing(['chromium-headless-shell', 'fonts-noto-cjk'])));
+  if (needs.has('addon')) packages.push(...(await missing(addonIsMadeWith)));
+  if (packages.length === 0) return [];
+  await unlockSudo();
+  const names = [...new Set(packages)];
+  await step(text(`Installing ${names.join(', ')}`, `安装 ${names.join('、')}`), (detail) => install(names, detail));
+  return [];
+}
+
+/** @throws Error that says how to install what is missing */
+async function provideServers(lacking: readonly DoctorFinding[]): Promise<void> {
+  if (lacking.length > 0) {
+    throw new Error(lacking.map((finding) => `${say(finding.text)} ${finding.mend ?? ''}`).join('\n'));
+  }
+  const { servers } = await import('../../src/servers/registry.ts');
+  const never = new AbortController().signal;
+  await Promise.all([provideConsul(), ...Object.values(servers).map((server) => server.fetch?.(never, () => {}))]);
+}
+
+async function provideEngine(): Promise<void> {
+  if (await isEngineRunning()) return;
+  if (!(await mayInstall())) {
+    throw new Error('No container engine answers. Start Docker or Podman and run the tests again.');
+  }
+  await step(text('Starting Docker until the tests are done', '启动 Docker（测试结束后停止）'), startEngine);
+}
+
+async function provideImages(): Promise<void> {
+  if (await imagesAreBuilt()) return;
+  const title = text('Making container images for the tests (once)', '制作测试用容器镜像（仅此一次）');
+  await step(title, buildImages);
+}
+
+async function provideBrowser(): Promise<void> {
+  if (existsSync(chromiumPath())) return;
+  const cli = ['node_modules/playwright-core/cli.js', 'install', '--with-deps', 'chromium'];
+  await step(text('Installing Chromium', '安装 Chromium'), (detail) => run(process.execPath, cli, { line: detail }));
+}

@@ -1,0 +1,50 @@
+/** Attributes a violation to an operation and a source line. */
+import type { HistoryEvent, SourceLine } from '../../protocol/history.ts';
+import type { Text } from '../../protocol/text.ts';
+import type { CheckResult } from './check-result.ts';
+import { lineOf, type Operation, type Operations, operationsOf } from './operations.ts';
+
+/** How a violation came about, and the operation to blame where there is one. */
+export interface Explanation {
+  readonly cause: Text;
+  /** The `op` to blame. */
+  readonly guilty?: number;
+  readonly line?: SourceLine;
+}
+
+/** Blames an operation: its `op`, and its line as far as that is known. */
+export function blame(operations: Operations, op: number): Omit<Explanation, 'cause'> {
+  const line = lineOf(operations, op);
+  return line === undefined ? { guilty: op } : { guilty: op, line };
+}
+
+/** Blames the last of the commands, and cites the operations that sent them. A command is undefined if it is unknown. */
+export function blameCommands(
+  operations: Operations,
+  ...commands: readonly (Operation | undefined)[]
+): Pick<CheckResult, 'operations' | 'guilty' | 'line'> {
+  const last = commands.at(-1);
+  const senders = new Set(commands.flatMap((command) => command?.invoke.parent ?? []));
+  return { operations: [...senders], ...(last && blame(operations, last.invoke.op)) };
+}
+
+export interface OperationLine {
+  readonly op: number;
+  readonly process: string;
+  readonly line: SourceLine;
+}
+
+/** Where in the code operations were done: of each the line of the last command that it sent, or its own. */
+export function sourceLinesOf(events: readonly HistoryEvent[], ops: readonly number[]): OperationLine[] {
+  if (ops.length === 0) return [];
+  const operations = operationsOf(events);
+  const last = new Map<number, SourceLine>();
+  for (const { invoke } of operations.values()) {
+    if (invoke.parent !== undefined && invoke.line) last.set(invoke.parent, invoke.line);
+  }
+  return ops.flatMap((op) => {
+    const operation = operations.get(op);
+    const line = last.get(op) ?? operation?.completion?.line ?? operation?.invoke.line;
+    return operation && line ? [{ op, process: operation.invoke.process, line }] : [];
+  });
+}

@@ -1,0 +1,220 @@
+/**
+ * How two came to hold a lock at once, from what the history proves and nothing else: what the server said of the key
+ * between the two grants, and which command can have caused it.
+ */
+import { formatDuration } from '../../../protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
+import { serverName } from '../../../protocol/server-kinds.ts';
+import { text } from '../../../protocol/text.ts';
+import { blame, type Explanation } from '../../core/blame.ts';
+import { explainResponse } from '../../core/explain-response.ts';
+import type { Interval } from '../../core/fault-intervals.ts';
+import {
+  childrenOf,
+  isWrite,
+  keyOf,
+  latestEffect,
+  type Operation,
+  type Operations,
+  operationsOf,
+  statesOf,
+  wasFrozen,
+  wasRefused,
+} from '../../core/operations.ts';
+import type { Hold, Overlap } from '../model/hold-intervals.ts';
+import { acquisitionsOf } from '../model/server-grants.ts';
+import { explainRemoval, findRemoval } from './explain-key-removal.ts';
+import { explainEarlyEntry, explainOldSession } from './explain-queue-jump.ts';
+
+/** The lock that was lost under its holder, and how the server saw it go. */
+interface Loss {
+  readonly victim: Hold;
+  readonly granted: ServerState;
+  readonly gone: ServerState;
+}
+
+/** Explains a violation of mutual exclusion on `key`; undefined when the history does not prove how it came about. */
+export function explainExclusion(
+  events: readonly HistoryEvent[],
+  key: string,
+  violation: Overlap,
+): Explanation | undefined {
+  const operations = operationsOf(events);
+  const neverEntitled =
+    explainOldSession(events, operations, key, violation) ??
+    explainEarlyEntry(events, operations, key, violation) ??
+    explainUngranted(events, operations, key, violation);
+  if (neverEntitled) return neverEntitled;
+  const loss = findLoss(statesOf(events, key), operations, violation);
+  if (loss === undefined) return explainUnseen(events, operations, key, violation);
+  const { victim, granted, gone } = loss;
+  if (gone.value === null && gone.cause === 'expired') return explainExpiry(events, operations, victim, gone);
+  if (wasRestarted(events, granted, gone)) {
+    const [name, at] = [serverName(gone.service), formatDuration(gone.time)];
+    return {
+      cause: text(
+        `${name} restarted and was back at ${at} without ${victim.process}'s lock.`,
+        `${name} 重启过，${at} 恢复时，${victim.process} 的锁已经没了。`,
+      ),
+    };
+  }
+  if (gone.cause === 'seen') return undefined;
+  // The other was told that it has the lock when it had been lost already.
+  const window = { from: grantedFrom(operations, victim), to: Math.min(gone.time, violation.from) };
+  if (gone.value !== null && gone.session === undefined)
+    return explainOverwriting(operations, key, victim, gone, window);
+  const removal = findRemoval(operations, key, window);
+  if (removal !== undefined) return explainRemoval(events, operations, key, removal, victim, window);
+  // Where sessions own nodes, whoever's turn was over has mostly left by itself.
+  if (granted.session !== undefined) return undefined;
+  const at = formatDuration(gone.time);
+  return {
+    cause: text(
+      `The key was deleted at ${at}, while ${victim.process} held the lock.`,
+      `key 在 ${at} 被删掉了，而当时锁在 ${victim.process} 手里。`,
+    ),
+  };
+}
+
+/** One of the two had only thought that it had the lock: no server that was observed had given it. */
+function explainUngranted(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  key: string,
+  { first, second }: Overlap,
+): Explanation | undefined {
+  const service = statesOf(events, key)[0]?.service;
+  if (service === undefined) return undefined;
+  const wrong = acquisitionsOf(events, key).findLast(
+    ({ invoke: { op }, grant }) => grant === undefined && (op === first.op || op === second.op),
+  );
+  if (!wrong) return undefined;
+  const { op, process } = wrong.invoke;
+  const { cause: answer, ...blamed } = explainResponse(operations, op);
+  const cause = answer
+    ? text(`${process} never had it: ${answer.en}`, `${process} 从未拿到过锁：${answer['zh-cn']}`)
+    : text(
+        `${serverName(service)} never gave ${key} to ${process}.`,
+        `${serverName(service)} 从来没有把 ${key} 给过 ${process}。`,
+      );
+  return { cause, ...blamed };
+}
+
+/** No server was observed: all that can be told is a removal, where it is certain who had the lock and that it had not expired. */
+function explainUnseen(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  key: string,
+  { first, second, from }: Overlap,
+): Explanation | undefined {
+  const won = operations.get(first.op)?.completion;
+  if (won?.lease === undefined || grantedFrom(operations, second) < first.from) return undefined;
+  const window = { from: grantedFrom(operations, first), to: from };
+  const removal = findRemoval(operations, key, window);
+  return removal && explainRemoval(events, operations, key, removal, first, window);
+}
+
+/** Of the two holders, the one whom the server granted the lock first has lost it before the other got it. */
+function findLoss(
+  states: readonly ServerState[],
+  operations: Operations,
+  { first, second }: Overlap,
+): Loss | undefined {
+  const [one, two] = [grantOf(states, operations, first), grantOf(states, operations, second)];
+  if (one === -1 || two === -1) return undefined;
+  const victim = one < two ? first : second;
+  const granted = states[Math.min(one, two)];
+  const gone = states
+    .slice(Math.min(one, two) + 1)
+    .find((state) => state.service === granted?.service && state.owner !== victim.process);
+  return granted && gone && { victim, granted, gone };
+}
+
+/** Where among the states the server says that it granted the lock to this acquire; -1: nowhere. */
+function grantOf(states: readonly ServerState[], operations: Operations, hold: Hold): number {
+  const acquire = operations.get(hold.op);
+  const token = acquire?.completion?.token;
+  const alike = [...operations.values()].filter(({ completion }) => completion?.token === token);
+  if (token !== undefined && alike.length === 1) return states.findIndex((state) => state.value === token);
+  // Its last grant before the process asked again: an acquire whose reply was lost may have been granted twice.
+  const since = acquire?.invoke.time ?? hold.from;
+  const until = nextAcquire(operations, hold);
+  const owners = new Map<string, string | null>();
+  let last = -1;
+  for (const [i, { service, owner, time }] of states.entries()) {
+    if (owner === hold.process && time >= since && time < until && owners.get(service) !== owner) last = i;
+    owners.set(service, owner);
+  }
+  return last;
+}
+
+/** When the process asked for the lock again, ns. */
+function nextAcquire(operations: Operations, hold: Hold): number {
+  for (const { invoke } of operations.values()) {
+    if (invoke.operation !== 'acquire' || invoke.process !== hold.process || invoke.op === hold.op) continue;
+    if (invoke.time >= hold.from) return invoke.time;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+/** A time (ns) not after the moment at which the server granted the hold: when the command that won it was sent. */
+function grantedFrom(operations: Operations, hold: Hold): number {
+  const winning = childrenOf(operations, hold.op).findLast((one) => one.completion?.type === 'ok' && !wasRefused(one));
+  return (winning ?? operations.get(hold.op))?.invoke.time ?? hold.from;
+}
+
+function explainExpiry(
+  events: readonly HistoryEvent[],
+  operations: Operations,
+  victim: Hold,
+  gone: ServerState,
+): Explanation {
+  const at = formatDuration(gone.time);
+  const process = victim.process;
+  const cause = wasFrozen(events, process, gone.time)
+    ? text(
+        `${process}'s lease ran out at ${at}, while ${process} was frozen: it went on with a lock it no longer had.`,
+        `${process} 的租约在 ${at} 到期，当时 ${process} 卡住了，醒来还以为锁在自己手里。`,
+      )
+    : text(
+        `${process}'s lease ran out at ${at}, and ${process} went on with a lock it no longer had.`,
+        `${process} 的租约在 ${at} 到期，${process} 却不知道，还以为锁在自己手里。`,
+      );
+  return { cause, ...blame(operations, victim.op) };
+}
+
+function explainOverwriting(
+  operations: Operations,
+  key: string,
+  victim: Hold,
+  gone: ServerState,
+  window: Interval,
+): Explanation | undefined {
+  const { owner } = gone;
+  if (owner === null) return undefined;
+  const writes: Operation[] = [];
+  for (const operation of operations.values()) {
+    const { process, operation: name, time } = operation.invoke;
+    if (process !== owner || !isWrite(name) || wasRefused(operation) || keyOf(operations, operation) !== key) continue;
+    if (time <= window.to && latestEffect(operation) >= window.from) writes.push(operation);
+  }
+  const [write] = writes;
+  const at = formatDuration(write && writes.length === 1 ? write.invoke.time : gone.time);
+  return {
+    cause: text(
+      `${owner}'s SET at ${at} overwrote ${victim.process}'s lock, as if nobody had held it.`,
+      `${owner} 在 ${at} 的 SET 直接覆盖了 ${victim.process} 持有的锁。`,
+    ),
+    ...(write && writes.length === 1 ? blame(operations, write.invoke.op) : {}),
+  };
+}
+
+function wasRestarted(events: readonly HistoryEvent[], granted: ServerState, gone: ServerState): boolean {
+  return events.some((event) => {
+    if (event.index <= granted.index || event.index >= gone.index) return false;
+    if (event.type === 'life') return event.of === gone.service && event.phase === 'exit';
+    return (
+      event.type === 'fault' && event.target === gone.service && (event.fault === 'kill' || event.fault === 'restart')
+    );
+  });
+}

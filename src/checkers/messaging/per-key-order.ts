@@ -1,0 +1,49 @@
+/** Messages of one key take effect in the order in which they were sent. */
+
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
+import { blameCommands } from '../core/blame.ts';
+import type { CheckResult } from '../core/check-result.ts';
+import { IntervalIndex } from '../core/interval-index.ts';
+import { operationsOf } from '../core/operations.ts';
+import { commandOf } from '../core/row-changes.ts';
+import { type EffectReader, effectsOf } from './message-effects.ts';
+
+/** @param sent ids of messages of one key, in their order; undefined: none has overtaken another */
+export function checkKeyOrder(
+  events: readonly HistoryEvent[],
+  effect: EffectReader,
+  sent: readonly string[],
+): CheckResult | undefined {
+  const ranks = new Map([...new Set(sent)].map((id, rank) => [id, rank]));
+  const found = effectsOf(events, effect).flatMap((one) => {
+    const rank = ranks.get(one.id);
+    return rank === undefined ? [] : [{ ...one, rank }];
+  });
+  const byRank = new IntervalIndex(
+    [...found.entries()],
+    ([, { rank }]) => rank,
+    ([position]) => position,
+  );
+  for (const [i, early] of found.entries()) {
+    // The first effect from position i onward that has a lower rank.
+    const late = byRank.find({ from: i, to: early.rank - 1 })?.[1];
+    if (!late) continue;
+    const operations = operationsOf(events);
+    return {
+      outcome: 'violated',
+      name: 'message-overtaken',
+      sentence: text(
+        `${early.id} took effect before ${late.id}, which has the same key and was sent first.`,
+        `${early.id} 抢在 ${late.id} 前面生效了，可两条消息的 key 相同，先发的是 ${late.id}。`,
+      ),
+      cause: text(
+        'They were handled side by side. Of one key, begin the next message only when the last is done.',
+        '两条消息是并发处理的。同一个 key 的消息，要等上一条处理完，才能处理下一条。',
+      ),
+      ...blameCommands(operations, commandOf(operations, early.state)),
+      interval: { from: early.state.time, to: late.state.time },
+    };
+  }
+  return undefined;
+}

@@ -1,0 +1,106 @@
+import { formatDuration } from '../../protocol/duration.ts';
+import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { blame } from '../core/blame.ts';
+import { type CheckResult, passed } from '../core/check-result.ts';
+import { commandPhrase } from '../core/message-formatting.ts';
+import { exitAfter, mentionsTransaction, type Operation, operationsOf } from '../core/operations.ts';
+import { lastStates } from '../core/row-changes.ts';
+import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
+
+/**
+ * Judges by the servers' last word whether anybody still waits for what a prepared transaction has locked. Where nobody does,
+ * it says who waited longest meanwhile, and how long.
+ */
+export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckResult {
+  const waits = blockedIn(events);
+  const still = waits.find(({ over }) => !over);
+  if (!still) {
+    const name = waits.length > 0 ? 'blocked-for-a-while' : 'nobody-blocked';
+    return passed(name, waitedSentence(waits));
+  }
+  const operations = operationsOf(events);
+  const commands = [...operations.values()].filter(
+    (one) => one.invoke.service === still.service && mentionsTransaction(one, still.gid),
+  );
+  const preparing = commands.find(({ invoke }) => /^(xa prepare|prepare transaction)$/i.test(commandPhrase(invoke)));
+  const waiting = [...operations.values()].find(
+    ({ invoke, completion }) =>
+      invoke.process === still.process && invoke.service === undefined && completion === undefined,
+  );
+  const refused = commands.findLast(
+    ({ invoke, completion }) => completion?.type === 'fail' && /\b(commit|rollback)\b/i.test(commandPhrase(invoke)),
+  );
+  const cause = refused ? refusal(refused) : preparing && causeOf(events, preparing);
+  const guilty = refused ?? preparing;
+  const { process, target, gid, from, to } = still;
+  const length = formatDuration(to - from);
+  return {
+    outcome: 'violated',
+    name: 'blocked-by-prepared',
+    sentence: text(
+      `${process} has waited ${length} for ${target}, and still waits: the prepared transaction ${gid} has locked it.`,
+      `${process} 等 ${target} 等了 ${length}，还在等：这一行被预备事务 ${gid} 锁着。`,
+    ),
+    ...(cause ? { cause } : {}),
+    operations: [guilty?.invoke.parent, waiting?.invoke.op].filter((op) => op !== undefined),
+    ...(guilty ? blame(operations, guilty.invoke.op) : {}),
+    interval: { from, to },
+  };
+}
+
+/** A wait, and the prepared transaction that it was for. */
+interface Blocked extends Wait {
+  readonly gid: string;
+}
+
+/** All waits behind prepared transactions. Who waits still does so behind one that is prepared still, or waits for somebody else. */
+function blockedIn(events: readonly HistoryEvent[]): Blocked[] {
+  const gids = (state: ServerState): string[] =>
+    state.key.startsWith('prepared/') ? [state.key.slice('prepared/'.length)] : [];
+  const ever = new Set(events.flatMap((event) => (event.type === 'state' ? gids(event) : [])));
+  const still = new Set(lastStates(events).flatMap(gids));
+  return waitsOf(events).flatMap((wait) => {
+    const gid = wait.behind.find((one) => (wait.over ? ever : still).has(one));
+    return gid === undefined ? [] : [{ ...wait, gid }];
+  });
+}
+
+function waitedSentence(waits: readonly Blocked[]): Text {
+  const longest = longestWait(waits);
+  if (!longest) return text('Nobody waited for a prepared transaction.', '没有人因为预备事务而等待。');
+  const { process, target, from, to } = longest;
+  const length = formatDuration(to - from);
+  return text(
+    `${process} waited ${length} for ${target}, locked by a prepared transaction.`,
+    `${process} 等 ${target} 等了 ${length}：这一行被预备事务锁着。`,
+  );
+}
+
+function refusal({ invoke, completion }: Operation): Text {
+  const [phrase, at] = [commandPhrase(invoke), formatDuration(invoke.time)];
+  const { error = '' } = completion ?? {};
+  // Of a branch that is prepared, that is what anybody hears but the connection which prepared it.
+  if (error.includes('Unknown XID')) {
+    return text(
+      `${invoke.process}'s ${phrase} at ${at} got 'Unknown XID': the connection that prepared it still owns it.`,
+      `${invoke.process} 在 ${at} 执行 ${phrase}，得到 Unknown XID：分支还被准备它的那个连接占着。`,
+    );
+  }
+  return text(
+    `${invoke.process}'s ${phrase} at ${at} was refused (${error}), and it is still prepared.`,
+    `${invoke.process} 在 ${at} 执行的 ${phrase} 被拒绝了（${error}），事务仍处于预备状态。`,
+  );
+}
+
+function causeOf(events: readonly HistoryEvent[], { invoke }: Operation): Text {
+  const { process, time } = invoke;
+  const end = exitAfter(events, invoke);
+  const at = formatDuration(time);
+  if (!end) return text(`${process} prepared it at ${at}.`, `${process} 在 ${at} 做完的准备。`);
+  const ended = formatDuration(end.time);
+  return text(
+    `${process} prepared it at ${at} and died at ${ended}; nobody has committed it or rolled it back since.`,
+    `${process} 在 ${at} 做完准备，${ended} 宕机；之后既没有人提交它，也没有人回滚它。`,
+  );
+}

@@ -1,0 +1,58 @@
+/** Who waited for whom in the databases, by the servers' word. */
+import type { HistoryEvent } from '../../protocol/history.ts';
+
+/** A session that waited for a lock. */
+export interface Wait {
+  readonly process: string;
+  readonly service: string;
+  /** What for: 'accounts/ann'. */
+  readonly target: string;
+  /** Prepared transactions by their gid, and processes, that had it. */
+  readonly behind: readonly string[];
+  /** ns of the run; `to` is the end of the history where it never got it. */
+  readonly from: number;
+  readonly to: number;
+  /** false: by the server's last word it waits still. */
+  readonly over: boolean;
+}
+
+interface ReportedWait {
+  readonly pid: number;
+  readonly for: string;
+  readonly blockedBy: readonly { readonly name?: string; readonly prepared?: string }[];
+}
+
+/** All waits that servers told of, in the order of their beginning. */
+export function waitsOf(events: readonly HistoryEvent[]): Wait[] {
+  const waits: Wait[] = [];
+  const open = new Map<string, Omit<Wait, 'behind' | 'to' | 'over'> & { readonly behind: Set<string> }>();
+  const end = (id: string, to: number, over: boolean): void => {
+    const wait = open.get(id);
+    open.delete(id);
+    if (wait) waits.push({ ...wait, behind: [...wait.behind], to, over });
+  };
+  for (const event of events) {
+    if (event.type !== 'state' || !event.key.startsWith('waiting/')) continue;
+    const { service, key, time } = event;
+    const process = key.slice('waiting/'.length);
+    const told = JSON.parse(event.value ?? '[]') as ReportedWait[];
+    const prefix = `${service} ${process} `;
+    const now = new Set(told.map(({ pid, for: target }) => `${prefix}${pid} ${target}`));
+    for (const id of [...open.keys()]) if (id.startsWith(prefix) && !now.has(id)) end(id, time, true);
+    for (const { pid, for: target, blockedBy } of told) {
+      const id = `${prefix}${pid} ${target}`;
+      const before = open.get(id);
+      const behind = before?.behind ?? new Set<string>();
+      for (const blocker of blockedBy.flatMap(({ name, prepared }) => prepared ?? name ?? [])) behind.add(blocker);
+      // The server tells since when the longest of a process's waits is.
+      const from = before?.from ?? (told.length === 1 ? (event.since ?? time) : time);
+      open.set(id, { process, service, target, behind, from });
+    }
+  }
+  for (const id of [...open.keys()]) end(id, events.at(-1)?.time ?? 0, false);
+  return waits.sort((a, b) => a.from - b.from);
+}
+
+export function longestWait(waits: readonly Wait[]): Wait | undefined {
+  return waits.toSorted((a, b) => b.to - b.from - (a.to - a.from))[0];
+}

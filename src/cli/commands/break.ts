@@ -1,0 +1,24 @@
+import { noSearch } from '../../course/lookup.ts';
+import type { Arguments } from '../arguments/command-definitions.ts';
+import { allLabs, knownLab } from '../find-labs.ts';
+import { withLabSession } from '../labs/with-lab-session.ts';
+import { collectResults } from '../output/collect-results.ts';
+import { progress } from '../output/output.ts';
+import { resolveClient } from '../resolve-client.ts';
+import { search } from '../run-search.ts';
+import { readSettings } from '../settings-file.ts';
+
+/** `dlab break <lab>` */
+export function breakCommand({ values, positionals: [id = ''] }: Arguments<'break'>): Promise<number> {
+  return collectResults('break', values.junit, async (report) => {
+    const settings = await readSettings(values.settings, values.runtime);
+    const all = await allLabs();
+    const { lab } = knownLab(all, id);
+    if (!lab.search) throw noSearch(id);
+    const code = await resolveClient(lab, values, settings);
+    await withLabSession(all, settings, async (bench) => {
+      await bench.laboratory.open(id, bench.signal, ({ text }) => progress.update(text));
+      await search(bench, { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds }, report);
+    });
+  });
+}

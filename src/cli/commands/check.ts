@@ -1,0 +1,63 @@
+import { resolve } from 'node:path';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { checkInterruptedRun } from '../../checkers/core/interrupted-run.ts';
+import { storedScene } from '../../course/check-stored-run.ts';
+import { isExpected, type Scene } from '../../course/lab.ts';
+import { checkStored } from '../../history/damaged-history.ts';
+import { readHistory } from '../../history/read.ts';
+import { userPath } from '../../platform/files/user-path.ts';
+import { HumanError } from '../../protocol/errors.ts';
+import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
+import type { Arguments } from '../arguments/command-definitions.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+import { allLabs, labNamed } from '../find-labs.ts';
+import { collectResults, type Result } from '../output/collect-results.ts';
+import { indented } from '../output/output.ts';
+import { verdictJson, verdictSigns, verdictStatus } from '../output/verdict.ts';
+
+/** `dlab check <file>` */
+export function check({ values, positionals: [file = ''] }: Arguments<'check'>): Promise<number> {
+  return collectResults('check', values.junit, async (report) => report(await checkFile(userPath(file, 'dlab check'))));
+}
+
+async function checkFile(file: string): Promise<Result> {
+  const { history, truncated } = await readHistory(file);
+  const { lab: id, scene: sceneId, client } = history.header;
+  const lab = labNamed(await allLabs(), id);
+  if (!lab) {
+    throw new HumanError(
+      'unknown-lab',
+      text(`This history is of the lab '${id}', which is not here.`, `这份历史属于实验 '${id}'，而这里没有这个实验。`),
+      text('A lab of a workspace is found only in its folder.', '工作区里的实验只有在它所在的目录里才能找到。'),
+    );
+  }
+  const scene = storedScene(lab, sceneId);
+  const recorded = history.events.findLast((event) => event.type === 'verdict');
+  const judgement = checkStored(file, () => judged(scene, history.events, recorded));
+  const expected = isExpected(scene, history.header, judgement.outcome);
+  const name = `${sceneId} · ${client}`;
+  const message = judgement.sentence[language];
+  const truncation = text(
+    'The file ends in the middle of a line. Only the events before that line were checked.',
+    '文件在一行中间截断；以上结论只依据截断之前的内容。',
+  );
+  return {
+    suite: id,
+    name,
+    status: verdictStatus(judgement.outcome, expected),
+    message,
+    json: { lab: id, scene: sceneId, client, ...verdictJson(judgement), expected, truncated, history: resolve(file) },
+    lines: [
+      `${verdictSigns[judgement.outcome]} ${id} · ${name}`,
+      ...indented(message, judgement.cause?.[language], truncated ? truncation[language] : undefined),
+    ],
+  };
+}
+
+/** Missing events prove nothing, so an aborted or size-limited history keeps its recorded verdict. */
+function judged(scene: Scene, events: readonly HistoryEvent[], recorded: Verdict | undefined): CheckResult | Verdict {
+  if (recorded?.outcome === 'aborted' || recorded?.omittedEvents) return recorded;
+  const judgement = scene.judge(events);
+  return recorded ? judgement : checkInterruptedRun(judgement);
+}

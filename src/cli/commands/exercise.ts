@@ -1,0 +1,28 @@
+import { relative } from 'node:path';
+import { ensureExercise } from '../../course/exercises/create-exercise.ts';
+import { labsFolder, typesFolder } from '../../platform/package-paths.ts';
+import { text } from '../../protocol/text.ts';
+import { type Arguments, exerciseExtensions } from '../arguments/command-definitions.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+import { allLabs, knownLab } from '../find-labs.ts';
+import { printResult } from '../output/output.ts';
+
+/** `dlab exercise <lab>` */
+export async function exercise({ values, positionals: [id = ''] }: Arguments<'exercise'>): Promise<number> {
+  const extension = values.language && exerciseExtensions[values.language];
+  const { info } = knownLab(await allLabs(), id);
+  const given = { labs: labsFolder, types: typesFolder, language };
+  const { file, created } = await ensureExercise(process.cwd(), info, given, extension);
+  const path = relative(process.cwd(), file);
+  const outcome = created
+    ? text(`Created the exercise ${path}.`, `已创建练习 ${path}。`)
+    : text(`${path} already exists and was not changed.`, `${path} 已经存在，内容没有改动。`);
+  const task = info.exercise.text[language].replace(/\*\*/g, '');
+  printResult({ lab: id, file, created, task }, [
+    outcome[language],
+    ...task.split(/\r?\n/),
+    text('Edit the file, then run:', '修改文件后运行：')[language],
+    `  dlab run ${id} --client ${path}`,
+  ]);
+  return 0;
+}

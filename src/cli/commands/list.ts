@@ -1,0 +1,33 @@
+import { idOf } from '../../course/lookup.ts';
+import { text } from '../../protocol/text.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+import { allLabs } from '../find-labs.ts';
+import { printResult } from '../output/output.ts';
+
+const ofWorkspace = text(' · workspace', ' · 工作区');
+
+/** `dlab list`: labs that cannot be read come last, each with its reason. */
+export async function list(): Promise<number> {
+  const { catalogue, broken } = await allLabs();
+  for (const lab of catalogue) {
+    const title = lab.title[language];
+    const services = lab.services.map(idOf);
+    const scenes = lab.scenes.map((scene) => ({ id: scene.id, title: scene.title[language] }));
+    printResult(
+      { lab: lab.id, title, services, scenes, clients: lab.clients.map(idOf), workspace: Boolean(lab.folder) },
+      [
+        `${lab.id}  ${title} (${services.join(', ')})${lab.folder ? ofWorkspace[language] : ''}`,
+        ...scenes.map((scene) => `  ${scene.id}  ${scene.title}`),
+      ],
+    );
+  }
+  for (const { id, error } of broken) {
+    const [message, next] = [error.text[language], error.next?.[language]];
+    printResult({ lab: id, workspace: true, error: { code: error.code, message, next } }, [
+      `! ${id}`,
+      `  ${message}`,
+      ...(next ? [`  ${next}`] : []),
+    ]);
+  }
+  return 0;
+}

@@ -1,0 +1,21 @@
+import { cardText, questionsPage } from '../../protocol/interview-questions.ts';
+import type { Arguments } from '../arguments/command-definitions.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+import { allLabs, knownLab } from '../find-labs.ts';
+import { printJson, printLines } from '../output/output.ts';
+
+/** `dlab questions [<lab>]` */
+export async function questions({ values, positionals: [wanted] }: Arguments<'questions'>): Promise<number> {
+  const all = await allLabs();
+  const { catalogue } = all;
+  const lab = wanted === undefined ? undefined : knownLab(all, wanted).info;
+  if (values.json) {
+    for (const { id, card } of lab ? [lab] : catalogue) if (card) printJson({ lab: id, ...card });
+    return 0;
+  }
+  const markdown = lab
+    ? `# ${lab.card?.question[language] ?? lab.title[language]}\n\n${cardText(lab, catalogue, language)}`
+    : questionsPage(catalogue, language);
+  printLines(markdown.trimEnd().split(/\r?\n/));
+  return 0;
+}

@@ -1,0 +1,168 @@
+import { mkdir } from 'node:fs/promises';
+import { dirname, resolve, sep } from 'node:path';
+import { maskableWords } from '../../course/check-stored-run.ts';
+import type { Lab } from '../../course/lab.ts';
+import { idOf, noSearch } from '../../course/lookup.ts';
+import type { CodeChoice } from '../../course/session/lab-session.ts';
+import type { SavedRun } from '../../course/session/run-presenter.ts';
+import { readHistory } from '../../history/read.ts';
+import { labsFolder, pageFolder } from '../../platform/package-paths.ts';
+import { type LabInfo, mine } from '../../protocol/catalogue.ts';
+import { text } from '../../protocol/text.ts';
+import { sharePage } from '../../sharing/run-page.ts';
+import type { Arguments } from '../arguments/command-definitions.ts';
+import { language, usageError } from '../arguments/language-and-usage-error.ts';
+import { allLabs, knownLab, unknownName } from '../find-labs.ts';
+import { type SessionContext, withLabSession } from '../labs/with-lab-session.ts';
+import { collectResults, type Result } from '../output/collect-results.ts';
+import { indented, progress, verbatim, warn } from '../output/output.ts';
+import { searchStatus } from '../output/search-result.ts';
+import { verdictJson, verdictSigns, verdictStatus } from '../output/verdict.ts';
+import { clientLabel, resolveClient } from '../resolve-client.ts';
+import { search } from '../run-search.ts';
+import { readSettings } from '../settings-file.ts';
+
+type SceneRun = CodeChoice & { readonly scene: string };
+
+/** `dlab run <lab>` */
+export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promise<number> {
+  return collectResults('run', values.junit, async (report) => {
+    const settings = await readSettings(values.settings, values.runtime);
+    const all = await allLabs();
+    const { lab, info } = knownLab(all, id);
+    if (values.places && !lab.search) throw noSearch(id);
+    const scenes = lab.scenes.map(idOf);
+    if (values.scene && !scenes.includes(values.scene)) throw unknownName('scene', values.scene, scenes);
+    const label = clientLabel(values);
+    const code = label ? await resolveClient(lab, values, settings) : undefined;
+    const clients = code ? [code] : lab.clients.map((client) => ({ client: client.id }));
+    const planned = (values.scene ? [values.scene] : scenes).flatMap((scene) =>
+      clients.map((client) => ({ scene, ...client })),
+    );
+    const page = values.html && resolve(values.html);
+    if (page && planned.length > 1) {
+      throw usageError(
+        text(
+          'A page shows one run: name the scene and the client (--scene, --client).',
+          '一个网页只放一次运行：请指定场景和客户端（--scene、--client）。',
+        ),
+      );
+    }
+    await withLabSession(all, settings, async (bench) => {
+      await bench.laboratory.open(id, bench.signal, (step) => progress.update(step.text));
+      let holds = true;
+      for await (const [{ scene, client, mine: file }, judged] of runScenes(bench, planned)) {
+        holds &&= judged.verdict.outcome === 'holds';
+        const subject = { lab: id, scene, client: client === mine ? label : client, runtime: bench.runtime() };
+        try {
+          if (page) await writePage(judged.file, page, lab, info, file);
+        } catch (error) {
+          report(formatScene({ ...subject, page: undefined }, judged));
+          throw error;
+        }
+        report(formatScene({ ...subject, page }, judged));
+      }
+      if (!values.places || !code) return;
+      if (holds) {
+        const unlimited = values['require-complete'] ? 'complete' : 'whole';
+        const extent = values.seconds === undefined ? unlimited : undefined;
+        return search(
+          bench,
+          { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds, extent },
+          report,
+        );
+      }
+      const reason = text('The search was skipped because a scene did not pass.', '有场景未通过，已跳过搜索。');
+      if (!values.json || values['require-complete']) warn(reason);
+      const status = searchStatus(false, false, values['require-complete']);
+      report({ suite: id, name: `search · ${label}`, status, message: reason[language] });
+    });
+  });
+}
+
+/** Runs scenes in parallel and yields them in order. After an interruption, it yields the finished ones and then throws. */
+async function* runScenes(
+  { laboratory, signal }: SessionContext,
+  planned: readonly SceneRun[],
+): AsyncGenerator<[SceneRun, SavedRun]> {
+  const done = new AbortController();
+  const stopped = AbortSignal.any([signal, done.signal]);
+  const runs = planned.map((choice) => {
+    const running = laboratory.runInBackground(choice, stopped).then(
+      (judged) => (signal.aborted && judged.verdict.outcome === 'aborted' ? undefined : judged),
+      (error: unknown) => (signal.aborted ? undefined : Promise.reject(error)),
+    );
+    running.catch(() => {});
+    return { choice, running };
+  });
+  try {
+    for (const [i, { choice, running }] of runs.entries()) {
+      const position = `${i + 1}/${runs.length}`;
+      if (!signal.aborted)
+        progress.step(text(`Running ${position}: ${choice.scene}`, `正在运行 ${position}：${choice.scene}`));
+      const judged = await running;
+      if (judged) yield [choice, judged];
+    }
+    signal.throwIfAborted();
+  } finally {
+    done.abort();
+  }
+}
+
+/** @param own the learner's file */
+async function writePage(
+  history: string,
+  page: string,
+  lab: Lab,
+  info: LabInfo,
+  own: string | undefined,
+): Promise<void> {
+  // If the folder cannot be created, writing the page reports the error.
+  await mkdir(dirname(page), { recursive: true }).catch(() => {});
+  const folders = [process.cwd(), ...(own === undefined ? [] : [dirname(own)])];
+  await sharePage((await readHistory(history)).history, page, {
+    lab: info,
+    maskable: (words) => maskableWords(lab, history, words),
+    mine: own,
+    isOwn: (file) => folders.some((folder) => resolve(file).startsWith(folder + sep)),
+    package: dirname(labsFolder),
+    assets: pageFolder,
+    language,
+  });
+}
+
+interface SceneSubject {
+  readonly lab: string;
+  readonly scene: string;
+  readonly client: string;
+  readonly runtime: string;
+  /** The file that `--html` wrote. */
+  readonly page: string | undefined;
+}
+
+function formatScene(subject: SceneSubject, { verdict, file, duration }: SavedRun): Result {
+  const { outcome, expected, places = [] } = verdict;
+  const name = `${subject.scene} · ${subject.client}`;
+  const message = verdict.sentence[language];
+  const remark = expected ? '' : text('  (not the expected result)', '  （与预期不符）')[language];
+  const sources = new Set([verdict, ...places].map(({ line }) => line && `${line.file}:${line.line}`));
+  return {
+    suite: subject.lab,
+    name,
+    status: verdictStatus(outcome, expected),
+    message,
+    ms: duration,
+    json: {
+      ...subject,
+      ...verdictJson(verdict),
+      expected,
+      ...(places.length > 0 ? { places } : {}),
+      duration,
+      history: file,
+    },
+    lines: [
+      `${verdictSigns[outcome]} ${name} · ${(duration / 1000).toFixed(1)} s${remark}`,
+      ...indented(message, verdict.cause?.[language], ...[...sources, file, subject.page].map(verbatim)),
+    ],
+  };
+}

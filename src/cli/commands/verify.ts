@@ -1,0 +1,77 @@
+import { idOf } from '../../course/lookup.ts';
+import type { Claim } from '../../course/verification/claim.ts';
+import { verifyLab } from '../../course/verification/verify-lab.ts';
+import { type SearchResult, searchSummary } from '../../protocol/search-result.ts';
+import { text } from '../../protocol/text.ts';
+import { type Arguments, verifySeed } from '../arguments/command-definitions.ts';
+import { language, usageError } from '../arguments/language-and-usage-error.ts';
+import { allLabs, knownLab, unknownName } from '../find-labs.ts';
+import { withLabSession } from '../labs/with-lab-session.ts';
+import { collectResults, type Result } from '../output/collect-results.ts';
+import { indented, progress, verbatim, warn } from '../output/output.ts';
+import { incompleteSearch, searchStatus } from '../output/search-result.ts';
+import { readSettings } from '../settings-file.ts';
+
+/** `dlab verify [<lab>]` */
+export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): Promise<number> {
+  return collectResults('verify', values.junit, async (report) => {
+    const settings = await readSettings(values.settings, values.runtime);
+    const { seconds = settings.search.seconds, seed = verifySeed, 'require-complete': requireComplete } = values;
+    if (requireComplete && seconds === 0) {
+      throw usageError(
+        text(
+          '--require-complete needs a search, but --seconds 0 turns it off.',
+          '--require-complete 需要搜索，但 --seconds 0 关闭了搜索。',
+        ),
+      );
+    }
+    const all = await allLabs();
+    const ids = [...all.labs, ...all.broken].map(idOf);
+    if (wanted !== undefined && !ids.includes(wanted)) throw unknownName('lab', wanted, ids);
+    const isWanted = ({ id }: { readonly id: string }): boolean => wanted === undefined || id === wanted;
+    for (const { id, error } of all.broken.filter(isWanted)) {
+      const claim = error.code === 'bad-guide' ? 'guides' : 'readable';
+      report(formatClaim(id, { claim, proven: false, sentence: error.text }));
+    }
+    const labs = all.labs.filter(isWanted);
+    if (labs.length === 0) return;
+    const options = { seed, progress: progress.update, onAborted: warnOfAbortedSearch };
+    await withLabSession(all, settings, async ({ laboratory, signal }) => {
+      for (const lab of labs) {
+        progress.step(text(`Verifying ${lab.id}`, `正在验证 ${lab.id}`));
+        const { info } = knownLab(all, lab.id);
+        for await (const claim of verifyLab(lab, info, laboratory, signal, seconds, options)) {
+          report(formatClaim(lab.id, claim, requireComplete));
+        }
+      }
+    });
+  });
+}
+
+function warnOfAbortedSearch(partial: SearchResult): void {
+  const { en, 'zh-cn': zh } = searchSummary(partial);
+  warn(text(`Unfinished search (--seed ${partial.seed}): ${en}`, `未完成的搜索（--seed ${partial.seed}）：${zh}`));
+}
+
+function formatClaim(lab: string, claim: Claim, requireComplete?: boolean): Result {
+  const { proven, complete = true, seed, history } = claim;
+  const name = [claim.claim, claim.scene, claim.client].filter((part) => part !== undefined).join(' · ');
+  const sentence = claim.sentence[language];
+  const caveat = complete ? undefined : incompleteSearch[language];
+  return {
+    suite: lab,
+    name,
+    status: searchStatus(!proven, complete, requireComplete),
+    message: caveat ?? sentence,
+    json: { lab, ...claim, sentence },
+    lines: [
+      `${proven ? (complete ? '✓' : '?') : '✗'} ${lab} · ${name}`,
+      ...indented(
+        sentence,
+        caveat,
+        seed === undefined ? undefined : `--seed ${seed}`,
+        proven ? undefined : verbatim(history),
+      ),
+    ],
+  };
+}

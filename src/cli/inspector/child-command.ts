@@ -1,0 +1,97 @@
+/** Runs the command after `dlab up --`. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
+import { isatty } from 'node:tty';
+import { forgetProcess, recordProcess } from '../../platform/processes/owned-resources.ts';
+import { identify, isAlive, type ProcessIdentity } from '../../platform/processes/process-identity.ts';
+import { descendants, signal } from '../../platform/processes/process-tree.ts';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import { exitCodeOf } from '../signals.ts';
+import type { Invocation } from './invocation.ts';
+
+/** The time between a forwarded signal and SIGKILL. */
+const graceMs = 10_000;
+
+/**
+ * Resolves with the exit code that a shell would report.
+ * @throws HumanError 'command-not-found', 'command-not-executable'
+ */
+export async function runCommand(
+  [program = '', ...args]: readonly string[],
+  env: NodeJS.ProcessEnv,
+  requests: Invocation['requests'],
+): Promise<number> {
+  let child: ChildProcess;
+  try {
+    child = spawn(program, args, { env, stdio: 'inherit' });
+    await once(child, 'spawn');
+  } catch (error) {
+    throw notStarted(program, (error as NodeJS.ErrnoException).code);
+  }
+  const { pid } = child;
+  if (pid !== undefined) {
+    recordProcess(pid);
+    child.once('exit', () => forgetProcess(pid));
+  }
+  const exited = new Promise<number>((resolve) =>
+    child.once('exit', (code, name) => resolve(name ? exitCodeOf(name) : (code ?? 1))),
+  );
+  let stopping: Promise<void> | undefined;
+  const forward = (name: NodeJS.Signals): void => {
+    // The terminal has already sent Ctrl+C to the command, and an interactive one such as psql keeps running.
+    if (name === 'SIGINT' && isatty(0)) return;
+    if (stopping) child.kill(name);
+    else stopping = stopTree(child, name, exited);
+  };
+  requests.on('stop', forward);
+  const code = await exited;
+  requests.off('stop', forward);
+  await stopping;
+  return code;
+}
+
+/** Signals the command, and then any descendants that outlive it: a wrapper script may not pass the signal on. */
+async function stopTree(child: ChildProcess, name: NodeJS.Signals, exited: Promise<unknown>): Promise<void> {
+  const deadline = performance.now() + graceMs;
+  const pids =
+    child.pid === undefined || process.platform === 'win32' ? [] : await descendants(child.pid).catch(() => []);
+  const family = pids.map(identify);
+  // Windows cannot send SIGHUP.
+  child.kill(process.platform === 'win32' ? 'SIGTERM' : name);
+  const timer = setTimeout(() => child.kill('SIGKILL'), graceMs);
+  await exited;
+  clearTimeout(timer);
+  await Promise.all(family.map((member) => stopOrphan(member, name, deadline)));
+}
+
+async function stopOrphan(orphan: ProcessIdentity, name: NodeJS.Signals, deadline: number): Promise<void> {
+  if (await isAlive(orphan)) signal(orphan.pid, name);
+  while (await isAlive(orphan)) {
+    if (performance.now() > deadline) return signal(orphan.pid, 'SIGKILL');
+    await delay(50);
+  }
+}
+
+function notStarted(program: string, code: string | undefined): HumanError {
+  if (code !== 'ENOENT') {
+    return new HumanError(
+      'command-not-executable',
+      text(`Cannot run '${program}' (${code}).`, `无法运行 '${program}'（${code}）。`),
+      text(
+        'Make the file executable, or name its interpreter: dlab up -- node app.js',
+        '请为文件添加执行权限，或指定解释器：dlab up -- node app.js',
+      ),
+    );
+  }
+  const example = process.platform === 'win32' ? 'dlab up -- cmd /c npm start' : "dlab up -- sh -c '…'";
+  return new HumanError(
+    'command-not-found',
+    text(`Command not found: ${program}`, `找不到命令：${program}`),
+    text(
+      `Check the name and PATH. The command runs without a shell; to use one, write: ${example}`,
+      `请检查命令名和 PATH。命令不经过 shell 运行；如需 shell，请写成：${example}`,
+    ),
+  );
+}

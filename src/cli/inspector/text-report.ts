@@ -1,0 +1,222 @@
+/** The Inspector's state as lines of text. */
+import { sep } from 'node:path';
+import { formatDuration } from '../../protocol/duration.ts';
+import type { SourceLine } from '../../protocol/history.ts';
+import type { Release, ReportInput } from '../../protocol/inspector/json-report.ts';
+import {
+  changeCauses,
+  expiryText,
+  labels,
+  lockKinds,
+  partyText,
+  renewalsText,
+  serverStates,
+  transactionText,
+  warningTitles,
+} from '../../protocol/inspector/labels.ts';
+import type {
+  Holder,
+  LockRecord,
+  ServerRecord,
+  TransactionRecord,
+  WarningRecord,
+} from '../../protocol/inspector/records.ts';
+import { type WaitNode, waitTrees } from '../../protocol/inspector/wait-graph.ts';
+import { lessons } from '../../protocol/inspector/warning-lessons.ts';
+import { serverName } from '../../protocol/server-kinds.ts';
+import { type Language, type Text, text } from '../../protocol/text.ts';
+import { formatLine } from '../output/output.ts';
+
+export const sectionNames = [
+  'servers',
+  'locks',
+  'waits',
+  'transactions',
+  'warnings',
+  'released',
+  'limitations',
+] as const;
+export type SectionName = (typeof sectionNames)[number];
+
+const maxItems = 100;
+const maxValueLength = 200;
+const maxStatements = 3;
+export const maxReleasesShown = 10;
+
+type Part = string | Text | false | undefined;
+
+const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
+
+function shortened(value: string): string {
+  const flat = value.replace(/[ \t\r\n]+/g, ' ').trim();
+  return flat.length > maxValueLength ? `${flat.slice(0, maxValueLength)}…` : flat;
+}
+
+function location(source: SourceLine | undefined): string | undefined {
+  const folder = process.cwd() + sep;
+  return source && `${source.file.startsWith(folder) ? source.file.slice(folder.length) : source.file}:${source.line}`;
+}
+
+export class Sections {
+  readonly #input: ReportInput;
+  readonly #language: Language;
+  readonly #duration: (ns: number) => string;
+
+  constructor(input: ReportInput, language: Language, duration: (ns: number) => string = formatDuration) {
+    this.#input = input;
+    this.#language = language;
+    this.#duration = duration;
+  }
+
+  lines(names: readonly SectionName[] = sectionNames): string[] {
+    return names.flatMap((name) => this.#section(name)).map(formatLine);
+  }
+
+  #section(name: SectionName): string[] {
+    const { servers, locks, transactions, warnings, released, releasedOmitted } = this.#input;
+    switch (name) {
+      case 'servers':
+        return this.#list(labels.servers, servers, (server) => this.#server(server));
+      case 'locks':
+        return this.#list(labels.locks, locks, (lock) => this.#lock(lock), labels.noLocks);
+      case 'waits':
+        return this.#list(labels.waits, waitTrees(this.#input), (root) => this.#tree(root), labels.noWaits);
+      case 'transactions':
+        return this.#list(labels.transactions, transactions, (each) => this.#transaction(each), labels.noTransactions);
+      case 'warnings':
+        return this.#list(labels.warnings, warnings, (each) => this.#warning(each), text('No warnings.', '没有警告。'));
+      case 'released':
+        return [
+          ...this.#list(text('Recently released', '最近释放的锁'), released.slice(-maxReleasesShown), (each) => [
+            this.#release(each),
+          ]),
+          ...indented(this.#more(released.length + releasedOmitted - maxReleasesShown)),
+        ];
+      case 'limitations':
+        return this.#list(text('Limitations', '局限'), servers, ({ id, limitations }) =>
+          limitations.map((limitation) => this.#join(serverName(id), limitation.text)),
+        );
+    }
+  }
+
+  #list<T>(title: Text, items: readonly T[], linesOf: (item: T) => string[], empty?: Text): string[] {
+    const lines = [...items.slice(0, maxItems).flatMap(linesOf), ...this.#more(items.length - maxItems)];
+    if (lines.length > 0) return [this.#join(title), ...indented(lines)];
+    return empty ? [this.#join(empty)] : [];
+  }
+
+  #more(count: number): string[] {
+    return count > 0 ? [this.#join(text(`… and ${count} more (see --json)`, `……另有 ${count} 项（见 --json）`))] : [];
+  }
+
+  #join(...parts: Part[]): string {
+    return parts.flatMap((part) => (typeof part === 'object' ? part[this.#language] : part || [])).join(' · ');
+  }
+
+  #age(since: number, until: number = this.#input.time): string {
+    return this.#duration(Math.max(0, until - since));
+  }
+
+  #who({ client, session, token, gid }: Holder & Pick<TransactionRecord, 'gid'>): string {
+    const details = this.#join(
+      session && !client?.endsWith(`(${session})`) && text(`session ${session}`, `会话 ${session}`),
+      gid && `gid ${gid}`,
+      !client && token && text(`token ${shortened(token)}`, `令牌 ${shortened(token)}`),
+    );
+    return `${this.#join(client ?? labels.unknownClient)}${details && ` (${details})`}`;
+  }
+
+  #server({ id, version, address, state, error }: ServerRecord): string[] {
+    const title = this.#join(`${serverName(id)} ${version}`.trim(), address, serverStates[state]);
+    return [title, ...indented([error?.text, error?.next].flatMap((part) => this.#join(part) || []))];
+  }
+
+  #holder(holder: Holder, until?: number): string {
+    const { since, sinceFirstSeen, shared, count = 1, line } = holder;
+    const [who, age] = [this.#who(holder), this.#age(since, until)];
+    return this.#join(
+      sinceFirstSeen
+        ? text(`held by ${who} for at least ${age}`, `${who} 持有至少 ${age}`)
+        : text(`held by ${who} for ${age}`, `${who} 持有 ${age}`),
+      shared && text('shared', '共享'),
+      count > 1 && text(`hold count ${count}`, `重入计数 ${count}`),
+      location(line),
+    );
+  }
+
+  #lock(lock: LockRecord): string[] {
+    const { name, server, database, kind, holders, waiters, renewals } = lock;
+    const expiry = this.#join(expiryText(lock, this.#input.time, this.#duration));
+    const title = this.#join(
+      shortened(name),
+      serverName(server),
+      database && text(`database ${database}`, `数据库 ${database}`),
+      lockKinds[kind],
+      holders.length > 0 && (lock.lease ? expiry : text(`expires: ${expiry}`, expiry)),
+      renewals > 0 && renewalsText(renewals),
+    );
+    const waiting = waiters.map((waiter) => {
+      const [who, age] = [this.#who(waiter), this.#age(waiter.since)];
+      return this.#join(
+        text(`${who} has waited ${age}`, `${who} 已等待 ${age}`),
+        waiter.inferred && labels.inferred,
+        location(waiter.line),
+      );
+    });
+    return [title, ...indented([...holders.map((holder) => this.#holder(holder)), ...waiting])];
+  }
+
+  #release({ lock, holder, time, cause }: Release): string {
+    return this.#join(
+      shortened(lock.name),
+      serverName(lock.server),
+      cause !== 'seen' && changeCauses[cause],
+      this.#holder(holder, time),
+    );
+  }
+
+  #transaction(transaction: TransactionRecord): string[] {
+    const { server, stateSince, statements } = transaction;
+    return [
+      this.#join(this.#who(transaction), serverName(server), transactionText(transaction), this.#age(stateSince)),
+      ...indented(statements.slice(-maxStatements).map(({ sql, line }) => this.#join(shortened(sql), location(line)))),
+    ];
+  }
+
+  #tree({ party, edge, inCycle, children }: WaitNode): string[] {
+    const title = this.#join(
+      this.#who(party.actor),
+      partyText(party),
+      !edge && labels.rootBlocker,
+      edge?.inferred && labels.inferred,
+      inCycle && labels.cycle,
+      location(party.actor.line),
+    );
+    const branches = children.flatMap((child, index) => {
+      const [first, rest] = index === children.length - 1 ? ['└─ ', '   '] : ['├─ ', '│  '];
+      return this.#tree(child).map((line, row) => (row === 0 ? first : rest) + line);
+    });
+    return [title, ...branches];
+  }
+
+  #warning({ name, count, inferred, message, evidence, line }: WarningRecord): string[] {
+    const command = `dlab run ${lessons[name].lab} --scene ${lessons[name].scene}`;
+    return [
+      this.#join(
+        warningTitles[name],
+        name,
+        count > 1 && text(`${count} times`, `${count} 次`),
+        inferred && labels.inferred,
+        location(line),
+      ),
+      ...indented([
+        this.#join(message),
+        ...evidence.map(
+          (fact) =>
+            `- ${this.#join(this.#duration(fact.time), fact.text, fact.detail && shortened(fact.detail), location(fact.line))}`,
+        ),
+        this.#join(text(`Related lab: ${command}`, `相关实验：${command}`)),
+      ]),
+    ];
+  }
+}

@@ -1,0 +1,59 @@
+/** The laboratory of a call: made for it, ended with it, also when it is interrupted. */
+import { LabSession } from '../../course/session/lab-session.ts';
+import { withInterpreter } from '../../libraries/user-program.ts';
+import { bypassProxyForLoopback } from '../../platform/downloads/http-proxy.ts';
+import { withResolvedPaths } from '../../platform/files/user-path.ts';
+import type { Settings } from '../../protocol/settings.ts';
+import { registerPasswordsIn } from '../../redaction/process-secrets.ts';
+import { chooseRuntime } from '../../runtimes/choose-runtime.ts';
+import { cleanUpWhenKilled, releaseAll, sweep } from '../../runtimes/cleanup/sweep.ts';
+import type { AllLabs } from '../find-labs.ts';
+import { interruptible } from '../signals.ts';
+
+export interface SessionContext {
+  readonly laboratory: LabSession;
+  /** Aborts when the call is interrupted. */
+  readonly signal: AbortSignal;
+  /** What the servers run on; empty before the first lab is open. */
+  runtime(): string;
+}
+
+/** Has `work` done in a laboratory; whatever becomes of it, nothing is left behind. */
+export function withLabSession<T>(
+  all: Pick<AllLabs, 'labs' | 'catalogue'>,
+  settings: Settings,
+  work: (bench: SessionContext) => Promise<T>,
+): Promise<T> {
+  return interruptible((signal) => withLabSessionUntil(signal, all, settings, work));
+}
+
+async function withLabSessionUntil<T>(
+  signal: AbortSignal,
+  { labs, catalogue }: Pick<AllLabs, 'labs' | 'catalogue'>,
+  settings: Settings,
+  work: (bench: SessionContext) => Promise<T>,
+): Promise<T> {
+  const resolved = withResolvedPaths(settings, process.cwd());
+  registerPasswordsIn(settings);
+  bypassProxyForLoopback();
+  cleanUpWhenKilled();
+  let runtime = '';
+  const laboratory = new LabSession({
+    labs,
+    catalogue,
+    chooseRuntime: async (chosen) => {
+      await sweep();
+      const found = await chooseRuntime(chosen, { window: `cli-${process.pid}` });
+      runtime = found.kind;
+      return found;
+    },
+    withInterpreter: (file, ends) => withInterpreter(file, ends, { setting: settings.pythonPath }),
+  });
+  laboratory.configure(resolved);
+  try {
+    return await work({ laboratory, signal, runtime: () => runtime });
+  } finally {
+    await laboratory.close();
+    await releaseAll();
+  }
+}

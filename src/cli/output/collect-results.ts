@@ -1,0 +1,77 @@
+/** Collects a command's results, so that its output, JUnit report and exit code always agree. */
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import type { CommandName } from '../arguments/command-definitions.ts';
+import { language, usageError } from '../arguments/language-and-usage-error.ts';
+import { failureOf } from './errors-and-exit-codes.ts';
+import { junitXml, type TestCase } from './junit-xml.ts';
+import { printResult } from './output.ts';
+
+export interface Result extends TestCase {
+  /** A result without it is not printed. */
+  readonly json?: object;
+}
+
+export type Report = (result: Result) => void;
+
+/**
+ * Resolves with the exit code: 1 if `work` reported a failure. Until `work` ends, the JUnit report contains an error, so
+ * that a killed process leaves neither a passing report nor an old one.
+ * @throws HumanError 'wrong-use' if the report cannot be written; whatever `work` throws
+ */
+export async function collectResults(
+  command: CommandName,
+  junitFile: string | undefined,
+  work: (report: Report) => Promise<void>,
+): Promise<number> {
+  const name = `dlab ${command}`;
+  const cases: TestCase[] = [];
+  const save = (error?: string): void => {
+    if (junitFile === undefined) return;
+    const last: TestCase[] = error === undefined ? [] : [{ suite: 'dlab', name, status: 'error', message: error }];
+    writeReport(junitFile, junitXml(name, [...cases, ...last]));
+  };
+  const unfinished = text('The command did not finish.', '命令没有运行完。')[language];
+  save(unfinished);
+  try {
+    await work(({ json, ...testCase }) => {
+      if (json) printResult(json, testCase.lines ?? []);
+      cases.push(testCase);
+      save(unfinished);
+    });
+  } catch (error) {
+    const { message, next = '' } = failureOf(error, command);
+    save(`${message} ${next}`.trimEnd());
+    throw error;
+  }
+  save();
+  return cases.some(({ status }) => status === 'failure' || status === 'error') ? 1 : 0;
+}
+
+function writeReport(file: string, xml: string): void {
+  const next = text(
+    'Give --junit another file name in a writable folder.',
+    '请为 --junit 指定其他文件名，所在文件夹必须可写。',
+  );
+  try {
+    const existing = statSync(file, { throwIfNoEntry: false });
+    // A misplaced argument must not cost the user a source file or a history.
+    if (existing && (!existing.isFile() || !/^\s*($|(<\?xml[^>]*>\s*)?<testsuite)/.test(readFileSync(file, 'utf8')))) {
+      throw usageError(
+        text(`'${file}' exists and is not a JUnit report.`, `'${file}' 已存在，且不是 JUnit 报告。`),
+        next,
+      );
+    }
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, xml);
+  } catch (error) {
+    if (error instanceof HumanError) throw error;
+    const { code } = error as NodeJS.ErrnoException;
+    throw usageError(
+      text(`Cannot write the report to '${file}' (${code}).`, `无法将报告写入 '${file}'（${code}）。`),
+      next,
+    );
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * All output of `dlab`: results on stdout; progress, warnings and errors on stderr. Text is redacted and escaped here.
+ * Callers pass separate lines, so a line break in a user's text can never start a line of its own.
+ */
+import type { Text } from '../../protocol/text.ts';
+import { printable, printableLines } from '../../redaction/control-characters.ts';
+import { processRedactor, redact } from '../../redaction/process-secrets.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+import { wrap } from '../wrap-text.ts';
+import type { Failure } from './errors-and-exit-codes.ts';
+
+/** `verbatim` is escaped but not redacted. It is for a path or address that the user needs to open. */
+export type Line = string | { readonly verbatim: string };
+
+/** Outside a terminal, the minimum time between two progress updates. */
+const updateIntervalMs = 3000;
+const eraseLine = '\r\x1b[K';
+/** JSON fields with a path that scripts open. */
+const pathFields = ['file', 'history', 'page', 'path', 'folder', 'junit'];
+
+let mode = { json: false, progress: false };
+let progressShown = false;
+let lastUpdateAt = Number.NEGATIVE_INFINITY;
+let delayedUpdate: NodeJS.Timeout | undefined;
+
+export function openOutput(chosen: typeof mode): void {
+  mode = chosen;
+  for (const stream of [process.stdout, process.stderr]) {
+    // A closed pipe (`dlab list | head`) or terminal is not a failure, and must not prevent cleanup.
+    stream.on('error', (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
+    });
+  }
+}
+
+export function verbatim(content: string | undefined): Line | undefined {
+  return content === undefined ? undefined : { verbatim: content };
+}
+
+/** The detail lines below a result, without the absent ones. */
+export function indented(...lines: readonly (Line | undefined)[]): Line[] {
+  return lines
+    .filter((line) => line !== undefined)
+    .map((line) => (typeof line === 'string' ? `    ${line}` : { verbatim: `    ${line.verbatim}` }));
+}
+
+export function formatLine(line: Line): string {
+  return printable(typeof line === 'string' ? redact(line) : line.verbatim);
+}
+
+export function formatLines(lines: readonly Line[]): string {
+  return lines.map((line) => `${formatLine(line)}\n`).join('');
+}
+
+/** @param keptFields fields to leave unredacted, in addition to those that hold paths */
+export function formatJson(value: object, keptFields: readonly string[] = []): string {
+  return `${printable(JSON.stringify(processRedactor().json(value, [...pathFields, ...keptFields])))}\n`;
+}
+
+/** A message for stderr, in the chosen format. */
+export function formatMessage(type: 'progress' | 'notice' | 'warning', message: Text): string {
+  return mode.json ? formatJson({ type, message: message[language] }) : formatLines([message[language]]);
+}
+
+function write(stream: NodeJS.WriteStream, formatted: string): void {
+  progress.clear();
+  stream.write(formatted);
+}
+
+export function printLines(lines: readonly Line[]): void {
+  write(process.stdout, formatLines(lines));
+}
+
+export function printJson(value: object): void {
+  write(process.stdout, formatJson(value, ['client']));
+}
+
+export function printResult(json: object, lines: readonly Line[]): void {
+  if (mode.json) printJson(json);
+  else printLines(lines);
+}
+
+export function warn(message: Text): void {
+  write(process.stderr, formatMessage('warning', message));
+}
+
+export function printFailure(failure: Failure): void {
+  // Compiler output and stacks need their line breaks. The margin keeps them from passing for a verdict.
+  const blocks = [failure.message, failure.next, failure.stack].map((part) =>
+    part ? `${printableLines(redact(part)).replaceAll('\n', '\n  | ')}\n` : '',
+  );
+  write(process.stderr, mode.json ? formatJson({ type: 'error', ...failure }) : blocks.join(''));
+}
+
+function canRedraw(): boolean {
+  return process.stderr.isTTY && process.env['TERM'] !== 'dumb' && !mode.json;
+}
+
+/** One line that is redrawn in a terminal, and a log elsewhere. */
+export const progress = {
+  /** The start of a phase, which is always shown. */
+  step(message: Text): void {
+    if (!mode.progress) return;
+    lastUpdateAt = performance.now();
+    if (canRedraw()) {
+      const [row] = wrap(formatLine(message[language]).slice(0, 1000), Math.max(2, (process.stderr.columns || 80) - 1));
+      process.stderr.write(eraseLine + row);
+      progressShown = true;
+    } else write(process.stderr, formatMessage('progress', message));
+  },
+
+  /** A frequent update. A log gets only the latest one of each interval. */
+  update(message: Text): void {
+    clearTimeout(delayedUpdate);
+    const waitMs = canRedraw() ? 0 : lastUpdateAt + updateIntervalMs - performance.now();
+    if (waitMs > 0) delayedUpdate = setTimeout(progress.step, waitMs, message).unref();
+    else progress.step(message);
+  },
+
+  clear(): void {
+    clearTimeout(delayedUpdate);
+    if (progressShown) process.stderr.write(eraseLine);
+    progressShown = false;
+  },
+};

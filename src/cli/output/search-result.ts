@@ -1,0 +1,89 @@
+/** Formats the result of a fault search. */
+import { describePoint, describePrecondition, type PointResult } from '../../protocol/injection-results.ts';
+import { caseLabels } from '../../protocol/published-faults.ts';
+import { isComplete, type SearchResult, searchSummary } from '../../protocol/search-result.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
+import type { Result } from './collect-results.ts';
+import { indented, type Line, verbatim } from './output.ts';
+import { verdictJson } from './verdict.ts';
+
+export interface SearchSubject {
+  readonly lab: string;
+  readonly client: string;
+  readonly runtime: string;
+  readonly interrupted?: true;
+}
+
+export const incompleteSearch: Text = text(
+  'The search is incomplete, so the code may still be wrong. Run it again with a higher --seconds.',
+  '搜索未完成，代码仍可能有错。请调大 --seconds 后重新运行。',
+);
+const interruptedSearch = text(
+  'The search was interrupted. These are the results so far.',
+  '搜索已中断，这是目前为止的结果。',
+);
+
+/** An incomplete search is never reported as passed. */
+export function searchStatus(failed: boolean, complete: boolean, requireComplete = false): Result['status'] {
+  if (failed || (requireComplete && !complete)) return 'failure';
+  return complete ? 'passed' : 'skipped';
+}
+
+export function formatSearch(subject: SearchSubject, result: SearchResult, requireComplete?: boolean): Result {
+  const complete = !subject.interrupted && isComplete(result);
+  const summary = searchSummary(result)[language];
+  const caveat = complete ? undefined : (subject.interrupted ? interruptedSearch : incompleteSearch)[language];
+  const found = result.found ? result : undefined;
+  const line = found?.verdict.line;
+  return {
+    suite: subject.lab,
+    name: `search · ${subject.client}`,
+    status: searchStatus(result.found, complete, requireComplete),
+    message: found ? summary : (caveat ?? summary),
+    ms: result.ms,
+    json: { ...subject, complete, ...searchJson(result) },
+    lines: [
+      `${found ? '✗' : complete ? '✓' : '?'} ${summary}`,
+      ...indented(found?.verdict.cause?.[language], verbatim(line && `${line.file}:${line.line}`), caveat),
+      ...placeLines(result.places),
+      ...indented(`--seed ${result.seed}`, verbatim(found?.file)),
+    ],
+  };
+}
+
+function searchJson(result: SearchResult): object {
+  const { found, seed, tries, ms, orders } = result;
+  const common = { found, seed, tries, ms, orders, places: result.places?.map(placeJson) };
+  if (!result.found) return { ...common, untriedSituations: result.untriedSituations?.map((words) => words[language]) };
+  const { verdict, shrunk, faults, playbacks, file } = result;
+  return {
+    ...common,
+    ...verdictJson(verdict),
+    words: shrunk.map((fault) => fault[language]),
+    faults,
+    playbacks,
+    history: file,
+  };
+}
+
+function placeJson({ trials, behind, ...place }: PointResult): object {
+  return {
+    ...place,
+    behind: behind?.[language],
+    trials: trials.map((trial) => ({ ...trial, sentence: trial.sentence?.[language] })),
+  };
+}
+
+/** One line per injection point, with the outcome of each fault. */
+function placeLines(places: readonly PointResult[] = []): Line[] {
+  const signs = { holds: '✓', broke: '✗', unknown: '?', untried: '·', unreached: '–' } as const;
+  return places.flatMap((place, i) => {
+    const way = place.behind?.en === places[i - 1]?.behind?.en ? undefined : place.behind;
+    const trials = place.trials.map(({ name, outcome }) => `${signs[outcome]} ${caseLabels[name][language]}`);
+    return [
+      ...(way ? [`  ${describePrecondition(way)[language]}`] : []),
+      ...indented(`${place.process} ${describePoint(place)[language]}: ${trials.join('  ')}`),
+    ];
+  });
+}

@@ -1,0 +1,111 @@
+/** Resolves `--client` and `--command` to the code under test. */
+import { existsSync } from 'node:fs';
+import { realpath, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { Lab } from '../course/lab.ts';
+import { idOf } from '../course/lookup.ts';
+import type { CodeChoice } from '../course/session/lab-session.ts';
+import { buildLibraryClient } from '../libraries/build.ts';
+import { prepareProgram, programOfCommand } from '../libraries/user-program.ts';
+import { exerciseFile } from '../platform/files/exercise-paths.ts';
+import { userPath } from '../platform/files/user-path.ts';
+import { mine } from '../protocol/catalogue.ts';
+import { HumanError } from '../protocol/errors.ts';
+import { libraries } from '../protocol/library-list.ts';
+import type { Settings } from '../protocol/settings.ts';
+import { text } from '../protocol/text.ts';
+import { maskByPosition } from '../redaction/credential-patterns.ts';
+import { usageError } from './arguments/language-and-usage-error.ts';
+import type { clientOptions, ValuesOf } from './arguments/shared-options.ts';
+import { unknownName } from './find-labs.ts';
+import { progress } from './output/output.ts';
+import { interruptible } from './signals.ts';
+
+type ClientValues = ValuesOf<typeof clientOptions>;
+
+/** The name of the code in results. Empty if neither option was given. */
+export function clientLabel({ client, command = '' }: ClientValues): string {
+  return client ?? maskByPosition(command);
+}
+
+/** Builds the code if necessary. @throws HumanError 'unknown-client', 'no-file', 'unfit-library', or a build error */
+export async function resolveClient(
+  lab: Lab,
+  { client = '', command }: ClientValues,
+  settings: Settings,
+): Promise<CodeChoice> {
+  if (command !== undefined) {
+    return { client: mine, program: await interruptible((signal) => programOfCommand(wordsOf(command), signal)) };
+  }
+  const python = { setting: settings.pythonPath };
+  if (client === mine || /[/\\]|\.\w+$/.test(client)) {
+    const file = await existingFile(client === mine ? findExercise(lab.id) : userPath(client, '--client'));
+    const program = await interruptible((signal) => prepareProgram(file, progress.update, signal, python));
+    return { client: mine, mine: file, program };
+  }
+  if (lab.clients.some(({ id }) => id === client)) return { client };
+  const library = libraryNamed(lab, client);
+  return {
+    client,
+    program: await interruptible((signal) => buildLibraryClient(library, progress.update, signal, python)),
+  };
+}
+
+/** Looks in `folder`, and then in its parents. */
+function findExercise(lab: string, folder: string = process.cwd()): string {
+  const file = exerciseFile(folder, lab);
+  if (existsSync(file)) return file;
+  if (dirname(folder) !== folder) return findExercise(lab, dirname(folder));
+  throw new HumanError(
+    'no-file',
+    text(
+      `There is no exercise for ${lab} in this folder or its parents.`,
+      `当前目录及其上级目录中没有 ${lab} 的练习。`,
+    ),
+    text(`Create it with 'dlab exercise ${lab}'.`, `请运行 'dlab exercise ${lab}' 创建练习。`),
+  );
+}
+
+async function existingFile(path: string): Promise<string> {
+  const next = text(
+    'Check the path, or use --client mine for your exercise.',
+    '请检查路径，或用 --client mine 运行你的练习。',
+  );
+  const file = await realpath(path).catch(() => {
+    throw new HumanError('no-file', text(`There is no file ${path}.`, `没有文件 ${path}。`), next);
+  });
+  if ((await stat(file)).isDirectory()) {
+    throw new HumanError('not-a-file', text(`${path} is a folder, not a file.`, `${path} 是文件夹，不是文件。`), next);
+  }
+  return file;
+}
+
+/** Spaces part words, but for those in quotes. No shell reads it: all else is taken as it stands. @throws HumanError 'wrong-use' */
+function wordsOf(command: string): string[] {
+  const word = /(?:[^\s"']|"[^"]*"|'[^']*')+/g;
+  const words = command.match(word);
+  if (words && command.replace(word, '').trim() === '')
+    return words.map((one) => one.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'));
+  throw usageError(
+    text(
+      '--command takes a program and its arguments, with each quote closed.',
+      '--command 后面是程序及其参数，引号必须成对。',
+    ),
+  );
+}
+
+function libraryNamed(lab: Lab, id: string): (typeof libraries)[number] {
+  const library = libraries.find((known) => known.id === id);
+  if (!library) {
+    const suitable = libraries.filter(({ labs }) => labs.includes(lab.id));
+    throw unknownName('client', id, [...lab.clients.map(idOf), mine, ...suitable.map(idOf)]);
+  }
+  if (!library.labs.includes(lab.id)) {
+    throw new HumanError(
+      'unfit-library',
+      text(`${id} cannot be a client of ${lab.id}.`, `${id} 不能用作 ${lab.id} 的客户端。`),
+      text(`Run it in ${library.labs.join(' or ')}.`, `请在 ${library.labs.join(' 或 ')} 里运行它。`),
+    );
+  }
+  return library;
+}

@@ -1,0 +1,34 @@
+/** The fault search of `break` and `run --places`. */
+
+import type { SearchLimits } from '../course/session/break-my-code.ts';
+import type { CodeChoice } from '../course/session/lab-session.ts';
+import { newSeed } from '../engine/search/random.ts';
+import type { SearchResult } from '../protocol/search-result.ts';
+import { text } from '../protocol/text.ts';
+import type { Arguments } from './arguments/command-definitions.ts';
+import type { SessionContext } from './labs/with-lab-session.ts';
+import type { Report } from './output/collect-results.ts';
+import { progress } from './output/output.ts';
+import { formatSearch } from './output/search-result.ts';
+import { clientLabel } from './resolve-client.ts';
+
+interface SearchRequest extends Pick<SearchLimits, 'seconds' | 'extent'> {
+  readonly lab: string;
+  readonly code: CodeChoice;
+  readonly values: Arguments<'break'>['values'];
+}
+
+/** Searches in the open lab. After an interruption, it reports the results so far and then throws. */
+export async function search(
+  { laboratory, signal, runtime }: SessionContext,
+  { lab, code, values, ...limits }: SearchRequest,
+  report: Report,
+): Promise<void> {
+  const { seed = newSeed(), 'require-complete': requireComplete } = values;
+  const subject = { lab, client: clientLabel(values), runtime: runtime() };
+  const onAborted = (partial: SearchResult): void =>
+    report(formatSearch({ ...subject, interrupted: true }, partial, requireComplete));
+  progress.step(text(`Searching for faults with --seed ${seed}`, `正在搜索故障（--seed ${seed}）`));
+  const result = await laboratory.search(code, { ...limits, seed, onAborted }, signal, progress.update);
+  report(formatSearch(subject, result, requireComplete));
+}

@@ -1,0 +1,78 @@
+/** Stands in for a file of TypeScript where a client's code is a program in any language. See docs/programs.md. */
+
+import { openTracingRelay } from '../../instrumentation/wire/tracing-relay.ts';
+import type { RedisMastersTools, WritingLock } from '../../learner-api/api.ts';
+import type { ClientEntry } from '../../protocol/client-messages.ts';
+import { serverName } from '../../protocol/server-kinds.ts';
+import { loadWireProtocol } from '../load-connector.ts';
+import { InvalidClientError, type RoleContext } from '../roles/role.ts';
+import { startCallGateway } from './call-gateway.ts';
+import { OperationTracker } from './operation-tracker.ts';
+import { ProgramProcess } from './program-process.ts';
+
+/**
+ * Starts the program and waits until it is ready.
+ * @returns what such a file exports, and the links that its role is to connect by
+ * @throws Misfit when it cannot be started, or does not speak as it should
+ */
+export async function adaptProgram(
+  file: string,
+  runs: ClientEntry,
+  { name, links, tracer, call }: Omit<RoleContext, 'code'>,
+): Promise<Pick<RoleContext, 'code' | 'links'>> {
+  const tasks = new OperationTracker();
+  const environment: Record<string, string> = { CLIENT_NAME: name };
+  for (const [service, link] of Object.entries(links)) {
+    const wire = await loadWireProtocol(link.kind);
+    if (!wire) throw new InvalidClientError(`Only TypeScript can reach ${serverName(link.kind)} in a lab.`);
+    const port = await openTracingRelay({
+      link,
+      wire,
+      tracer,
+      service,
+      within: tasks.within.bind(tasks),
+      tell: console.error,
+    });
+    const isAlone = Object.values(links).filter(({ kind }) => kind === link.kind).length === 1;
+    for (const [ending, address] of Object.entries(wire.addresses({ ...link, port }, name))) {
+      for (const called of isAlone ? [service, link.kind] : [service])
+        environment[`${called.toUpperCase().replaceAll('-', '_')}_${ending}`] = address;
+    }
+  }
+  if ('part' in runs) environment.CALL_URL = await startCallGateway(call, tasks);
+  const program = new ProgramProcess(file, environment, tasks);
+  await program.begin({ name, ...('part' in runs ? { part: runs.part } : {}) });
+  return {
+    code:
+      'part' in runs
+        ? { [runs.part]: () => partOf(program, runs.operations) }
+        : { default: (tools: RedisMastersTools) => lockOf(program, tracer, tools) },
+    // Scenes wait until a Redis that was down can be reached again. Ours finds out; most libraries only when they are used.
+    links: Object.fromEntries(Object.entries(links).filter(([, { kind }]) => kind === 'redis')),
+  };
+}
+
+function lockOf(program: ProgramProcess, tracer: RoleContext['tracer'], { refusal }: RedisMastersTools): WritingLock {
+  return {
+    async acquire(key, ttl) {
+      const { ok, refused, token, fence, valid, lost } = await program.ask({ op: 'acquire', key, ttl });
+      if (typeof refused === 'string' || ok === false) throw refusal(refused ?? 'it answered "ok":false');
+      // Its word may have waited for us, who are frozen with it: no lease is younger than the last request.
+      const left = ttl - (tracer.now() - tracer.lastSent) / 1e6;
+      return {
+        lost,
+        ...(token ? { token } : {}),
+        ...(fence === undefined || fence === null ? {} : { fence }),
+        ...(typeof valid === 'number' ? { validUntil: performance.now() + Math.min(valid, left) } : {}),
+      };
+    },
+    write: async (key, value) => (await program.ask({ op: 'write', key, value })).ok !== false,
+    release: async (key) => (await program.ask({ op: 'release', key })).ok !== false,
+  };
+}
+
+function partOf(program: ProgramProcess, operations: readonly string[]): object {
+  return Object.fromEntries(
+    operations.map((op) => [op, async (request: unknown = null) => (await program.ask({ op, request })).reply]),
+  );
+}

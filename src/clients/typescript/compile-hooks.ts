@@ -1,0 +1,38 @@
+/**
+ * Compiles TypeScript with Amaro, the compiler that Node itself uses. Node 20 does not include it, and Node 26 offers only its
+ * type stripping. This module is large, so it is bundled separately and loaded on demand.
+ */
+import type { LoadHook } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { transformSync } from 'amaro';
+import { readModule } from './read-module.ts';
+
+/** @returns JavaScript with an inline source map @throws SyntaxError whose stack starts with the location, as Node's does */
+export function compile(source: string, url: string): string {
+  try {
+    const { code, map = '' } = transformSync(source, {
+      mode: 'transform',
+      sourceMap: true,
+      filename: url,
+      transform: { verbatimModuleSyntax: false, nativeClassProperties: true, noEmptyExport: true },
+    });
+    return `${code}\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`;
+  } catch (thrown) {
+    const { message, startLine, snippet } = thrown as { message: string; startLine?: number; snippet?: string };
+    if (startLine === undefined) throw thrown;
+    const error = new SyntaxError(message);
+    error.stack = `${fileURLToPath(url)}:${startLine}\n${snippet}\nSyntaxError: ${message}`;
+    throw error;
+  }
+}
+
+/** The hook for Node versions that do not run TypeScript. */
+export const load: LoadHook = (url, context, nextLoad) => {
+  const file = readModule(url);
+  if (!file || (file.isPlain && !file.isTypeScript)) return nextLoad(url, context);
+  return {
+    format: file.format,
+    source: file.isTypeScript ? compile(file.source, url) : file.source,
+    shortCircuit: true,
+  };
+};

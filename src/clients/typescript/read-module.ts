@@ -1,0 +1,29 @@
+/** Reads a learner's TypeScript or JavaScript module, whatever its encoding and the case of its extension. */
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { decodeSource, guessEncoding } from '../../platform/files/text-encoding.ts';
+
+export interface ModuleSource {
+  readonly source: string;
+  readonly format: 'module' | 'commonjs';
+  readonly isTypeScript: boolean;
+  /** Whether Node understands the file's encoding and extension. */
+  readonly isPlain: boolean;
+}
+
+/** Undefined for built-in modules, installed packages and other file types. */
+export function readModule(url: string): ModuleSource | undefined {
+  const extension = /^file:[^?#]*\.([cm]?[jt]sx?)(?:[?#]|$)/i.exec(url)?.[1];
+  if (extension === undefined) return undefined;
+  const isTypeScript = /ts/i.test(extension);
+  if (!isTypeScript && url.includes('/node_modules/')) return undefined;
+  const bytes = readFileSync(fileURLToPath(url));
+  const source = decodeSource(bytes);
+  const looksCommon = /^module\.exports\b|^exports\.\w/m.test(source) && !/^export\s/m.test(source);
+  return {
+    source,
+    format: /^c/i.test(extension) || (!/^m/i.test(extension) && looksCommon) ? 'commonjs' : 'module',
+    isTypeScript,
+    isPlain: /^[cm]?[jt]s$/.test(extension) && guessEncoding(bytes) === 'utf-8',
+  };
+}

@@ -1,0 +1,123 @@
+import { join } from 'node:path';
+import { namesOf } from '../engine/processes/process-spec.ts';
+import { labsFolder } from '../platform/package-paths.ts';
+import type { InterviewCard, LabInfo, SceneInfo } from '../protocol/catalogue.ts';
+import { text } from '../protocol/text.ts';
+import { oldestVersions } from '../servers/core/versions.ts';
+import { badGuide, type Guide, guideFile, readGuide } from './guides/parse-guide.ts';
+import type { Lab } from './lab.ts';
+
+/**
+ * Joins the labs with the words of their guides.
+ * @throws HumanError 'bad-guide' as {@link describeLab}
+ */
+export function catalogueOf(labs: readonly Lab[]): Promise<LabInfo[]> {
+  return Promise.all(labs.map(describeLab));
+}
+
+/**
+ * Joins a lab with the words of its guides.
+ * @throws HumanError 'bad-guide' when a scene, the exercise or a hint is missing in one of them, or one has a scene too many
+ */
+export async function describeLab(lab: Lab): Promise<LabInfo> {
+  const folder = lab.folder ?? join(labsFolder, lab.id);
+  const [en, zh] = await Promise.all([readGuide(folder, 'en'), readGuide(folder, 'zh-cn')]);
+  for (const [guide, language] of [
+    [en, 'en'],
+    [zh, 'zh-cn'],
+  ] as const) {
+    complete(lab, guide, join(folder, guideFile(language)));
+  }
+  const [hints, other] = [en.exercise.hints.length, zh.exercise.hints.length];
+  if (hints !== other) {
+    throw badGuide(
+      `${folder}: guide.md has ${hints} hints, guide.zh-cn.md ${other}`,
+      `${folder}：guide.md 有 ${hints} 条提示，guide.zh-cn.md 有 ${other} 条`,
+    );
+  }
+  return {
+    id: lab.id,
+    ...(lab.folder === undefined ? {} : { folder: lab.folder }),
+    track: lab.track,
+    title: text(en.title, zh.title),
+    summary: text(en.summary, zh.summary),
+    ...(en.why && zh.why ? { why: text(en.why, zh.why) } : {}),
+    minutes: minutesOf(en, lab.scenes.length),
+    services: lab.services.map(({ id, kind, version = oldestVersions[kind] }) => ({
+      id,
+      kind,
+      ...(version !== undefined && { version }),
+    })),
+    scenes: lab.scenes.map(({ id, processes, beyond }): SceneInfo => {
+      const [a, b] = [en.scenes.get(id), zh.scenes.get(id)];
+      return {
+        id,
+        title: text(a?.title ?? '', b?.title ?? ''),
+        text: text(a?.text ?? '', b?.text ?? ''),
+        processes: namesOf(processes),
+        ...(a?.look ? { look: a.look } : {}),
+        ...(beyond ? { beyond } : {}),
+      };
+    }),
+    exercise: {
+      ...lab.exercise,
+      text: text(en.exercise.text, zh.exercise.text),
+      hints: en.exercise.hints.map((hint, i) => text(hint, zh.exercise.hints[i] ?? '')),
+    },
+    ...cardOf(lab, en, zh, folder),
+    ...(lab.meanings ? { meanings: lab.meanings } : {}),
+    ...(lab.search ? { searched: true } : {}),
+    clients: lab.clients.map(({ id, title, file, shown }) => ({ id, title, file: shown ?? file })),
+  };
+}
+
+/** At 200 words a minute, and a minute for each scene with either client; to the nearest five, as nobody is that exact. */
+function minutesOf({ words }: Guide, scenes: number): number {
+  return Math.max(5, 5 * Math.round((words / 200 + 2 * scenes) / 5));
+}
+
+/** The card of both guides; nothing where there is none. @throws HumanError 'bad-guide' when they differ in more than words, or a scene is not there */
+function cardOf(lab: Lab, { card: en }: Guide, { card: zh }: Guide, folder: string): { card?: InterviewCard } {
+  const shown = (card: Guide['card']): string =>
+    JSON.stringify(card?.next.map(({ lab: other, scene, client }) => [other, scene, client]));
+  if (shown(en) !== shown(zh)) {
+    throw badGuide(
+      `${folder}: the two guides have different scenes in {#interview}`,
+      `${folder}：两份指南的 {#interview} 所列场景不同`,
+    );
+  }
+  if (!en || !zh) return {};
+  const next = en.next.map(({ question, answer, lab: other = lab.id, scene, client }, i) => ({
+    question: text(question, zh.next[i]?.question ?? ''),
+    answer: text(answer, zh.next[i]?.answer ?? ''),
+    lab: other,
+    scene,
+    client: client ?? (other === lab.id ? lab.clients[0]?.id : undefined) ?? 'naive',
+  }));
+  // Whether other labs have what is named of them is not known here.
+  const lost = next.find(({ lab: id, scene, client }) => id === lab.id && !has(lab, scene, client));
+  if (lost) {
+    const named = `${lost.scene}/${lost.client}`;
+    throw badGuide(
+      `${folder}: {#interview} names '${named}', which the lab does not have`,
+      `${folder}：{#interview} 写了 '${named}'，实验里没有`,
+    );
+  }
+  return { card: { question: text(en.question, zh.question), answer: text(en.answer, zh.answer), next } };
+}
+
+function has({ scenes, clients }: Lab, scene: string, client: string): boolean {
+  return scenes.some(({ id }) => id === scene) && clients.some(({ id }) => id === client);
+}
+
+/** @throws HumanError 'bad-guide' when the guide has not just the scenes of the lab, or no exercise */
+function complete(lab: Lab, { scenes, exercise }: Guide, file: string): void {
+  const ids = lab.scenes.map(({ id }) => id);
+  const missing = ids.find((id) => !scenes.has(id));
+  if (missing !== undefined)
+    throw badGuide(`${file}: the scene '${missing}' is missing`, `${file}：缺少场景 '${missing}'`);
+  const extra = [...scenes.keys()].find((id) => !ids.includes(id));
+  if (extra !== undefined)
+    throw badGuide(`${file}: the lab has no scene '${extra}'`, `${file}：实验里没有场景 '${extra}'`);
+  if (!exercise.text) throw badGuide(`${file}: the section {#exercise} is missing`, `${file}：缺少 {#exercise} 一节`);
+}

@@ -1,0 +1,42 @@
+/** Runs a lab's checker on a stored history. */
+import { isDeepStrictEqual } from 'node:util';
+import { readHistory } from '../history/read.ts';
+import type { History } from '../protocol/history.ts';
+import { searchSceneId } from '../protocol/search-result.ts';
+import { mapStrings } from '../redaction/redactor.ts';
+import { mapData, wordMasker } from '../redaction/word-like-passwords.ts';
+import type { Lab, Scene } from './lab.ts';
+import { scheduledScene } from './lab-plan.ts';
+import { findScene } from './lookup.ts';
+
+/** Each attempt checks the whole history. */
+const maxAttempts = 10;
+
+/** The scene whose checker applies to a stored run. A run of a search can be checked without its fault schedule. */
+export function storedScene(lab: Lab, id: string): Scene {
+  return id === searchSceneId && lab.search ? scheduledScene(lab.search) : findScene(lab, id);
+}
+
+/** Undefined if the checker cannot interpret the events. */
+function checkResultOf(lab: Lab, { header, events }: History): unknown {
+  try {
+    return storedScene(lab, header.scene).judge(events);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Those of `words` that can be masked in a history file without changing its verdict, other than in quotes. */
+export async function maskableWords(lab: Lab, file: string, words: readonly string[]): Promise<readonly string[]> {
+  const { history } = await readHistory(file);
+  const original = checkResultOf(lab, history);
+  const keepsVerdict = (chosen: readonly string[]): boolean => {
+    const mask = wordMasker(chosen);
+    const masked = checkResultOf(lab, { ...history, events: history.events.map((event) => mapData(event, mask)) });
+    return isDeepStrictEqual(mapStrings(masked, mask), mapStrings(original, mask));
+  };
+  if (keepsVerdict(words)) return words;
+  const maskable: string[] = [];
+  for (const word of words.slice(0, maxAttempts)) if (keepsVerdict([...maskable, word])) maskable.push(word);
+  return maskable;
+}

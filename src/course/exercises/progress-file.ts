@@ -1,0 +1,151 @@
+/** The file of the learner's progress: read and written whole, and backed up before anything in it is dropped. */
+import { randomBytes } from 'node:crypto';
+import { constants } from 'node:fs';
+import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { exerciseFolder } from '../../platform/files/exercise-paths.ts';
+import { checkNesting, readUserFile } from '../../platform/files/size-limits.ts';
+import { decodeSource, encodingOf, guessEncoding } from '../../platform/files/text-encoding.ts';
+import { serialQueue } from '../../platform/serial-queue.ts';
+import { errorMessage, HumanError } from '../../protocol/errors.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { formatProgress, type LabProgress, type Progress, untouched } from './progress.ts';
+import { type Recovered, recoverProgress } from './progress-recovery.ts';
+import { checkInside } from './workspace-boundary.ts';
+
+export class ProgressFile {
+  readonly #workspace: string;
+  readonly #setAside: (damaged: HumanError) => void;
+  readonly #enqueue = serialQueue();
+
+  /**
+   * @param workspace an absolute path
+   * @param setAside called after a backup was made, with the reason
+   */
+  constructor(workspace: string, setAside: (damaged: HumanError) => void) {
+    this.#workspace = workspace;
+    this.#setAside = setAside;
+  }
+
+  /** Looked for each time: the folder may be renamed while the window is open. */
+  get #file(): string {
+    return join(exerciseFolder(this.#workspace), 'progress.json');
+  }
+
+  /** What was done in a lab. @throws HumanError 'no-progress' when the file cannot be read; 'outside-workspace', 'file-too-large', 'file-too-deep' */
+  async read(lab: string): Promise<LabProgress> {
+    return this.#enqueue(async () => labOf((await this.#read()).progress, lab));
+  }
+
+  /**
+   * Changes what was done in a lab; a change that changes nothing writes nothing.
+   * @returns what it is now
+   * @throws HumanError as {@link read}
+   */
+  async change(lab: string, by: (before: LabProgress) => LabProgress): Promise<LabProgress> {
+    return this.#enqueue(async () => {
+      const { progress: all, hasExtras } = await this.#read();
+      const before = labOf(all, lab);
+      const after = by(before);
+      if (after !== before) await this.#write({ ...all, labs: { ...all.labs, [lab]: after } }, hasExtras);
+      return after;
+    });
+  }
+
+  /** Forgets what was done in a lab. @throws HumanError as {@link read} */
+  async forget(lab: string): Promise<void> {
+    await this.#enqueue(async () => {
+      const { progress: all, hasExtras } = await this.#read();
+      if (!Object.hasOwn(all.labs, lab)) return;
+      const { [lab]: _, ...labs } = all.labs;
+      await this.#write({ ...all, labs }, hasExtras);
+    });
+  }
+
+  async #read(): Promise<Recovered> {
+    await checkInside(this.#workspace, this.#file);
+    const bytes = await readUserFile(this.#file).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return Buffer.from('{}');
+      throw error instanceof HumanError ? error : unusable(this.#file, error);
+    });
+    const json = decodeSource(bytes);
+    checkNesting(json, this.#file);
+    const recovered = recoverProgress(json);
+    const isGuessed = guessEncoding(bytes) !== encodingOf(bytes);
+    if (!recovered.damage) return { ...recovered, hasExtras: recovered.hasExtras || isGuessed };
+    const kept = await this.#backUp('damaged');
+    // Saved at once, so that the damage is reported only once.
+    await this.#write(recovered.progress);
+    this.#setAside(damaged(kept, recovered.damage));
+    return { progress: recovered.progress };
+  }
+
+  /** Never overwrites an earlier backup. */
+  async #backUp(reason: 'damaged' | 'edited'): Promise<string> {
+    const date = new Date().toISOString().slice(0, 10);
+    for (let n = 1; ; n++) {
+      const kept = this.#file.replace(/\.json$/, `.${reason}-${date}${n === 1 ? '' : `-${n}`}.json`);
+      try {
+        await copyFile(this.#file, kept, constants.COPYFILE_EXCL);
+        return kept;
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw unusable(this.#file, error);
+      }
+    }
+  }
+
+  /** Beside it first and then in its place: whoever reads it, also after a crash, finds a whole file. */
+  async #write(progress: Progress, hasExtras = false): Promise<void> {
+    if (hasExtras) this.#setAside(extrasDropped(await this.#backUp('edited')));
+    const next = `${this.#file}.${randomBytes(4).toString('hex')}`;
+    try {
+      await mkdir(exerciseFolder(this.#workspace), { recursive: true });
+      await using file = await open(next, 'wx');
+      await file.writeFile(formatProgress(progress));
+      await file.sync();
+      await rename(next, this.#file);
+    } catch (error) {
+      await rm(next, { force: true });
+      throw unusable(this.#file, error);
+    }
+  }
+}
+
+function labOf({ labs }: Progress, lab: string): LabProgress {
+  return (Object.hasOwn(labs, lab) && labs[lab]) || untouched;
+}
+
+function damaged(kept: string, why: Text): HumanError {
+  return new HumanError(
+    'damaged-progress',
+    text(
+      `progress.json was damaged (${why.en}). The original is kept as ${kept}.`,
+      `progress.json 已损坏（${why['zh-cn']}），原文件保留为 ${kept}。`,
+    ),
+    text(
+      'The readable entries were recovered. If any are missing, copy them from the original.',
+      '能读取的记录已经恢复。如有缺失，请从原文件中复制。',
+    ),
+  );
+}
+
+function extrasDropped(kept: string): HumanError {
+  return new HumanError(
+    'edited-progress',
+    text(
+      `progress.json is saved as UTF-8, without comments or duplicate keys. Your version is kept as ${kept}.`,
+      `progress.json 以 UTF-8 编码保存，不保留注释和重复的键。你编辑的版本保留为 ${kept}。`,
+    ),
+    text('To keep a note in the file, add a field such as "note".', '如需在文件中保留备注，请添加字段，例如 "note"。'),
+  );
+}
+
+function unusable(file: string, cause: unknown): HumanError {
+  const why = errorMessage(cause);
+  return new HumanError(
+    'no-progress',
+    text(`Your progress cannot be kept in ${file}: ${why}.`, `无法把进度保存到 ${file}：${why}。`),
+    text('Make it a file that can be read and written.', '请确认它是可以读写的文件。'),
+    { cause },
+  );
+}

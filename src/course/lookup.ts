@@ -1,0 +1,84 @@
+/** Finds labs, scenes and clients by ID, and defines the errors for those that are missing. */
+
+import { isAbsolute, resolve } from 'node:path';
+import { labsFolder } from '../platform/package-paths.ts';
+import { mine } from '../protocol/catalogue.ts';
+import { HumanError } from '../protocol/errors.ts';
+import { libraryIn } from '../protocol/library-list.ts';
+import { text } from '../protocol/text.ts';
+import type { Lab, Scene } from './lab.ts';
+
+/** Code that clients can run. */
+export interface Code {
+  /** 'naive', 'mine' */
+  readonly id: string;
+  /** Absolute path. */
+  readonly file: string;
+}
+
+/** @throws HumanError 'unknown-scene' */
+export function findScene(lab: Lab, id: string): Scene {
+  return findById('scene', lab.scenes, id);
+}
+
+/** @throws HumanError 'unknown-lab', 'unknown-scene' or 'unknown-client' */
+export function findById<T extends { id: string }>(what: keyof typeof chinese, all: readonly T[], id: string): T {
+  const found = all.find((known) => known.id === id);
+  if (found) return found;
+  throw unknownId(what, id, all.map(idOf));
+}
+
+/**
+ * The code that a client runs.
+ * @param own the learner's file, which the client 'mine' runs; or what was built of a library
+ * @throws HumanError 'unknown-client', 'no-file'
+ */
+export function codeOf(lab: Lab, client: string, own: string | undefined): Code {
+  if (client !== mine && !libraryIn(lab.id, client))
+    return { id: client, file: resolve(labsFolder, findById('client', lab.clients, client).file) };
+  if (own && isAbsolute(own)) return { id: client, file: own };
+  throw new HumanError(
+    'no-file',
+    text('There is no file of yours to run yet.', '还没有可以运行的你自己的代码。'),
+    text('Open the exercise first.', '请先打开练习。'),
+  );
+}
+
+const chinese = { lab: '实验', scene: '场景', client: '客户端' } as const;
+
+export function idOf({ id }: { readonly id: string }): string {
+  return id;
+}
+
+export function unknownId(what: keyof typeof chinese, id: string, known: readonly string[]): HumanError {
+  const ids = known.join(', ');
+  return new HumanError(
+    `unknown-${what}`,
+    text(`There is no ${what} '${id}'.`, `没有名为 '${id}' 的${chinese[what]}。`),
+    text(`There are: ${ids}.`, `可选：${ids}。`),
+  );
+}
+
+export function noLab(): HumanError {
+  return new HumanError(
+    'no-lab',
+    text('No lab is open.', '还没有打开实验。'),
+    text('Start one first.', '请先开始一个实验。'),
+  );
+}
+
+export function notReady(): HumanError {
+  return new HumanError(
+    'not-ready',
+    text('The services of this lab do not run.', '这个实验的服务没有在运行。'),
+    text('Start the lab again.', '请重新开始实验。'),
+  );
+}
+
+export function noSearch(lab: string): HumanError {
+  return new HumanError(
+    'no-search',
+    text(`The lab ${lab} has nothing to search for faults on.`, `实验 ${lab} 没有可供搜索的故障。`),
+    text('Run its scenes instead.', '请改为运行它的场景。'),
+  );
+}

@@ -1,0 +1,305 @@
+/** A lab session, as used by the editor and the CLI: the open lab, its runs and searches, and the view of them. */
+
+import { namesOf } from '../../engine/processes/process-spec.ts';
+import type { RunRequest } from '../../engine/run/run.ts';
+import { describeFault } from '../../engine/search/descriptions.ts';
+import type { InjectionCoverage } from '../../engine/search/injection-coverage.ts';
+import { extensionOf, languages } from '../../platform/programming-languages.ts';
+import type { LabInfo, SceneInfo } from '../../protocol/catalogue.ts';
+import { HumanError } from '../../protocol/errors.ts';
+import type { FaultKind } from '../../protocol/faults.ts';
+import type { View, ViewMessage } from '../../protocol/panel-state.ts';
+import type { PublishedCaseName } from '../../protocol/published-faults.ts';
+import type { SearchResult } from '../../protocol/search-result.ts';
+import { faultCaseSceneInfo } from '../../protocol/search-result.ts';
+import { parseSettings } from '../../protocol/settings.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import type { Progress } from '../../runtimes/runtime.ts';
+import type { Lab, Scene } from '../lab.ts';
+import { runRequestOf, scheduledScene } from '../lab-plan.ts';
+import { type Code, codeOf, findById, findScene, noLab, noSearch, unknownId } from '../lookup.ts';
+import { breakMyCode, type SearchLimits } from './break-my-code.ts';
+import { LabServers, type LabServersOptions, settingsChanged } from './lab-servers.ts';
+import { isOutput, RunPresenter, type SavedRun } from './run-presenter.ts';
+import { requireServerVersions } from './server-version-check.ts';
+import { ViewPublisher } from './view-publisher.ts';
+
+export interface LabSessionOptions extends Pick<LabServersOptions, 'chooseRuntime' | 'serviceOf'> {
+  readonly labs: readonly Lab[];
+  readonly catalogue: readonly LabInfo[];
+  /** Returns what to run in place of a client's file. Without it, interpreters come from the PATH. */
+  withInterpreter?(file: string, signal: AbortSignal): Promise<string>;
+  onView?(message: ViewMessage): void;
+  log?(line: string): void;
+}
+
+/** Selects the code under test. */
+export interface CodeChoice {
+  readonly client: string;
+  /** The absolute path of the learner's file, which the client 'mine' runs. */
+  readonly mine?: string | undefined;
+  /** The program built from that file or from a library. It runs in place of the file. */
+  readonly program?: string | undefined;
+}
+
+export interface RunChoice extends CodeChoice, Pick<RunRequest, 'faultless'> {
+  readonly scene: string;
+}
+
+type Task<T> = (code: Code, signal: AbortSignal) => Promise<T>;
+
+export class LabSession {
+  #options: LabSessionOptions;
+  readonly #publisher: ViewPublisher;
+  readonly #servers: LabServers;
+  readonly #player: RunPresenter;
+  /** The open lab, with the fault cases of its last search and the scene that the search added. */
+  #open: { readonly lab: Lab; readonly info: LabInfo; map?: InjectionCoverage; found?: Scene } | undefined;
+  #cancellation = new AbortController();
+  readonly #pending = new Set<Promise<unknown>>();
+  /** Whether the panel already shows an unexpected result of the current batch of background runs. */
+  #shown = false;
+
+  constructor(options: LabSessionOptions) {
+    const { onView = () => {}, log = () => {} } = options;
+    this.#options = options;
+    this.#publisher = new ViewPublisher(() => this.#player.now(), onView);
+    this.#servers = new LabServers({ ...options, log, changed: (services) => this.#publisher.update({ services }) });
+    const historyFolder = (): string => this.#servers.settings.historyFolder;
+    this.#player = new RunPresenter(this.#publisher, { services: this.#servers.runner.servers, log, historyFolder });
+  }
+
+  /**
+   * Takes new settings; the next `open` replaces servers that no longer match them. Runs on such external servers end at once.
+   * @throws HumanError 'bad-setting'
+   */
+  configure(raw: unknown): void {
+    this.#servers.settings = parseSettings(raw);
+    if (this.#servers.outdated) this.#cancel(settingsChanged());
+  }
+
+  /** The ID of the open lab. */
+  get current(): string | undefined {
+    return this.#open?.lab.id;
+  }
+
+  /** The latest result of each scene with each client. */
+  get results(): View['results'] {
+    return this.#publisher.view.results;
+  }
+
+  /** @throws HumanError 'unknown-lab' */
+  findLab(id: string): Lab {
+    return findById('lab', this.#options.labs, id);
+  }
+
+  /** Replaces the available labs, including the open one. A run in progress keeps its definition. */
+  setLabs(labs: readonly Lab[], catalogue: readonly LabInfo[]): void {
+    this.#options = { ...this.#options, labs, catalogue };
+    const lab = labs.find(({ id }) => id === this.current);
+    const info = catalogue.find(({ id }) => id === this.current);
+    if (!lab || !info || lab === this.#open?.lab) return;
+    this.#open = { lab, info };
+    this.#publisher.update({ lab: info });
+  }
+
+  /**
+   * Aborts all runs, opens a lab and starts its servers.
+   * @param results from the last time that the lab was open
+   * @throws HumanError 'unknown-lab', 'server-too-old', or the runtime's; the signal's reason when aborted
+   */
+  async open(
+    id: string,
+    signal: AbortSignal,
+    progress: (progress: Progress) => void,
+    results: View['results'] = [],
+  ): Promise<void> {
+    const lab = this.findLab(id);
+    const info = findById('lab', this.#options.catalogue, id);
+    await this.abort();
+    const changes = this.#open?.lab !== lab;
+    if (changes) this.#open = { lab, info };
+    const shown = changes ? { lab: info, results } : this.#publisher.view;
+    this.#publisher.update({ lab: shown.lab, phase: 'starting', results: shown.results });
+    try {
+      await this.#servers.start(lab, signal, progress);
+      requireServerVersions(info.services, this.#servers.runner.servers);
+      this.#publisher.update({ phase: 'ready' });
+    } catch (error) {
+      this.#publisher.update({ phase: 'closed' });
+      throw error;
+    } finally {
+      // The caller must have the new view before it gets the response.
+      this.#publisher.flush();
+    }
+  }
+
+  /**
+   * Aborts all runs, then runs a scene live.
+   * @throws HumanError 'no-lab', 'unknown-scene', 'unknown-client', 'not-ready' if the servers are not running
+   */
+  async run(choice: RunChoice, signal: AbortSignal, debug?: RunRequest['debug']): Promise<SavedRun> {
+    await this.abort();
+    const { lab, scene, code } = this.#resolve(choice);
+    const names = namesOf(scene.processes);
+    if (debug && !names.includes(debug.process)) throw unknownId('client', debug.process, names);
+    return this.#start(code, signal, (runnable, ends) =>
+      this.#player.runLive({ ...runRequestOf(lab, scene, runnable, choice.faultless), signal: ends, debug }),
+    );
+  }
+
+  /**
+   * Aborts a live run, then runs a scene in parallel with other background runs. The first unexpected result is shown.
+   * @throws HumanError as {@link run}, and 'cancelled' when aborted; the signal's reason
+   */
+  async runInBackground(choice: RunChoice, signal: AbortSignal): Promise<SavedRun> {
+    if (this.#player.busy) await this.abort();
+    const { lab, scene, code } = this.#resolve(choice);
+    return this.#startInBackground(code, signal, async (runnable, ends) => {
+      const request = runRequestOf(lab, scene, runnable, choice.faultless);
+      const run = await this.#servers.runner.run({ ...request, signal: ends });
+      ends.throwIfAborted();
+      if (!run.verdict.expected && !this.#shown) {
+        this.#shown = true;
+        this.#player.show(run);
+      }
+      return { ...(await this.#player.save(run)), duration: run.duration, output: run.events.filter(isOutput) };
+    });
+  }
+
+  /**
+   * Aborts all runs, then searches for faults that break the code. A failure is replayed live and becomes a scene of the lab.
+   * @throws HumanError 'no-search' if the lab has none; as {@link run}; if the code cannot run at all
+   */
+  async search(
+    { client, mine, program = mine }: CodeChoice,
+    limits: SearchLimits,
+    signal: AbortSignal,
+    progress: (message: Text, fraction: number) => void,
+  ): Promise<SearchResult> {
+    await this.abort();
+    const lab = this.#lab();
+    const { search } = lab;
+    if (!search) throw noSearch(lab.id);
+    this.#servers.requireReady(lab);
+    const onStart = (map: InjectionCoverage): void => {
+      if (this.#open) this.#open.map = map;
+    };
+    const options = { ...limits, lab, search, progress, onStart, onFound: this.#addScene.bind(this) };
+    return this.#startInBackground(codeOf(lab, client, program), signal, (code, ends) =>
+      breakMyCode(this.#servers.runner, this.#player, { ...options, code, signal: ends }),
+    );
+  }
+
+  /**
+   * Turns a fault case of the last search into a scene.
+   * @param place the index of the injection point in {@link SearchResult}
+   * @throws HumanError 'no-search' if the search did not run that case
+   */
+  selectFaultCase(place: number, trial: PublishedCaseName): void {
+    const lab = this.#lab();
+    const schedule = this.#open?.map?.scheduleOf(place, trial);
+    if (!lab.search || !schedule) throw noSearch(lab.id);
+    const info = faultCaseSceneInfo(namesOf(lab.search.processes), schedule.faults.map(describeFault));
+    this.#addScene(scheduledScene(lab.search, schedule), info);
+  }
+
+  /** Aborts all runs and searches, and waits until they have ended. */
+  async abort(): Promise<void> {
+    this.#cancel(new HumanError('cancelled', text('The run was stopped before its end.', '运行在结束前被停止。')));
+    await Promise.allSettled(this.#pending);
+    await this.#servers.runner.stopIdleProcesses();
+  }
+
+  /** @throws HumanError 'no-such-fault' */
+  async fault(fault: FaultKind, target: string, on: boolean): Promise<void> {
+    await this.#player.fault(fault, target, on);
+  }
+
+  /** Aborts all runs, empties the servers and clears the results. */
+  async reset(): Promise<void> {
+    await this.abort();
+    await this.#servers.reset(this.#lab());
+    this.#publisher.update({ results: [], run: null });
+  }
+
+  /** A digest of the data in the open lab's servers. @throws HumanError 'no-lab' */
+  async fingerprint(): Promise<string> {
+    return this.#servers.fingerprint(this.#lab());
+  }
+
+  /** The connection URL of a running server, including its password. @throws HumanError 'not-ready' */
+  url(server: string): string {
+    return this.#servers.url(server);
+  }
+
+  /** Aborts all runs and stops all servers. */
+  async close(): Promise<void> {
+    await this.abort();
+    this.#publisher.update({ phase: 'closed' });
+    await this.#servers.runner.close();
+    this.#publisher.flush();
+  }
+
+  /** Sends the whole view. */
+  snapshot(): void {
+    this.#publisher.snapshot();
+  }
+
+  #resolve({ scene, client, mine, program = mine }: RunChoice): { lab: Lab; scene: Scene; code: Code } {
+    const lab = this.#lab();
+    const resolved = { lab, scene: findScene(lab, scene), code: codeOf(lab, client, program) };
+    this.#servers.requireReady(lab);
+    return resolved;
+  }
+
+  /** Starts a task that `abort` cancels and waits for. It starts at once, unless the code needs an interpreter first. */
+  async #start<T>(code: Code, signal: AbortSignal, task: Task<T>): Promise<T> {
+    const { withInterpreter } = this.#options;
+    const ends = AbortSignal.any([signal, this.#cancellation.signal]);
+    const run = async (): Promise<T> => {
+      if (!withInterpreter || !languages.includes(extensionOf(code.file))) return task(code, ends);
+      const file = await withInterpreter(code.file, ends);
+      ends.throwIfAborted();
+      return task({ ...code, file }, ends);
+    };
+    const running = run();
+    this.#pending.add(running);
+    try {
+      return await running;
+    } finally {
+      this.#pending.delete(running);
+    }
+  }
+
+  async #startInBackground<T>(code: Code, signal: AbortSignal, task: Task<T>): Promise<T> {
+    if (this.#pending.size === 0) this.#shown = false;
+    this.#publisher.update({ phase: 'running', aside: true });
+    try {
+      return await this.#start(code, signal, task);
+    } finally {
+      const phase = this.#servers.runner.servers.has(this.#lab().services) ? 'ready' : 'closed';
+      if (this.#pending.size === 0) this.#publisher.update({ phase, aside: false });
+    }
+  }
+
+  #cancel(reason: HumanError): void {
+    this.#cancellation.abort(reason);
+    this.#cancellation = new AbortController();
+  }
+
+  /** Replaces the scene that an earlier search added. */
+  #addScene(scene: Scene, info: SceneInfo): void {
+    if (!this.#open) return;
+    this.#open.found = scene;
+    this.#publisher.update({ lab: { ...this.#open.info, scenes: [...this.#open.info.scenes, info] } });
+    this.#publisher.flush();
+  }
+
+  /** The open lab, including the scene that a search added. */
+  #lab(): Lab {
+    if (!this.#open) throw noLab();
+    const { lab, found } = this.#open;
+    return found ? { ...lab, scenes: [...lab.scenes, found] } : lab;
+  }
+}

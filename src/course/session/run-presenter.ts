@@ -1,0 +1,139 @@
+/** Shows runs in the panel and writes their histories, either live or after they have finished. */
+
+import { rm } from 'node:fs/promises';
+import type { RunResult } from '../../engine/run/plan-runner.ts';
+import { Run, type RunOptions, type RunRequest } from '../../engine/run/run.ts';
+import type { RunTiming } from '../../engine/scheduling/run-scheduler.ts';
+import { newHistoryFile } from '../../history/history-folder.ts';
+import { HistoryWriter } from '../../history/write.ts';
+import type { FaultKind } from '../../protocol/faults.ts';
+import type { HistoryEvent, LogLine, Verdict } from '../../protocol/history.ts';
+import type { View } from '../../protocol/panel-state.ts';
+import type { ViewPublisher } from './view-publisher.ts';
+
+export interface SavedRun {
+  readonly verdict: Verdict;
+  /** Absolute path of the history. */
+  readonly file: string;
+  /** ms */
+  readonly duration: number;
+  /** What its clients have written. */
+  readonly output: readonly LogLine[];
+}
+
+export interface PresenterOptions extends Pick<RunOptions, 'services' | 'log'> {
+  /** Where histories are kept: a setting. */
+  historyFolder(): string;
+}
+
+/** The maximum number of attempts at a live run that the machine is too busy for. */
+const attempts = 3;
+
+export class RunPresenter {
+  readonly #options: PresenterOptions;
+  readonly #publisher: ViewPublisher;
+  #run: Run | undefined;
+
+  constructor(publisher: ViewPublisher, options: PresenterOptions) {
+    this.#publisher = publisher;
+    this.#options = options;
+  }
+
+  /** Whether a live run is in progress. */
+  get busy(): boolean {
+    return this.#run !== undefined;
+  }
+
+  /** The live run's clock in nanoseconds, or -1 if there is none. */
+  now(): number {
+    return this.#run?.now() ?? -1;
+  }
+
+  /** Injects or heals a fault in the live run. @throws HumanError 'no-such-fault' */
+  async fault(fault: FaultKind, target: string, on: boolean): Promise<void> {
+    await this.#run?.fault(fault, target, on);
+  }
+
+  /** Runs a plan live. Repeats the run if the machine was too busy for a verdict. */
+  async runLive(request: RunRequest): Promise<SavedRun> {
+    const began = performance.now();
+    for (let attempt = 1; ; attempt++) {
+      const { starved, ...played } = await this.#runLive(request, attempt > 1);
+      if (!starved || attempt === attempts || request.signal.aborted) {
+        return { ...played, duration: Math.round(performance.now() - began) };
+      }
+      await rm(played.file, { force: true });
+    }
+  }
+
+  async #runLive(request: RunRequest, alone: boolean): Promise<Omit<SavedRun, 'duration'> & RunTiming> {
+    const { services, log, historyFolder } = this.#options;
+    let writer: HistoryWriter | undefined;
+    const output: LogLine[] = [];
+    const run = new Run({
+      ...request,
+      services,
+      alone,
+      log,
+      onHeader: async (header) => {
+        writer = await HistoryWriter.create(file, header);
+        this.#publisher.run(header);
+      },
+      onEvents: (events) => {
+        for (const event of events) writer?.append(event);
+        output.push(...events.filter(isOutput));
+        this.#publisher.events(events);
+      },
+    });
+    const file: string = await newHistoryFile(historyFolder(), run.id);
+    this.#run = run;
+    this.#publisher.update({ phase: 'running' });
+    try {
+      const verdict = await run.execute();
+      this.#run = undefined;
+      this.#publisher.update({
+        phase: services.has(request.plan.servers) ? 'ready' : 'closed',
+        results: this.#results(request.label, verdict, file),
+      });
+      return { verdict: writer?.budget.annotate(verdict) ?? verdict, file, output, ...run.timing };
+    } finally {
+      this.#run = undefined;
+      this.#publisher.flush();
+      await writer?.close();
+    }
+  }
+
+  /** Saves a background run and publishes its result. Returns the file and the verdict as stored. */
+  async save({ header, events, verdict }: RunResult): Promise<Pick<SavedRun, 'file' | 'verdict'>> {
+    const file = await newHistoryFile(this.#options.historyFolder(), header.run);
+    const writer = await HistoryWriter.create(file, header);
+    for (const event of events) writer.append(event);
+    await writer.close();
+    this.#publisher.update({ results: this.#results(header, verdict, file) });
+    return { file, verdict: writer.budget.annotate(verdict) };
+  }
+
+  /** Shows a finished background run. */
+  show({ header, events }: RunResult): void {
+    this.#publisher.run(header);
+    this.#publisher.events(events);
+    this.#publisher.flush();
+  }
+
+  /** Latest result of each scene with each client, this one among them. */
+  #results(
+    { scene, client }: RunRequest['label'],
+    { outcome, reason, expected, figures }: Verdict,
+    file: string,
+  ): View['results'] {
+    const { results } = this.#publisher.view;
+    const last = results.find((known) => known.scene === scene && known.client === client);
+    const before = last?.file === undefined ? {} : { before: last.file };
+    const more = { ...(reason ? { reason } : {}), ...(figures ? { figures } : {}), ...before };
+    return [...results.filter((known) => known !== last), { scene, client, outcome, expected, ...more, file }];
+  }
+}
+
+export function isOutput(event: HistoryEvent): event is LogLine {
+  return event.type === 'log';
+}

@@ -1,0 +1,43 @@
+/** Servers that run and answer, and are too old for a lab. */
+
+import type { ServerSet } from '../../engine/servers/server-set.ts';
+import type { LabInfo } from '../../protocol/catalogue.ts';
+import { HumanError } from '../../protocol/errors.ts';
+import type { ServerKind } from '../../protocol/server-kinds.ts';
+import type { RuntimeKind } from '../../protocol/settings.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { isOlder } from '../../servers/core/versions.ts';
+import { servers } from '../../servers/registry.ts';
+
+const newer: Record<RuntimeKind, (kind: ServerKind) => Text> = {
+  processes: (kind) =>
+    text(
+      `Install a newer one from ${servers[kind].executable.origin.home}, or choose the runtime "containers".`,
+      `请从 ${servers[kind].executable.origin.home} 安装更新的版本，或把运行方式改为“containers”。`,
+    ),
+  containers: (kind) =>
+    text(
+      `Choose a newer image in the setting distributedLab.images.${kind}.`,
+      `请在设置项 distributedLab.images.${kind} 中换一个更新的镜像。`,
+    ),
+  external: (kind) =>
+    text(
+      `Give the address of a newer one in distributedLab.external.${kind}, or choose another runtime.`,
+      `请在 distributedLab.external.${kind} 中填写更新版本的地址，或换一种运行方式。`,
+    ),
+};
+
+/** @throws HumanError 'server-too-old', when one of a lab's servers lacks what the lab uses */
+export function requireServerVersions(wanted: LabInfo['services'], services: ServerSet): void {
+  for (const { id, node, version: needed = '' } of services.pick(wanted).values()) {
+    if (!services.runtime || !isOlder(node.version, needed)) continue;
+    throw new HumanError(
+      'server-too-old',
+      text(
+        `${id} is ${node.kind} ${node.version}, and this lab needs ${needed} or later.`,
+        `${id} 是 ${node.kind} ${node.version}，而这个实验需要 ${needed} 或更新版本。`,
+      ),
+      newer[services.runtime.kind](node.kind),
+    );
+  }
+}

@@ -1,0 +1,44 @@
+/** The part of a lab's proof that is a search: right code survives it, and what is kept for it to find is found. */
+import { resolve } from 'node:path';
+import { labsFolder } from '../../platform/package-paths.ts';
+import { mine } from '../../protocol/catalogue.ts';
+import { isComplete, type SearchResult, searchSummary } from '../../protocol/search-result.ts';
+import type { Lab } from '../lab.ts';
+import type { CodeChoice } from '../session/lab-session.ts';
+import { type Claim, refuteIfPatchFails } from './claim.ts';
+import { answersOf, searchedAnswersOf, withAnswerFile } from './sample-answers.ts';
+
+/**
+ * One search after the other: each has the machine to itself. A wrong answer that a scene has to break is not searched.
+ * @param refuted answers that have been found wanting already, by their ids
+ */
+export async function* verifySearch(
+  lab: Lab,
+  search: (code: CodeChoice) => Promise<SearchResult>,
+  refuted: ReadonlySet<string | undefined>,
+): AsyncGenerator<Claim> {
+  const own = (file: string): Promise<SearchResult> => search({ client: mine, mine: resolve(labsFolder, file) });
+  if (lab.clients.some(({ id }) => id === 'reference')) {
+    yield claimOf('reference', 'right', await search({ client: 'reference' }));
+  }
+  yield claimOf('solution', 'right', await own(lab.exercise.solution));
+  const answers = [...answersOf(lab).filter(({ kind }) => kind === 'right'), ...searchedAnswersOf(lab)];
+  for (const { id, kind, file } of answers.filter(({ id }) => !refuted.has(id))) {
+    const searched = withAnswerFile(lab, file, own).then((result) => claimOf(id, kind, result));
+    yield await refuteIfPatchFails({ claim: 'places', client: id }, searched);
+  }
+}
+
+function claimOf(client: string, kind: 'right' | 'wrong', result: SearchResult): Claim {
+  const proven = result.found === (kind === 'wrong');
+  const history = result.found ? { history: result.file } : {};
+  return {
+    claim: 'places',
+    client,
+    proven,
+    complete: isComplete(result),
+    seed: result.seed,
+    sentence: searchSummary(result),
+    ...history,
+  };
+}

@@ -1,0 +1,108 @@
+/** How each fault of `src/protocol/faults.ts` is done and undone. The compiler asks for one here for each entry there. */
+import type { Link } from '../../network/link.ts';
+import {
+  appliesTo,
+  clockSkewMinutes,
+  type FaultKind,
+  type FaultOn,
+  linkDelay,
+  type TargetKind,
+} from '../../protocol/faults.ts';
+import type { ServerNode } from '../../runtimes/runtime.ts';
+import type { ClientProcess } from '../processes/client-process.ts';
+import type { Observers } from '../recording/observers.ts';
+
+/** Whom a fault can strike, by name: 'A', 'redis', 'A>redis'. */
+export interface FaultTargets {
+  readonly clients: ReadonlyMap<string, ClientProcess>;
+  readonly nodes: ReadonlyMap<string, ServerNode>;
+  readonly links: ReadonlyMap<string, Link>;
+  /** Has a server lead its group; undefined: it follows nobody. */
+  readonly promotions: ReadonlyMap<string, Effect>;
+  /** Starts a client again that was killed; of those with whom that makes sense. */
+  readonly revivals: ReadonlyMap<string, () => Promise<void>>;
+  readonly observers: Pick<Observers, 'duringKill' | 'duringRestart'>;
+  /** Resolves when the server's observer is connected and up to date. */
+  catchUp(service: string): Promise<void>;
+}
+
+export interface Effect {
+  /** Begins it. */
+  inject(): Promise<void> | void;
+  /** Undoes it; absent: it cannot be undone (a killed client) or is over at once. */
+  readonly heal?: (() => Promise<void> | void) | undefined;
+  /** Faults on the same target that are over with it: who is started again is neither down nor frozen. */
+  readonly ends?: readonly FaultKind[];
+  /** Not undone when the scene is over: nobody needs a client then. */
+  readonly outlastsRun?: boolean;
+}
+
+/** An effect that is undefined cannot be had with this victim. */
+type Effects<V extends TargetKind, Body> = Readonly<
+  Record<FaultOn<V>, (victim: Body, name: string, targets: FaultTargets) => Effect | undefined>
+>;
+
+const onClient: Effects<'client', ClientProcess> = {
+  freeze: (client) => ({ inject: () => client.freeze(), heal: () => client.thaw() }),
+  kill: (client, name, { revivals }) => ({
+    inject: () => client.kill(),
+    heal: revivals.get(name),
+    ends: ['freeze', 'stop'],
+    outlastsRun: true,
+  }),
+  // It strikes by itself, when the client comes to a crash point.
+  stop: () => undefined,
+  'clock-ahead': (client) => wrongClock(client, clockSkewMinutes),
+  'clock-behind': (client) => wrongClock(client, -clockSkewMinutes),
+};
+
+const onServer: Effects<'server', ServerNode> = {
+  freeze: (node) => ({ inject: () => node.pause(), heal: () => node.resume() }),
+  kill: (node, name, all) => ({
+    inject: () => all.observers.duringKill(name, () => node.kill()),
+    heal: () => restart(node, name, all),
+    ends: ['freeze'],
+  }),
+  cut: ({ peers }, name, all) =>
+    peers && {
+      inject: () => changeNetwork(() => peers.cut(), name, all),
+      heal: () => changeNetwork(() => peers.heal(), name, all),
+    },
+  restart: (node, name, all) => ({ inject: () => restart(node, name, all), ends: ['kill', 'freeze'] }),
+  'restart-empty': (node, name, all) => ({ inject: () => restart(node, name, all, true), ends: ['kill', 'freeze'] }),
+  promote: (_node, name, { promotions }) => promotions.get(name),
+};
+
+const onLink: Effects<'link', Link> = {
+  cut: (link) => ({ inject: () => link.cut(), heal: () => link.flow() }),
+  hold: (link) => ({ inject: () => link.hold('replies'), heal: () => link.flow('replies') }),
+  delay: (link) => ({ inject: () => link.delay(linkDelay), heal: () => link.delay(0) }),
+  sever: (link) => ({ inject: () => link.sever() }),
+};
+
+/** What kind of victim a target is, and what a fault does to it; nothing where it cannot be struck so. */
+export function effectOf(
+  fault: FaultKind,
+  name: string,
+  targets: FaultTargets,
+): readonly [TargetKind, Effect | undefined] {
+  const [client, node, link] = [targets.clients.get(name), targets.nodes.get(name), targets.links.get(name)];
+  if (client && appliesTo(fault, 'client')) return ['client', onClient[fault](client, name, targets)];
+  if (node && appliesTo(fault, 'server')) return ['server', onServer[fault](node, name, targets)];
+  return ['link', link && appliesTo(fault, 'link') ? onLink[fault](link, name, targets) : undefined];
+}
+
+function wrongClock(client: ClientProcess, minutes: number): Effect {
+  return { inject: () => client.setClock(minutes * 60_000), heal: () => client.setClock(0), outlastsRun: true };
+}
+
+/** Rootless Podman closes all connections to a container when its networks change, including the observer's. */
+async function changeNetwork(change: () => Promise<void>, name: string, targets: FaultTargets): Promise<void> {
+  // The change starts at once, so that a cut and its heal reach the runtime in order.
+  await Promise.all([targets.catchUp(name), change()]);
+  await targets.catchUp(name);
+}
+
+function restart(node: ServerNode, name: string, { observers }: FaultTargets, empty = false): Promise<void> {
+  return observers.duringRestart(name, () => node.restart({ empty }));
+}

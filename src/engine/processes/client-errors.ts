@@ -1,0 +1,121 @@
+/** What can be wrong with a client's code apart from what it does to the lock: said in a sentence, with its line. */
+import { HumanError } from '../../protocol/errors.ts';
+import type { SourceLine } from '../../protocol/history.ts';
+import type { Text } from '../../protocol/text.ts';
+import { text } from '../../protocol/text.ts';
+import { redactOutput } from '../../redaction/process-secrets.ts';
+import { adviceFor, memoryAdvice, outputAdvice } from './error-advice.ts';
+
+export const clientFailureKinds = [
+  'does-not-compile',
+  'does-not-fit',
+  'threw',
+  'hung',
+  'ended-early',
+  'flooded',
+  'out-of-memory',
+] as const;
+export type ClientFailureKind = (typeof clientFailureKinds)[number];
+
+export interface ClientFailure {
+  readonly kind: ClientFailureKind;
+  readonly process: string;
+  /** What the code or the system said, in one line. */
+  readonly error: string;
+  readonly stack: string;
+  readonly line?: SourceLine | undefined;
+  /** The operation that was under way, where that is known. */
+  readonly operation?: string;
+}
+
+/** The error of a run that trouble has ended; it carries the line that is to blame. */
+export class ClientError extends HumanError {
+  readonly line: SourceLine | undefined;
+
+  constructor({ kind, line }: ClientFailure, cause: Text, next: Text) {
+    super(kind, cause, next);
+    this.line = line;
+  }
+}
+
+export function clientError(trouble: ClientFailure): ClientError {
+  const { sentence, next } = messages[trouble.kind]({ ...trouble, error: redactOutput(trouble.error) });
+  return new ClientError(trouble, sentence, next);
+}
+
+/** ' at redis-lock.ts:12', where the line is known. */
+function at({ line }: ClientFailure): Text {
+  if (!line) return text('', '');
+  const place = `${line.file.split('/').at(-1)}:${line.line}`;
+  return text(` at ${place}`, `（${place}）`);
+}
+
+function nextOfUnloaded(error: string): Text {
+  const [, what, name] = /Cannot find (package|module) '([^']+)'/.exec(error) ?? [];
+  if (what === 'package') {
+    return text(`Install it in your project: npm install ${name}`, `请在你的项目里安装它：npm install ${name}`);
+  }
+  if (what === 'module') {
+    return text(
+      "Check the path. An import names its file with the ending: './helper.ts'.",
+      "请检查路径。import 要写上文件的扩展名，比如 './helper.ts'。",
+    );
+  }
+  return text('Mend that, save, and run it again.', '改好后保存，再运行一次。');
+}
+
+const messages: Readonly<Record<ClientFailureKind, (trouble: ClientFailure) => { sentence: Text; next: Text }>> = {
+  'does-not-compile': ({ error }) => ({
+    sentence: text(`The code does not compile: ${error}`, `代码无法编译：${error}`),
+    next: nextOfUnloaded(error),
+  }),
+  'does-not-fit': ({ error }) => ({
+    sentence: text(`The code does not fit its role: ${error}`, `代码不符合角色的要求：${error}`),
+    next: text('Compare what it exports with what the exercise came with.', '请对照练习文件最初的导出检查你的代码。'),
+  }),
+  threw: (trouble) => ({
+    sentence: trouble.operation
+      ? text(
+          `${trouble.process}'s ${trouble.operation} threw${at(trouble).en}: ${trouble.error}`,
+          `${trouble.process} 的 ${trouble.operation} 抛出了异常${at(trouble)['zh-cn']}：${trouble.error}`,
+        )
+      : text(
+          `${trouble.process}'s code threw${at(trouble).en}: ${trouble.error}`,
+          `${trouble.process} 的代码抛出了异常${at(trouble)['zh-cn']}：${trouble.error}`,
+        ),
+    next: adviceFor(trouble.error),
+  }),
+  hung: (trouble) => ({
+    sentence: trouble.operation
+      ? text(
+          `${trouble.process}'s ${trouble.operation} did not come to its end.`,
+          `${trouble.process} 的 ${trouble.operation} 一直没有结束。`,
+        )
+      : text(
+          `${trouble.process} hangs: its main thread has not been free for 5 s${at(trouble).en}.`,
+          `${trouble.process} 卡住了：主线程已有 5 秒没有空闲${at(trouble)['zh-cn']}。`,
+        ),
+    next: text(
+      'Look for a loop without an await, or a wait for something that does not come.',
+      '请检查有没有不含 await 的循环，或在等待不会发生的事。',
+    ),
+  }),
+  'ended-early': ({ process, error }) => ({
+    sentence: text(
+      `${process} ended by itself in mid-scene (${error}).`,
+      `${process} 在场景中途自行退出（${error}）。`,
+    ),
+    next: text('A client must not call process.exit().', '客户端不应调用 process.exit()。'),
+  }),
+  flooded: ({ process }) => ({
+    sentence: text(
+      `${process} wrote more than 4 MiB of output, and was ended.`,
+      `${process} 的输出超过 4 MiB，已被终止。`,
+    ),
+    next: outputAdvice,
+  }),
+  'out-of-memory': ({ process }) => ({
+    sentence: text(`${process} ran out of memory, and was ended.`, `${process} 内存耗尽，已被终止。`),
+    next: memoryAdvice,
+  }),
+};

@@ -1,0 +1,68 @@
+/** The next step after a client's code has thrown an error. Errors arrive as text, from drivers in any language. */
+import { pythonInstallAdvice } from '../../protocol/python-advice.ts';
+import { type Text, text } from '../../protocol/text.ts';
+
+const connectionErrors: readonly RegExp[] = [
+  /\b(?:ECONN(?:RESET|REFUSED|ABORTED)|EPIPE|ETIMEDOUT|E(?:HOST|NET)UNREACH)\b|(?:: |^|unexpected )EOF$/,
+  /(?:connection|\bconn|socket)[ _]?(?:is |was |has been )?(?:already )?(?:closed|lost|loss|reset|refused|aborted|terminated|broke|ended|error|exception|failed|timed out)/i,
+  /(?:closed|lost|terminating|bad|invalid) (?:the |network )?connection|connection is in closed state/i,
+  /broken pipe|socket hang up|fetch failed|i\/o timeout|(?:could not|unable to|failed to) connect|error \d+ connecting to/i,
+  /Stream isn't writeable|MaxRetriesPerRequestError|Unexpected end of stream|I\/O error occurred while sending/,
+  /\b(?:Connect|SocketTimeout|ClosedChannel)Exception\b|Communications link failure|no reply within \d+ ms/,
+];
+
+export const memoryAdvice: Text = text(
+  'Look for a list, map or buffer that grows without limit.',
+  '请检查是否有列表、映射或缓冲区在无限增长。',
+);
+export const outputAdvice: Text = text('Print less, especially inside loops.', '请减少输出，尤其是循环里的打印。');
+
+/** The first match wins. */
+const rules: readonly (readonly [patterns: readonly RegExp[], advice: Text])[] = [
+  [[/^The program took more than \d+ MB|MemoryError\b|out of memory/], memoryAdvice],
+  [[/^The program wrote more than/], outputAdvice],
+  [
+    [/^The program answered /],
+    text(
+      'Respond to each request with one line of JSON that contains its id. See docs/programs.md.',
+      '请用一行 JSON 响应每个请求，并带上该请求的 id。详见 docs/programs.md。',
+    ),
+  ],
+  [
+    connectionErrors,
+    text(
+      'A command fails when its connection breaks. Handle that error: the server may still have executed the command.',
+      '连接断开时命令会失败。请处理这个错误：服务器仍有可能已经执行了该命令。',
+    ),
+  ],
+  [
+    [/session[ _]?(?:has )?(?:been )?expired/i],
+    text(
+      'An expired session loses its ephemeral nodes. Handle that error and treat the lock as lost.',
+      '会话过期后，它的临时节点会被删除。请处理这个错误，并视为锁已丢失。',
+    ),
+  ],
+  [
+    [/^The program has ended/],
+    text(
+      'Check the output of the program for the cause. It must keep running until its standard input closes.',
+      '请根据程序的输出查找原因。程序必须一直运行到标准输入关闭为止。',
+    ),
+  ],
+  [
+    [/\b(?:ReplyError|ResponseError|JedisDataException)\b|syntax error at/],
+    text(
+      'The server rejected a command. Check the command and its arguments, or handle the error.',
+      '服务器拒绝了一条命令。请检查该命令及其参数，或处理这个错误。',
+    ),
+  ],
+];
+
+export function adviceFor(error: string): Text {
+  const missing = /No module named '([\w.]+)'/.exec(error)?.[1];
+  if (missing !== undefined) return pythonInstallAdvice(missing, process.platform);
+  return (
+    rules.find(([patterns]) => patterns.some((pattern) => pattern.test(error)))?.[1] ??
+    text('Fix the cause of this error or handle it, then run again.', '请修复或处理这个错误，然后重新运行。')
+  );
+}

@@ -1,0 +1,51 @@
+/** Decides whether a period without an observer leaves a history too incomplete to check. */
+import { HumanError } from '../../protocol/errors.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
+import type { ServerSpec } from '../servers/server-spec.ts';
+
+/** A period in which changes to a server were not recorded. Times are nanoseconds on the run's clock. */
+export interface Gap {
+  readonly service: string;
+  /** The earliest change that may be missing. */
+  readonly from: number;
+  readonly lostAt: number;
+  /** Absent if the observer was still disconnected when the scene ended. */
+  to?: number;
+}
+
+/** A gap is harmless if no command to the server or its group overlapped it and no key expired during it. */
+export function mayHaveMissedEvents(
+  { service, from, lostAt, to }: Gap,
+  services: readonly Pick<ServerSpec, 'id' | 'group'>[],
+  events: readonly HistoryEvent[],
+): boolean {
+  if (to === undefined) return true;
+  const group = services.find(({ id }) => id === service)?.group;
+  const related = services.filter((other) => (group === undefined ? other.id === service : other.group === group));
+  const overlapping = new Set<number>();
+  for (const event of events) {
+    if (event.time > to) break;
+    if (event.type === 'state' && event.service === service && event.value === null && event.time >= lostAt)
+      return true;
+    if (event.type === 'invoke' && related.some(({ id }) => id === event.service)) overlapping.add(event.op);
+    // After 'info' the outcome is unknown, so the command may still reach the server.
+    if ((event.type === 'ok' || event.type === 'fail') && event.time < from) overlapping.delete(event.op);
+  }
+  return overlapping.size > 0;
+}
+
+export function disconnectionError({ service, lostAt }: Gap): HumanError {
+  const ms = Math.round(lostAt / 1e6);
+  return new HumanError(
+    'observer-disconnected',
+    text(
+      `Distributed Lab lost its monitoring connection to ${service} at ${ms} ms and may have missed changes, so this run is inconclusive.`,
+      `Distributed Lab 与 ${service} 的监控连接在 ${ms} ms 时中断，可能漏记了数据变更，因此这次运行无法判断代码的对错。`,
+    ),
+    text(
+      'Run the scene again. If this keeps happening, check whether anything closes the server’s connections, or choose another runtime.',
+      '请重新运行场景。如果反复出现，请检查是否有程序在关闭该服务器的连接，或换一种运行方式。',
+    ),
+  );
+}

@@ -1,0 +1,177 @@
+/** The observers of one run: one for each server. Tracks the periods in which an observer was disconnected. */
+
+import { NoResponseError, within } from '../../platform/timeouts.ts';
+import type { HumanError } from '../../protocol/errors.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import type { ConnectionListener, Observation, ObservedState } from '../../servers/core/admin.ts';
+import type { RunServers } from '../servers/server-spec.ts';
+import { disconnectionError, type Gap, mayHaveMissedEvents } from './observer-gaps.ts';
+import type { Recorder } from './recorder.ts';
+import { stateEvent } from './state-event.ts';
+import type { ValueOwners } from './value-owners.ts';
+
+/** A change made shortly before a disconnection may still have been in transit, or waiting for the next poll. */
+const deliveryNs = 250e6;
+const catchUpTimeoutMs = 5000;
+
+interface ObserverOptions {
+  readonly services: RunServers;
+  readonly watch: readonly string[];
+  log(line: string): void;
+}
+
+export class Observers {
+  readonly #options: ObserverOptions;
+  readonly #recorder: Recorder;
+  readonly #owners: ValueOwners;
+  readonly #observations = new Map<string, Observation>();
+  /** By server, the keys that existed when last reported. */
+  readonly #keys = new Map<string, Set<string>>();
+  /** By server, the time up to which every change is known to be recorded. */
+  readonly #caughtUp = new Map<string, number>();
+  /** Servers that a fault has stopped and that have no new observer yet, each with its latest stop. */
+  readonly #stopped = new Map<string, symbol>();
+  readonly #gaps: Gap[] = [];
+  #workloadEnded = false;
+
+  constructor(options: ObserverOptions, recorder: Recorder, owners: ValueOwners) {
+    this.#options = options;
+    this.#recorder = recorder;
+    this.#owners = owners;
+  }
+
+  /** Starts observing a server. After a restart, keys that the server no longer has are recorded as removed. */
+  async start(id: string): Promise<void> {
+    const running = this.#options.services.get(id);
+    if (!running) return;
+    const stop = this.#stopped.get(id);
+    const stoppedAgain = (): boolean => this.#stopped.get(id) !== stop;
+    await this.#close(id);
+    const keys = this.#keys.get(id) ?? new Set();
+    const missing = new Set(keys);
+    this.#keys.set(id, keys);
+    const saw = (seen: ObservedState): void => {
+      missing.delete(seen.key);
+      if (seen.value === null) keys.delete(seen.key);
+      else keys.add(seen.key);
+      this.#recorder.record(stateEvent(id, seen, this.#recorder.now(), this.#owners));
+    };
+    const onConnection: ConnectionListener = (state) => (state === 'lost' ? this.#lost(id) : this.#endGap(id));
+    const { service, node } = running;
+    const observation = await service
+      .observe(node.endpoint, this.#options.watch, saw, onConnection)
+      .catch((error: unknown) => {
+        if (stoppedAgain()) return undefined;
+        // A restart that the user requested does not end the run when it fails.
+        if (this.#stopped.delete(id)) this.#lost(id);
+        throw error;
+      });
+    if (!observation || stoppedAgain()) return observation?.close();
+    for (const key of missing) saw({ key, value: null, left: null, cause: 'seen' });
+    this.#observations.set(id, observation);
+    this.#stopped.delete(id);
+    // The user may heal a fault just as the run ends.
+    if (this.#workloadEnded) await this.#close(id);
+  }
+
+  /** Runs an action that kills a server. Losing the connection to it does not count as a gap. */
+  async duringKill(id: string, kill: () => Promise<void>): Promise<void> {
+    await this.#stop(id, kill);
+  }
+
+  /** Runs an action that restarts a server, then observes it unless another fault has stopped it in the meantime. */
+  async duringRestart(id: string, restart: () => Promise<void>): Promise<void> {
+    const stop = await this.#stop(id, restart);
+    if (this.#stopped.get(id) === stop) await this.start(id);
+  }
+
+  /**
+   * A restarted server accepts clients only after its new observer has started, so that no write goes unrecorded.
+   * A server with client sessions is exempt: the delay could expire them, and the lock checker allows for unseen nodes.
+   */
+  admitsClients(id: string): boolean {
+    const hasSessions = this.#options.services.get(id)?.sessionTimeout !== undefined;
+    return !this.#stopped.has(id) || hasSessions || this.#isEnsembleMember(id);
+  }
+
+  /** Records the current state of every server that no fault keeps from responding. */
+  async refresh(isSilent: (id: string) => boolean): Promise<void> {
+    const looks = [...this.#observations].map(async ([id, observation]) => {
+      if (isSilent(id)) return;
+      await this.#look(id).catch((error) => {
+        // A fault may have been injected in the meantime.
+        if (!isSilent(id) && this.#observations.get(id) === observation) throw error;
+      });
+    });
+    await Promise.all(looks);
+  }
+
+  /** Waits until a server's observer is connected and up to date. Never rejects: a lasting disconnection is recorded as a gap. */
+  async catchUp(id: string): Promise<void> {
+    if (this.#workloadEnded || this.#stopped.has(id) || this.#isEnsembleMember(id)) return;
+    await within(catchUpTimeoutMs, this.#look(id), () => new NoResponseError()).catch(() => {});
+  }
+
+  /** Later disconnections no longer affect the verdict. */
+  endWorkload(): void {
+    this.#workloadEnded = true;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#observations.keys()].map((id) => this.#close(id)));
+  }
+
+  /** Explains why the history cannot be checked, if an observer may have missed events. */
+  missedEvents(events: readonly HistoryEvent[]): HumanError | undefined {
+    const gap = this.#gaps.find((each) => mayHaveMissedEvents(each, [...this.#options.services.values()], events));
+    return gap && disconnectionError(gap);
+  }
+
+  async #stop(id: string, action: () => Promise<void>): Promise<symbol> {
+    const stop = Symbol(id);
+    this.#stopped.set(id, stop);
+    try {
+      await action();
+    } catch (error) {
+      // An external server refuses the fault and keeps running.
+      if (this.#observations.has(id) && this.#stopped.get(id) === stop) this.#stopped.delete(id);
+      throw error;
+    }
+    this.#endGap(id);
+    return stop;
+  }
+
+  async #look(id: string): Promise<void> {
+    const began = this.#recorder.now();
+    await this.#observations.get(id)?.look();
+    this.#caughtUp.set(id, began);
+  }
+
+  #lost(service: string): void {
+    if (this.#workloadEnded || this.#isEnsembleMember(service)) return;
+    if (this.#stopped.has(service)) {
+      void this.#close(service);
+      return;
+    }
+    this.#options.log(`${service}: the observer lost its connection and is reconnecting.`);
+    const lostAt = this.#recorder.now();
+    this.#gaps.push({ service, lostAt, from: Math.max(lostAt - deliveryNs, this.#caughtUp.get(service) ?? 0) });
+  }
+
+  #endGap(id: string): void {
+    if (this.#workloadEnded) return;
+    for (const gap of this.#gaps) if (gap.service === id) gap.to ??= this.#recorder.now();
+  }
+
+  /** Members drop their connections at every election. The other members' observers report the same replicated data. */
+  #isEnsembleMember(id: string): boolean {
+    const running = this.#options.services.get(id);
+    return running?.service.standing !== undefined && running.node.peers !== undefined;
+  }
+
+  async #close(id: string): Promise<void> {
+    const observation = this.#observations.get(id);
+    this.#observations.delete(id);
+    await observation?.close().catch(() => {});
+  }
+}

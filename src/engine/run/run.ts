@@ -1,0 +1,316 @@
+/** One execution of a test plan: starts the processes, runs the workload with its faults, cleans up and checks the history. */
+import { randomBytes } from 'node:crypto';
+import { connect } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
+import { sourceLinesOf } from '../../checkers/core/blame.ts';
+import { Link } from '../../network/link.ts';
+import { LagMonitor } from '../../platform/node/event-loop-lag.ts';
+import { unlessAborted } from '../../platform/timeouts.ts';
+import { HumanError } from '../../protocol/errors.ts';
+import type { FaultKind } from '../../protocol/faults.ts';
+import type { HistoryEvent, RunHeader, Verdict } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
+import { ExternalNode } from '../../runtimes/external/external-runtime.ts';
+import type { ClaimedRun, Endpoint } from '../../servers/core/admin.ts';
+import { ActiveFaults } from '../faults/active-faults.ts';
+import { Failover } from '../faults/failover.ts';
+import { runCheckers, type TestPlan } from '../plan.ts';
+import { ClientGroup } from '../processes/client-group.ts';
+import type { ProcessOptions } from '../processes/process-allocator.ts';
+import { connectionsOf, namesOf, partsOf } from '../processes/process-spec.ts';
+import { Observers } from '../recording/observers.ts';
+import { Recorder } from '../recording/recorder.ts';
+import type { RunTiming } from '../scheduling/run-scheduler.ts';
+import { Logins } from '../servers/logins.ts';
+import { resetServer } from '../servers/reset-server.ts';
+import type { ServerSet } from '../servers/server-set.ts';
+import type { RunningServer, RunServers, ServerSpec } from '../servers/server-spec.ts';
+import { Stage } from '../stage/stage.ts';
+import { outcomeOf } from './outcome.ts';
+
+/** The time limit of a run, in milliseconds. */
+const limit = 60_000;
+
+export interface RunRequest extends Pick<ProcessOptions, 'signal' | 'debug'> {
+  readonly plan: TestPlan;
+  /** Names the run in its history. The engine does not interpret these values. */
+  readonly label: Pick<RunHeader, 'lab' | 'scene' | 'client'>;
+  /** Decides the verdict's `expected` field. By default only 'holds' is expected. */
+  isExpected?(outcome: Verdict['outcome']): boolean;
+  /** Skips all faults of the plan, to show whether they cause the outcome. */
+  readonly faultless?: boolean | undefined;
+}
+
+export interface RunOptions extends RunRequest, Pick<ProcessOptions, 'kept' | 'log'> {
+  /** The plan's servers must be running in this set. */
+  readonly services: ServerSet;
+  /** No other run is in progress, so a late process is not excused by load. */
+  readonly alone?: boolean | undefined;
+  /** The run's clock starts when this resolves. */
+  onHeader(header: RunHeader): Promise<void> | void;
+  onEvents(events: readonly HistoryEvent[]): void;
+}
+
+export class Run {
+  readonly id: string;
+  readonly #options: RunOptions;
+  readonly #servers: RunServers;
+  readonly #stopped = new AbortController();
+  #recorder: Recorder | undefined;
+  #faults: ActiveFaults | undefined;
+  readonly #links = new Map<string, Link>();
+  /** By service, for external servers only. */
+  readonly #claimed = new Map<string, ClaimedRun>();
+  #observers: Observers | undefined;
+  readonly #leaders: Failover;
+  readonly #logins: Logins;
+  #over = false;
+  #turns: LagMonitor | undefined;
+  /** The latest turn came so much too late, ms. */
+  #late = 0;
+  #verdict: Verdict | undefined;
+  /** The first service that ended by itself. */
+  readonly #gone = Promise.withResolvers<HumanError>();
+
+  constructor(options: RunOptions) {
+    this.#options = options;
+    const { plan, label, services } = options;
+    this.id = `${label.lab}-${label.scene}-${label.client}-${randomBytes(3).toString('hex')}`;
+    this.#servers = services.pick(plan.servers);
+    this.#logins = new Logins(plan.servers);
+    this.#leaders = new Failover(this.#servers);
+  }
+
+  /** Time of the run's clock, ns; -1 before it begins. */
+  now(): number {
+    return this.#recorder?.now() ?? -1;
+  }
+
+  /** How the machine has treated it. */
+  get timing(): RunTiming {
+    return { late: this.#late, starved: this.#verdict?.reason === 'starved' };
+  }
+
+  /** Injects or heals a fault at the user's request. Nothing happens before the run begins. */
+  async fault(kind: FaultKind, target: string, on: boolean): Promise<void> {
+    await (on ? this.#faults?.begin(kind, target, 'learner') : this.#faults?.end(kind, target));
+  }
+
+  /** Ends the run, with a reason for the verdict. */
+  abort(reason: HumanError): void {
+    this.#stopped.abort(reason);
+  }
+
+  /** Executes the plan. Failures of servers, processes or the workload are reported in the verdict, not thrown. */
+  async execute(): Promise<Verdict> {
+    const { plan, log, alone = false } = this.#options;
+    const services = this.#servers;
+    const patient = this.#options.debug !== undefined;
+    const late = (ms: number): void => {
+      this.#late = Math.max(this.#late, ms);
+    };
+    const signal = AbortSignal.any([this.#options.signal, this.#stopped.signal]);
+    const links = this.#links;
+    const cast = new ClientGroup({
+      ...this.#options,
+      services,
+      links,
+      logins: this.#logins,
+      signal,
+      onTrouble: (error) => this.abort(error),
+      onLate: alone || patient ? () => {} : late,
+    });
+    const overdue = patient ? undefined : setTimeout(() => this.abort(timeout()), limit);
+    let failure: unknown;
+    try {
+      await this.#open(cast);
+      await cast.start();
+      const recorder = await this.#begin(cast);
+      cast.begin(recorder);
+      if (!patient) this.#turns = new LagMonitor(late);
+      const observers = new Observers({ services, watch: plan.watch, log }, recorder, cast.owners);
+      this.#observers = observers;
+      for (const [id, { node }] of services) {
+        node.onDown((reason) => this.#down(id, reason));
+        await observers.start(id);
+      }
+      const nodes = new Map([...services].map(([id, { node }]) => [id, node]));
+      this.#faults = new ActiveFaults(
+        {
+          clients: cast.clients,
+          nodes,
+          links,
+          promotions: this.#leaders.promotions(links, observers),
+          revivals: new Map(Object.keys(partsOf(plan.processes)).map((name) => [name, () => cast.restart(name)])),
+          observers,
+          catchUp: async (id) => (this.#faults?.isActive('freeze', id) ? undefined : observers.catchUp(id)),
+        },
+        recorder,
+      );
+      await unlessAborted(signal, this.#runWorkload(cast, recorder, signal));
+      await unlessAborted(signal, this.#look());
+    } catch (error) {
+      failure = (await this.#serviceGone()) ?? error;
+    } finally {
+      this.#over = true;
+      this.#observers?.endWorkload();
+      this.#turns?.end();
+      clearTimeout(overdue);
+      await this.#faults?.endAll().catch((error) => log(`a fault could not be undone: ${error}`));
+      // In one turn: a client that is kept closes its sessions, and no server is to hear of that.
+      await Promise.all([cast.stop(), ...[...links.values()].map((link) => link.close())]);
+      await this.#observers?.close();
+      failure = (await this.#endClaimedRuns()) ?? failure;
+    }
+    return this.#check(failure);
+  }
+
+  /** @returns the reason, if foreign data makes the run's result meaningless */
+  async #endClaimedRuns(): Promise<HumanError | undefined> {
+    let reason: HumanError | undefined;
+    for (const [id, run] of this.#claimed) {
+      await run.end().catch((error: unknown) => {
+        if (error instanceof HumanError) reason = error;
+        else this.#options.log(`${id}: could not record the lab's data: ${error}`);
+      });
+    }
+    return reason;
+  }
+
+  async #runWorkload(cast: ClientGroup, recorder: Recorder, signal: AbortSignal): Promise<void> {
+    const { plan, debug, faultless } = this.#options;
+    const stage = new Stage({
+      cast,
+      faults: faultless ? undefined : this.#faults,
+      recorder,
+      signal,
+      look: () => this.#look(),
+      patient: debug !== undefined,
+      debugged: debug?.process,
+    });
+    const injectors: { stop(): Promise<void> }[] = [];
+    try {
+      for (const start of plan.faults) injectors.push(await start(stage));
+      await unlessAborted(signal, plan.workload(stage));
+    } finally {
+      await Promise.all(injectors.map((injector) => injector.stop()));
+    }
+  }
+
+  /** Has every service say what it holds, but those that a fault keeps from speaking. */
+  async #look(): Promise<void> {
+    await this.#observers?.refresh((id) => this.#faults?.isSilenced(id) ?? false);
+  }
+
+  async #open(cast: ClientGroup): Promise<void> {
+    const leaders = this.#leaders;
+    const served = [...this.#servers.keys()].filter((id) => !leaders.isFollower(id));
+    for (const { name, to, kind } of connectionsOf(this.#options.plan.processes, served)) {
+      const target =
+        kind === 'process' ? () => cast.addressOf(to) : () => this.#claimed.get(to)?.address ?? leaders.endpoint(to);
+      const admits = (): boolean =>
+        kind === 'process' || (this.#observers?.admitsClients(leaders.leaderOf(to)) ?? true);
+      this.#links.set(name, await Link.open(name, target, admits));
+    }
+    const prepared = [...this.#servers.values()].map((server) => this.#prepare(server));
+    // If one server refuses, the others must finish before the run is cleaned up.
+    await Promise.all(prepared).finally(() => Promise.allSettled(prepared));
+  }
+
+  /** Resets a server to its initial data. */
+  async #prepare(running: ServerSpec & RunningServer): Promise<void> {
+    const { id, content } = running;
+    if (running.node instanceof ExternalNode) {
+      this.#claimed.set(id, await running.node.beginRun(content));
+      return;
+    }
+    await resetServer(running, this.#options.log);
+    for (const login of this.#logins.of(id)) await running.service.createLogin?.(running.node.endpoint, login);
+    if (content !== undefined) await running.service.fill?.(running.node.endpoint, content);
+  }
+
+  async #begin(cast: ClientGroup | undefined): Promise<Recorder> {
+    const { plan, label, faultless, debug, services, onHeader, onEvents } = this.#options;
+    const parts = partsOf(plan.processes);
+    await onHeader({
+      type: 'run',
+      format: 1,
+      run: this.id,
+      ...label,
+      ...(faultless ? { faultless } : {}),
+      ...(debug ? { debugged: debug.process } : {}),
+      runtime: services.runtime?.kind ?? '',
+      startedAt: new Date().toISOString(),
+      processes: namesOf(plan.processes),
+      links: [...this.#links.keys()],
+      ...(Object.keys(parts).length > 0 ? { parts } : {}),
+      services: [...this.#servers].map(([id, { node, sessionTimeout, group }]) => {
+        const session = sessionTimeout === undefined ? {} : { sessionTimeout: sessionTimeout * 1e6 };
+        const grouped = group === undefined ? {} : { group };
+        const library = cast?.libraries.get(id);
+        return { id, kind: node.kind, version: node.version, ...grouped, ...session, ...(library ? { library } : {}) };
+      }),
+    });
+    this.#recorder = new Recorder(onEvents);
+    return this.#recorder;
+  }
+
+  #down(service: string, reason: string): void {
+    if (this.#over) return;
+    const recorder = this.#recorder;
+    recorder?.record({ type: 'life', time: recorder.now(), of: service, phase: 'exit', reason });
+    const gone = new HumanError(
+      'service-down',
+      text(
+        `${service} ended in mid-scene (${reason}), so this run says nothing about the clients.`,
+        `场景进行中 ${service} 意外退出（${reason}），这次运行不能说明客户端的对错。`,
+      ),
+      text('Run the scene again; the log has the server’s last words.', '请重新运行场景；服务器最后的输出见日志。'),
+    );
+    this.#gone.resolve(gone);
+    this.abort(gone);
+  }
+
+  /**
+   * A service that is gone is to blame for what clients made of it, even where their error was heard of first: its port
+   * refuses by then, and its end is told in a moment. undefined: all are there, or a fault has ended them.
+   */
+  async #serviceGone(): Promise<HumanError | undefined> {
+    for (const [id, { node }] of this.#servers) {
+      if (this.#faults?.isActive('kill', id) || (await isListening(node.endpoint))) continue;
+      return Promise.race([this.#gone.promise, delay(1000, undefined)]);
+    }
+    return undefined;
+  }
+
+  async #check(failure: unknown): Promise<Verdict> {
+    const { plan, isExpected } = this.#options;
+    // A run that failed before it began has a history too: one that says why.
+    const recorder = this.#recorder ?? (await this.#begin(undefined));
+    const events = recorder.sorted();
+    const missed = this.#observers?.missedEvents(events);
+    const result = outcomeOf(() => runCheckers(plan.checkers, events), failure, this.#late, missed);
+    const expected = isExpected?.(result.outcome) ?? result.outcome === 'holds';
+    const places = sourceLinesOf(events, result.operations);
+    recorder.record({ type: 'verdict', time: recorder.now(), expected, ...result, places });
+    this.#verdict = recorder.sorted().findLast((event) => event.type === 'verdict');
+    return this.#verdict as Verdict;
+  }
+}
+
+function timeout(): HumanError {
+  return new HumanError(
+    'timeout',
+    text(`The scene was not over after ${limit / 1000} s.`, `场景在 ${limit / 1000} 秒内没有结束。`),
+  );
+}
+
+/** Whether anybody listens there; a server that is frozen or busy still does. */
+async function isListening({ host, port }: Endpoint): Promise<boolean> {
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  const socket = connect({ host, port });
+  socket.once('connect', () => resolve(true));
+  socket.once('error', () => resolve(false));
+  socket.setTimeout(500, () => resolve(true));
+  return promise.finally(() => socket.destroy());
+}

@@ -1,0 +1,38 @@
+/** The orders of a search: which were played, and which are left. */
+import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
+import type { SearchResult } from '../../protocol/search-result.ts';
+import type { Schedule } from './fault-schedule.ts';
+import { allInterleavings, type Interleaving, isCovered, type Race } from './interleavings.ts';
+import { stepsOf } from './run-interleaving.ts';
+
+export class InterleavingCoverage {
+  readonly #race: Race;
+  readonly #all: number;
+  readonly #left: Set<Interleaving>;
+  readonly #played = new Set<Interleaving>();
+
+  constructor(race: Race) {
+    this.#race = race;
+    this.#left = new Set(allInterleavings(race));
+    this.#all = this.#left.size;
+  }
+
+  /** One for each order, but for those that a run has covered by the time that they are asked for. */
+  *schedules(seed: number): Generator<Schedule, void> {
+    for (const order of this.#left) yield { seed, faults: [], order };
+  }
+
+  record({ order }: Schedule, { verdict, events }: { verdict: Verdict; events: readonly HistoryEvent[] }): void {
+    if (!order || verdict.outcome === 'aborted') return;
+    this.#played.add(order);
+    this.#left.delete(order);
+    const steps = stepsOf(events, this.#race);
+    for (const other of this.#left) if (isCovered(other, steps)) this.#left.delete(other);
+  }
+
+  get result(): Pick<SearchResult, 'orders'> {
+    return {
+      orders: { commands: this.#race.commands, all: this.#all, played: this.#played.size, untried: this.#left.size },
+    };
+  }
+}

@@ -1,0 +1,86 @@
+/** Plays a race in one order: each command stands before it is sent, and is let go in its turn. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import type { CrashPoint } from '../stage/crash-point.ts';
+import { isCompletion } from '../stage/operation.ts';
+import type { Stage } from '../stage/stage.ts';
+import type { Contender, Interleaving, Race, Step } from './interleavings.ts';
+
+/** Who has no command to send after so long, or no reply to one, waits for the other; no event tells that. ms */
+const turnTimeout = 200;
+/** So many commands past the bound stand as well, or one that is sent without waiting would overtake those that stand. */
+const beyond = 4;
+/** So long the first who has a command waits until the other has one, too, ms. */
+const toJoin = 1000;
+
+interface LineUp {
+  /** Where the commands of each will stand. */
+  readonly left: readonly [CrashPoint[], CrashPoint[]];
+  readonly playing: Promise<void>;
+}
+
+async function lineUp(stage: Stage, { contenders: rivals, commands, start, play }: Race): Promise<LineUp> {
+  const pointsOf = ({ process, ...where }: Contender): Promise<CrashPoint[]> =>
+    Promise.all(
+      Array.from({ length: commands + beyond }, (_, i) =>
+        stage.crashPoint(process, { ...where, side: 'before', nth: i + 1 }),
+      ),
+    );
+  const points = (): Promise<LineUp['left']> => Promise.all([pointsOf(rivals[0]), pointsOf(rivals[1])]);
+  if (!start) return { left: await points(), playing: play(stage, Promise.resolve()) };
+  const line = await stage.crashPoint(rivals[0].process, start);
+  const started = Promise.withResolvers<void>();
+  const playing = play(stage, started.promise);
+  await Promise.race([playing, line.hit]);
+  const left = await points();
+  line.release();
+  started.resolve();
+  return { left, playing };
+}
+
+export async function runInterleaving(stage: Stage, race: Race, order: Interleaving): Promise<void> {
+  const { left, playing } = await lineUp(stage, race);
+  const there = left.map(([first]) => first?.hit);
+  await Promise.race([playing, ...there]);
+  await Promise.race([playing, Promise.all(there), delay(toJoin)]);
+  const turns = [...order];
+  const stands = (rival: 0 | 1): Promise<unknown> => Promise.race([playing, left[rival][0]?.hit, delay(turnTimeout)]);
+  for (let [wanted] = turns; wanted !== undefined; [wanted] = turns) {
+    // Who cannot go keeps its turn, and the other goes before it.
+    const rival = (await stands(wanted)) ? wanted : turns.find((other) => other !== wanted);
+    if (rival === undefined || !(await stands(rival))) break;
+    turns.splice(turns.indexOf(rival), 1);
+    const answered = nextReply(stage, race.contenders[rival].process);
+    left[rival].shift()?.release();
+    await answered;
+  }
+  for (const point of left.flat()) point.release();
+  await playing;
+}
+
+async function nextReply(stage: Stage, process: string): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let sent: number | undefined;
+  const unlisten = stage.listen((event) => {
+    if (event.type === 'invoke' && event.process === process && event.service !== undefined) sent ??= event.op;
+    if (isCompletion(event) && event.op === sent) resolve();
+  });
+  await Promise.race([promise, delay(turnTimeout)]);
+  unlisten();
+}
+
+/** The commands of a race within its bound, in the order in which they were really sent. */
+export function stepsOf(events: readonly HistoryEvent[], { contenders: rivals, commands }: Race): Step[] {
+  const invokes = events.filter((event) => event.type === 'invoke');
+  const names = new Map(invokes.map(({ op, operation }) => [op, operation]));
+  const steps: Step[] = [];
+  const start = events.find((event) => event.type === 'fault' && event.fault === 'stop')?.time ?? 0;
+  for (const { process, operation, service, value, parent = -1 } of invokes.filter(({ time }) => time >= start)) {
+    const asked = names.get(parent);
+    const rival = ([0, 1] as const).find((i) => rivals[i].process === process && (rivals[i].during ?? asked) === asked);
+    if (service === undefined || rival === undefined) continue;
+    if (steps.filter((step) => step.contender === rival).length < commands)
+      steps.push({ contender: rival, operation, service, words: String(value) });
+  }
+  return steps;
+}

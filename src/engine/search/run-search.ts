@@ -1,0 +1,164 @@
+/** Searches a plan for a schedule that breaks the code under test, and reports what was covered. */
+
+import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
+import { toPublishedFault } from '../../protocol/published-faults.ts';
+import type { SearchExtent, SearchResult } from '../../protocol/search-result.ts';
+import type { Text } from '../../protocol/text.ts';
+import { killOrphanProcesses } from '../processes/orphan-processes.ts';
+import { ProcessPool } from '../processes/process-pool.ts';
+import { isReloadableFile } from '../processes/reloadable-code.ts';
+import type { PlanRunner, RunResult } from '../run/plan-runner.ts';
+import type { RunRequest } from '../run/run.ts';
+import { describeFault, describeInterleaving } from './descriptions.ts';
+import { casesForFile } from './fault-case-plan.ts';
+import type { Schedule } from './fault-schedule.ts';
+import { InjectionCoverage } from './injection-coverage.ts';
+import { isCall } from './injection-points.ts';
+import { InterleavingCoverage } from './interleaving-coverage.ts';
+import { stepsOf } from './run-interleaving.ts';
+import { type Capacity, isFailure } from './schedule-runner.ts';
+import { type Found, type SearchOptions, type SearchOutcome, search } from './search-loop.ts';
+import { type SearchPlan, type SearchSpace, scheduledPlan } from './search-plan.ts';
+
+export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
+  readonly plan: SearchPlan;
+  /** The same seed yields the same schedules in the same order. */
+  readonly seed: number;
+  readonly seconds: number;
+  /** The maximum number of schedules. */
+  readonly most?: number | undefined;
+  readonly extent?: SearchExtent | undefined;
+  /** Collects the fault cases that ran at each injection point. */
+  readonly map?: InjectionCoverage;
+  progress?(message: Text, fraction: number): void;
+  onRun?(run: RunResult): void;
+  /** Receives the results so far, before an aborted search rejects. A failure in them may not be minimized. */
+  onAborted?(partial: SearchReport): Promise<void> | void;
+}
+
+export interface SearchFailure extends Omit<Extract<SearchResult, { found: true }>, 'playbacks' | 'verdict' | 'file'> {
+  /** The minimized schedule, and a run in which it broke the code. */
+  readonly minimized: Schedule;
+  readonly run: RunResult;
+}
+
+export type SearchReport = SearchFailure | Extract<SearchResult, { found: false }>;
+
+type Runner = Pick<PlanRunner, 'run'> & { readonly scheduler: Capacity };
+
+/** An empty map of the fault cases that apply to the plan's code. */
+export function coverageFor({ space: { trials }, processes }: SearchPlan): InjectionCoverage {
+  return new InjectionCoverage(trials && processes.reduce((cases, { file }) => casesForFile(cases, file), trials));
+}
+
+/** @throws HumanError if the code cannot run at all or a server is down; the signal's reason when aborted */
+export async function runSearch(runner: Runner, options: RunSearchOptions): Promise<SearchReport> {
+  const underTest = options.plan.processes.filter(({ fixture }) => !fixture);
+  const reloadable = await Promise.all(underTest.map(({ file }) => isReloadableFile(file)));
+  if (reloadable.includes(false)) return explore(runner, options);
+  const pool = new ProcessPool();
+  try {
+    return await explore(runner, options, pool);
+  } finally {
+    await pool.close();
+    await killOrphanProcesses(pool.mark).catch(() => {});
+  }
+}
+
+async function explore(runner: Runner, options: RunSearchOptions, pool?: ProcessPool): Promise<SearchReport> {
+  const { plan, label, seed, seconds, most, extent, signal, progress = () => {}, map = coverageFor(plan) } = options;
+  const { space } = plan;
+  /** The runs that broke the code, by their verdicts. */
+  const broke = new Map<Verdict, RunResult>();
+  const orders = space.race && new InterleavingCoverage(space.race);
+  const situations = (space.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
+  const untried = new Set(space.situations);
+  const began = performance.now();
+  let runs = 0;
+  let firstFailure: Found | undefined;
+  const strategy: SearchOptions = {
+    faults: space.faults,
+    rounds: [() => [...situations, ...map.schedules(seed)], ...map.followUps(seed)],
+    orders: () => orders?.schedules(seed) ?? [],
+    pairs: () => map.pairs(seed),
+    seed,
+    budget: seconds * 1000,
+    most,
+    extent,
+    signal,
+    progress,
+    room: runner.scheduler,
+    async tryOut(schedule, ends) {
+      const request = { plan: scheduledPlan(plan, schedule), label, signal: ends };
+      let tried = await runner.run(request, 'beside-others', pool);
+      for (let again = 0; !ends.aborted && !isFailure(tried.verdict) && again < replaysFor(schedule, tried); again++) {
+        tried = await runner.run(request, 'alone', pool);
+      }
+      // A run that was ended has tried nothing.
+      ends.throwIfAborted();
+      runs++;
+      options.onRun?.(tried);
+      if (isFailure(tried.verdict)) {
+        broke.set(tried.verdict, tried);
+        const ms = performance.now() - began;
+        firstFailure ??= { found: true, tries: runs, ms, schedule, shrunk: schedule, verdict: tried.verdict };
+      }
+      const cameAbout = tried.verdict.outcome !== 'aborted' && replaysFor(schedule, tried) === 0;
+      if (schedule.situation && cameAbout) untried.delete(schedule.situation);
+      map.record(schedule, tried);
+      orders?.record(schedule, tried);
+      return tried.verdict;
+    },
+  };
+  const reportOf = (outcome: SearchOutcome): SearchReport => {
+    const ms = Math.round(outcome.ms);
+    const evidence = outcome.found ? broke.get(outcome.verdict) : undefined;
+    const common = { seed, ms, ...map.result, ...orders?.result };
+    if (!outcome.found || !evidence) {
+      const left = untried.size > 0 ? { untriedSituations: [...untried].map(({ words }) => words) } : {};
+      return { found: false, tries: outcome.tries, ...common, ...left };
+    }
+    const { tries, schedule, shrunk } = outcome;
+    return {
+      ...{ found: true, tries, ...common },
+      schedule: describeSchedule(schedule, space, evidence),
+      shrunk: describeSchedule(shrunk, space, evidence),
+      faults: shrunk.faults.map(toPublishedFault),
+      minimized: shrunk,
+      run: evidence,
+    };
+  };
+  try {
+    return reportOf(await search(strategy));
+  } catch (error) {
+    const partial: SearchOutcome = firstFailure ?? { found: false, tries: runs, ms: performance.now() - began };
+    if (signal.aborted) await options.onAborted?.(reportOf(partial));
+    throw error;
+  }
+}
+
+/** So often a situation is played again, alone, whose run was like this one; 0: it came to its moment. */
+function replaysFor({ situation }: Schedule, { events }: RunResult): number {
+  if (!situation) return 0;
+  // A busy moment passes; a server that restarts too slowly for a situation does so each time.
+  if (wasHindered(events)) return 3;
+  return situation.missed?.(events) ? 1 : 0;
+}
+
+/** Whether a process gave up a call to another before anything was struck: the play has gone another way than it was meant to. */
+function wasHindered(events: readonly HistoryEvent[]): boolean {
+  const first = events.find((event) => event.type === 'fault' || (event.type === 'info' && isCall(event.operation)));
+  return first?.type === 'info';
+}
+
+function describeSchedule(
+  { faults, order, situation }: Schedule,
+  { race }: SearchSpace,
+  { events }: RunResult,
+): Text[] {
+  if (situation) return [situation.words];
+  if (!race || !order) return faults.map(describeFault);
+  const steps = stepsOf(events, race);
+  // Code that sends no command breaks in any order.
+  return steps.length > 0 ? [describeInterleaving(race, steps)] : [];
+}

@@ -1,0 +1,179 @@
+/** The fault injector that carries out a schedule. */
+
+import { faults as entries } from '../../protocol/faults.ts';
+import type { Invoke, Unrecorded } from '../../protocol/history.ts';
+import type { FaultInjector } from '../plan.ts';
+import { isCompletion } from '../stage/operation.ts';
+import type { Stage } from '../stage/stage.ts';
+import type { PlannedFault } from './fault-schedule.ts';
+import { boundaryOf, isCommandOf } from './injection-points.ts';
+import { serverKey, watchFor } from './triggers.ts';
+
+/** @param supervised processes that are restarted if they crash after a fault on one of their links */
+export function injectorOf(faults: readonly PlannedFault[], supervised: readonly string[] = []): FaultInjector {
+  return (stage) => new ScheduleInjector(stage, faults, supervised).start(faults);
+}
+
+/** Watches a run and injects each fault when its trigger fires. */
+class ScheduleInjector {
+  readonly #stage: Stage;
+  readonly #supervised: readonly string[];
+  readonly #watching = new Set<(event: Unrecorded) => void>();
+  readonly #timers = new Set<NodeJS.Timeout>();
+  readonly #owners = new Map<string, string | null>();
+  readonly #dead = new Set<string>();
+  readonly #restarts: Promise<void>[] = [];
+  /** Faults that wait for their process to reach an injection point. */
+  readonly #waiting = new Set<PlannedFault>();
+  /** By target: resolves when its latest fault is healed. */
+  readonly #healed = new Map<string, Promise<void>>();
+  /** Links that will be severed when their fault ends. */
+  readonly #losses: { readonly link: string; readonly healed: Promise<void> }[] = [];
+  readonly #unlisten: () => void;
+
+  #over = false;
+
+  constructor(stage: Stage, faults: readonly PlannedFault[], supervised: readonly string[]) {
+    this.#stage = stage;
+    this.#supervised = supervised;
+    for (const fault of faults) {
+      this.#once(watchFor(fault.from), (event) => {
+        // Inject synchronously, because the affected message may already be in flight.
+        if (!this.#dead.has(fault.target)) void this.#inject(fault, event);
+      });
+    }
+    this.#unlisten = stage.listen((event) => {
+      if (event.type === 'life' && event.phase === 'exit') this.#dead.add(event.of);
+      if (event.type === 'life' && event.phase === 'ready') this.#rearm(event.of);
+      for (const watch of [...this.#watching]) watch(event);
+      if (event.type === 'state') this.#owners.set(serverKey(event), event.owner);
+    });
+  }
+
+  /** Resolves once the initial faults are injected and the processes know their injection points. */
+  async start(faults: readonly PlannedFault[]): Promise<this> {
+    await Promise.all(faults.map((fault) => this.#arm(fault)));
+    return this;
+  }
+
+  /** Injects no more faults. Resolves when no server is restarting. */
+  async stop(): Promise<void> {
+    this.#over = true;
+    this.#unlisten();
+    for (const timer of this.#timers) clearTimeout(timer);
+    await Promise.all(this.#restarts);
+  }
+
+  /** A restarted process has lost its crash points. */
+  #rearm(process: string): void {
+    this.#dead.delete(process);
+    for (const fault of this.#waiting) if (fault.from.process === process) void this.#arm(fault);
+  }
+
+  /** Injects an initial fault, or sets the crash point at which the process waits until the fault is injected. */
+  async #arm(fault: PlannedFault): Promise<void> {
+    const { when, process, nth, at } = fault.from;
+    if (when === 'start') await this.#inject(fault);
+    if (when !== 'crash-point') return;
+    if (at) this.#waiting.add(fault);
+    const point = await this.#stage.crashPoint(process, { ...(at ? boundaryOf(at) : {}), nth });
+    void point.hit.then(async () => {
+      this.#waiting.delete(fault);
+      // Healing an earlier fault on this target would also end this one.
+      await this.#healed.get(fault.target);
+      if (!this.#over && !this.#dead.has(fault.target)) await this.#inject(fault);
+      point.release();
+    });
+  }
+
+  /** Resolves when the fault is injected. */
+  #inject(fault: PlannedFault, at?: Unrecorded): Promise<void> {
+    const { target, until } = fault;
+    const process = this.#supervised.find((one) => target.startsWith(`${one}>`));
+    if (process) this.#stage.tolerateCrash(process, () => this.#restart(process, fault));
+    const injected = this.#stage.fault(fault.kind, target);
+    // A target may die in the meantime, and some servers do not support the fault. The run continues without it.
+    const settled = injected.catch(() => {});
+    if (entries[fault.kind].server?.duration === 'instant') this.#restarts.push(settled);
+    if (!until) return settled;
+    const owners = new Map(this.#owners);
+    if (at?.type === 'state') owners.set(serverKey(at), at.owner);
+    const isTime = until.moment ? watchFor(until.moment, owners) : () => false;
+    const { promise: healed, resolve } = Promise.withResolvers<void>();
+    this.#healed.set(target, healed);
+    if (until.sever) this.#losses.push({ link: target, healed });
+    const over = (): void => {
+      if (!this.#watching.delete(watch)) return;
+      clearTimeout(timer);
+      this.#timers.delete(timer);
+      injected.then(() => this.#heal(fault)).then(resolve, () => resolve());
+    };
+    const watch = (event: Unrecorded): void => {
+      if (isTime(event)) over();
+    };
+    this.#watching.add(watch);
+    const lasts = (): boolean => !this.#over && this.#watching.has(watch);
+    if (until.replies) void this.#discardReplies(fault, until.replies, lasts).then(over);
+    if (until.tries) void this.#refuse(fault, until.tries, lasts).then(over);
+    const timer = setTimeout(over, until.most);
+    this.#timers.add(timer);
+    return settled;
+  }
+
+  /** Treats a crash caused by a fault as a kill with an immediate restart. */
+  #restart(target: string, { from }: PlannedFault): void {
+    if (!this.#over) void this.#inject({ kind: 'kill', target, from, until: { most: 0 } });
+  }
+
+  /** Resolves when the last of so many replies is held; each before it has gone with its connection. */
+  async #discardReplies(
+    { target: link, from: { at } }: PlannedFault,
+    replies: number,
+    lasts: () => boolean,
+  ): Promise<void> {
+    // The process may be at other work, too, whose replies come first.
+    await (at ? this.#stage.answered(await this.#sent((one) => isCommandOf(at, one))) : this.#stage.held(link));
+    for (let lost = 1; lost < replies && lasts(); lost++) {
+      // A client connects again by itself. Were the server's greeting lost before the code asks again, the code would not notice.
+      const askedAgain = this.#sent(({ process, service }) => `${process}>${service}` === link);
+      await this.#stage.fault('sever', link);
+      await askedAgain;
+      await this.#stage.held(link);
+    }
+  }
+
+  /** Resolves when the last of so many tries is held, or their operation is over: whoever asks next is not to run out of tries. */
+  async #refuse({ target: link, from: { at } }: PlannedFault, tries: number, lasts: () => boolean): Promise<void> {
+    const { parent } = await this.#sent((one) => !at || isCommandOf(at, one));
+    const givenUp = this.#next((event) => isCompletion(event) && event.op === parent);
+    for (let tried = 1; ; tried++) {
+      if ((await Promise.race([givenUp, this.#stage.held(link, 'requests')])) || tried === tries || !lasts()) return;
+      await this.#stage.fault('sever', link);
+    }
+  }
+
+  /** Resolves with the next such command that is sent. */
+  #sent(matches: (command: Unrecorded<Invoke>) => boolean): Promise<Unrecorded<Invoke>> {
+    return this.#next((event) => event.type === 'invoke' && matches(event)) as Promise<Unrecorded<Invoke>>;
+  }
+
+  #next(matches: (event: Unrecorded) => boolean): Promise<Unrecorded> {
+    return new Promise((resolve) => this.#once(matches, resolve));
+  }
+
+  #once(matches: (event: Unrecorded) => boolean, listener: (event: Unrecorded) => void): void {
+    const watch = (event: Unrecorded): void => {
+      if (!matches(event)) return;
+      this.#watching.delete(watch);
+      listener(event);
+    };
+    this.#watching.add(watch);
+  }
+
+  async #heal({ kind, target, until }: PlannedFault): Promise<void> {
+    if (until?.sever) await this.#stage.fault('sever', target);
+    // A process connects as it starts. Were that severed it would stay dead, and its code be blamed for what is left undone.
+    for (const { link, healed } of this.#losses) if (kind === 'kill' && link.startsWith(`${target}>`)) await healed;
+    await this.#stage.heal(kind, target);
+  }
+}

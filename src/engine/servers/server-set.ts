@@ -1,0 +1,155 @@
+/** A set of servers on one runtime. They start in parallel and keep running until the set is closed. */
+
+import type { ServerKind } from '../../protocol/server-kinds.ts';
+import type { Progress, Runtime, ServerNode } from '../../runtimes/runtime.ts';
+import type { ServerAdmin } from '../../servers/core/admin.ts';
+import { adminOf } from '../../servers/registry.ts';
+import type { RunningServer, ServerSpec } from './server-spec.ts';
+
+interface Status extends Pick<ServerNode, 'id' | 'kind' | 'version'> {
+  readonly state: 'stopped' | 'starting' | 'ready' | 'failed';
+  readonly runtime: string;
+  readonly address: string;
+}
+
+export interface ServerSetOptions {
+  /** Replaces the built-in server definitions. */
+  serviceOf?(kind: ServerKind): ServerAdmin;
+  /** Called at each change with the state of all. */
+  changed?(status: Status[]): void;
+  log(line: string): void;
+}
+
+export class ServerSet {
+  readonly #options: ServerSetOptions;
+  readonly #running = new Map<string, RunningServer>();
+  readonly #status = new Map<string, Status>();
+  #runtime: Runtime | undefined;
+
+  constructor(options: ServerSetOptions) {
+    this.#options = options;
+  }
+
+  get runtime(): Runtime | undefined {
+    return this.#runtime;
+  }
+
+  /** Whether all of these are ready. Two plans may use one ID for servers of different kinds. */
+  has(wanted: readonly ServerSpec[]): boolean {
+    return wanted.every((service) => this.#isReady(service));
+  }
+
+  #isReady({ id, kind }: ServerSpec): boolean {
+    const status = this.#status.get(id);
+    return status?.state === 'ready' && status.kind === kind;
+  }
+
+  /** Joins each of `wanted` with its running server, by ID and in the same order. Omits those that are not running. */
+  pick<Spec extends { readonly id: string }>(wanted: readonly Spec[]): Map<string, Spec & RunningServer> {
+    return new Map(
+      wanted.flatMap((spec) => {
+        const running = this.#running.get(spec.id);
+        return running ? [[spec.id, { ...spec, ...running }]] : [];
+      }),
+    );
+  }
+
+  /**
+   * Starts what does not run yet, side by side, on `runtime`. When one fails, the others of this call are stopped again.
+   * @throws HumanError of the runtime; the signal's reason when aborted
+   */
+  async start(
+    runtime: Runtime,
+    wanted: readonly ServerSpec[],
+    signal: AbortSignal,
+    progress: (progress: Progress) => void,
+  ): Promise<void> {
+    this.#runtime = runtime;
+    const missing = wanted.filter((service) => !this.#isReady(service));
+    const failed = new AbortController();
+    const either = AbortSignal.any([signal, failed.signal]);
+    const starts = missing.map(async ({ id, kind, group: name, logins = [], purpose = 'lab', password }) => {
+      await this.#running.get(id)?.node.stop();
+      this.#set({ id, kind, state: 'starting', version: '', runtime: runtime.kind, address: '' });
+      try {
+        const { log } = this.#options;
+        const group =
+          name === undefined ? undefined : wanted.filter((each) => each.group === name).map((each) => each.id);
+        const node = await runtime.start(id, kind, {
+          signal: either,
+          progress,
+          log: (line) => log(`${id}: ${line}`),
+          group,
+          logins: logins.length > 0,
+          purpose,
+          password,
+        });
+        this.#started(id, node);
+      } catch (error) {
+        failed.abort(error);
+        this.#set({ id, kind, state: 'failed', version: '', runtime: runtime.kind, address: '' });
+        throw error;
+      }
+    });
+    const ends = await Promise.allSettled(starts);
+    if (ends.every(({ status }) => status === 'fulfilled')) return;
+    for (const { id } of missing) await this.#stop(id);
+    signal.throwIfAborted();
+    throw failed.signal.reason;
+  }
+
+  /** Clears earlier failures, and releases the external servers that the next plan does not use, since it may need their addresses. */
+  async prepareFor(wanted: readonly ServerSpec[]): Promise<void> {
+    for (const status of [...this.#status.values()]) {
+      const isWanted = wanted.some(({ id, kind }) => id === status.id && kind === status.kind);
+      const isSpare = status.state === 'ready' && status.runtime === 'external' && !isWanted;
+      if (status.state !== 'failed' && !isSpare) continue;
+      await this.#stop(status.id);
+      this.#set({ ...status, state: 'stopped', address: '' });
+    }
+  }
+
+  /** Stops all servers; safe to call at any time, twice too. */
+  async close(): Promise<void> {
+    const runtime = this.#runtime;
+    this.#runtime = undefined;
+    this.#running.clear();
+    for (const status of this.#status.values()) this.#set({ ...status, state: 'stopped', address: '' });
+    await runtime?.close();
+  }
+
+  #started(id: string, node: ServerNode): void {
+    this.#running.set(id, { node, service: (this.#options.serviceOf ?? adminOf)(node.kind) });
+    this.#set(describe(id, node, this.#runtime));
+    node.onDown((reason) => {
+      if (this.#running.get(id)?.node !== node) return;
+      this.#options.log(`${id} ended: ${reason}`);
+      this.#set({ ...describe(id, node, this.#runtime), state: 'failed' });
+    });
+  }
+
+  async #stop(id: string): Promise<void> {
+    const running = this.#running.get(id);
+    this.#running.delete(id);
+    if (!running) return;
+    await running.node.stop();
+    this.#set({ ...describe(id, running.node, this.#runtime), state: 'stopped', address: '' });
+  }
+
+  #set(status: Status): void {
+    this.#status.set(status.id, status);
+    this.#options.changed?.([...this.#status.values()]);
+  }
+}
+
+function describe(id: string, node: ServerNode, runtime: Runtime | undefined): Status {
+  const { host, port } = node.endpoint;
+  return {
+    id,
+    kind: node.kind,
+    state: 'ready',
+    version: node.version,
+    runtime: runtime?.kind ?? '',
+    address: `${host}:${port}`,
+  };
+}

@@ -1,0 +1,53 @@
+/** Opens a history or a shared page. The content decides which it is, because people rename files. */
+import { stat } from 'node:fs/promises';
+import {
+  fileTooLarge,
+  maxBytes,
+  maxHistoryLines,
+  streamUserFile,
+  tooManyLines,
+} from '../platform/files/size-limits.ts';
+import { decodeSource, encodingOf } from '../platform/files/text-encoding.ts';
+
+/** Enough for the comments and headers that browsers and mail programs put before a page. */
+const headBytes = 4096;
+
+/**
+ * Yields a history as chunks of bytes, or a page as a single string with '\n' line ends.
+ * @throws HumanError 'file-too-large'; file system errors are passed on unchanged
+ */
+export async function* streamHistoryOrPage(path: string): AsyncGenerator<Buffer | string> {
+  const held: Buffer[] = [];
+  let size = 0;
+  let page: boolean | undefined;
+  for await (const chunk of streamUserFile(path, maxBytes.history)) {
+    held.push(chunk);
+    size += chunk.length;
+    if (page === undefined && size >= headBytes) {
+      const head = Buffer.concat(held);
+      const fileSize = (await stat(path)).size;
+      page = isPage(head);
+      if (page && fileSize > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
+      // A pipe reports no such size, so it is never read twice.
+      if (fileSize > maxHistoryLines && encodingOf(head) === 'utf-8') await checkLineCount(path);
+    }
+    if (page === false) yield Buffer.concat(held.splice(0));
+    else if (size > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
+  }
+  const rest = Buffer.concat(held.splice(0));
+  yield (page ?? isPage(rest)) ? decodeSource(rest) : rest;
+}
+
+/** Counting lines is far quicker than parsing them up to the limit. */
+async function checkLineCount(path: string): Promise<void> {
+  let lines = 0;
+  for await (const chunk of streamUserFile(path, maxBytes.history)) {
+    for (let at = chunk.indexOf(0x0a); at !== -1; at = chunk.indexOf(0x0a, at + 1)) lines++;
+    if (lines > maxHistoryLines) throw tooManyLines(path);
+  }
+}
+
+function isPage(bytes: Buffer): boolean {
+  const head = new TextDecoder(encodingOf(bytes)).decode(bytes.subarray(0, headBytes)).trimStart();
+  return !/^"?\{/.test(head) && /^<|<(?:!doctype )?html\b/i.test(head);
+}

@@ -1,0 +1,48 @@
+/** Where the histories of runs are kept. */
+import { lstat, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { cacheFolder } from '../platform/files/cache-folder.ts';
+import { mebibyte } from '../platform/files/size-limits.ts';
+import { maxRunBytes } from './size-budget.ts';
+
+/** Limits for the cache. Nothing is ever removed from a folder that the user chose. */
+const maxFiles = 100;
+const maxTotalBytes = 512 * mebibyte;
+
+/** A timestamp and a run ID. Files that a user renamed, copied or added do not match, and are left alone. */
+const generatedName = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d-\d{3}Z-.+-[0-9a-f]{6}\.jsonl$/;
+
+/**
+ * The path of a new history; its name begins with the date, so that names sort by time.
+ * @param folder the person's own; empty: the cache, where the oldest make room
+ * @param id of the run
+ */
+export async function newHistoryFile(folder: string, id: string): Promise<string> {
+  const place = folder || join(cacheFolder(), 'history');
+  if (!folder) await prune(place);
+  const stamp = new Date().toISOString().replace(/[:.]/g, '-');
+  return join(place, `${stamp}-${id}.jsonl`);
+}
+
+/** Keeps the newest histories that fit, leaving room for one more of the largest size. */
+async function prune(folder: string): Promise<void> {
+  const names = await readdir(folder).catch(() => []);
+  const newestFirst = names
+    .filter((name) => generatedName.test(name))
+    .sort()
+    .reverse();
+  const stats = await Promise.all(newestFirst.map((name) => lstat(join(folder, name)).catch(() => undefined)));
+  let files = 1;
+  let bytes = maxRunBytes;
+  for (const [i, name] of newestFirst.entries()) {
+    const file = stats[i];
+    if (!file?.isFile()) continue;
+    if (files < maxFiles && bytes + file.size <= maxTotalBytes) {
+      files++;
+      bytes += file.size;
+    } else {
+      // Windows refuses while another program has the file open. The next run tries again.
+      await rm(join(folder, name), { force: true }).catch(() => {});
+    }
+  }
+}

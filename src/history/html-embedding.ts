@@ -1,0 +1,61 @@
+/** A history inside of an HTML page: how a run is given away, and how it is read again. */
+import type { History } from '../protocol/history.ts';
+import { type SharedInspection, sharedInspectionId } from '../protocol/inspector/shared-page.ts';
+import { sharedIds } from '../protocol/shared-run.ts';
+
+const begin = `<script type="application/jsonl" id="${sharedIds.history}">\n`;
+const inspectionBegin = `<script type="application/json" id="${sharedInspectionId}">`;
+const end = '</script>';
+
+/** The history as an element, line by line as in its own file. */
+export function historyElement({ header, events }: History): string {
+  const recorded = events.toSorted((a, b) => a.index - b.index);
+  return `${begin}${[header, ...recorded].map((line) => `${jsonInPage(line)}\n`).join('')}${end}`;
+}
+
+/** JSON that stays text whatever it says: no character of it means anything to HTML, or ends a line. */
+export function jsonInPage(value: unknown): string {
+  return JSON.stringify(value).replace(
+    /[<>&\u2028\u2029]/g,
+    (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}
+
+export interface DataElement {
+  readonly content: string;
+  /** Where the content begins in the page. */
+  readonly offset: number;
+  /** False if the page ends inside the element, as an interrupted download does. */
+  readonly closed: boolean;
+}
+
+/** Finds a script element by ID. Browsers, formatters and minifiers change the order, quotes and case of attributes. */
+export function dataElement(page: string, id: string): DataElement | undefined {
+  const opening = /<script\b[^<>]{0,1000}>/gi;
+  const closing = /<\/script\b/gi;
+  for (let tag = opening.exec(page); tag; tag = opening.exec(page)) {
+    const offset = opening.lastIndex;
+    closing.lastIndex = offset;
+    const until = closing.exec(page)?.index;
+    if (/\sid\s*=\s*["']?([\w-]+)/i.exec(tag[0])?.[1] === id) {
+      return { content: page.slice(offset, until), offset, closed: until !== undefined };
+    }
+    opening.lastIndex = until ?? page.length;
+  }
+  return undefined;
+}
+
+/** Whether a text looks like a history, or like a page that contains one. */
+export function containsHistory(content: string): boolean {
+  const head = content.slice(0, 4096).trimStart();
+  if (head.startsWith('<')) return dataElement(content, sharedIds.history) !== undefined;
+  return /^"?\{.*"type"+\s*:\s*"+run"/.test(head);
+}
+
+export function inspectionElement(shared: SharedInspection): string {
+  return `${inspectionBegin}${jsonInPage(shared)}${end}`;
+}
+
+export function isInspectionPage(page: string): boolean {
+  return dataElement(page, sharedInspectionId) !== undefined;
+}

@@ -1,0 +1,89 @@
+/** What is wrong with a JSON text, and where in it: as JSON, or against a schema. */
+import type * as v from 'valibot';
+import { excessNestingAt, nestedTooDeeply } from '../platform/files/size-limits.ts';
+import type { Text } from '../protocol/text.ts';
+import { text } from '../protocol/text.ts';
+import { offsetOf, syntaxErrorOffset } from './json-position.ts';
+
+export interface JsonError {
+  /** In UTF-16 units from the beginning of the text. */
+  readonly offset: number;
+  /** What should have been there, as the rest of a sentence. */
+  readonly expected: Text;
+}
+
+/**
+ * Parses JSON, or finds where the text stops being JSON or exceeds the nesting limit.
+ * @param end what to say about text that only ends too soon
+ */
+export function parseJson(json: string, end: Text): { readonly value?: unknown; readonly flaw?: JsonError } {
+  const tooDeep = excessNestingAt(json);
+  if (tooDeep !== undefined) return { flaw: { offset: tooDeep, expected: nestedTooDeeply } };
+  try {
+    return { value: JSON.parse(json) };
+  } catch {
+    const offset = syntaxErrorOffset(json) ?? json.length;
+    const what = offset < json.length ? unexpectedAt(json, offset) : end;
+    return { flaw: { offset, expected: text(`this is not JSON: ${what.en}`, `不是合法的 JSON：${what['zh-cn']}`) } };
+  }
+}
+
+/**
+ * What the schema wants where it found something else.
+ * @param whole the text's own name: 'the line'
+ */
+export function schemaError(json: string, issue: v.BaseIssue<unknown>, whole: Text): JsonError {
+  const path = (issue.path ?? []).map(({ key }) => key as string | number);
+  return { offset: offsetOf(json, path), expected: expectedBy(issue, path, whole) };
+}
+
+function unexpectedAt(json: string, offset: number): Text {
+  const char = json.charAt(offset);
+  if (/^\/[/*]/.test(json.slice(offset))) return text('comments are not allowed', '不允许使用注释');
+  if (']}'.includes(char) && json.slice(0, offset).trimEnd().endsWith(',')) {
+    return text(`remove the comma before '${char}'`, `请删除 '${char}' 前面的逗号`);
+  }
+  if (json[offset - 1] === '\\') return text('write a backslash as \\\\', '反斜杠应写成 \\\\');
+  if (char !== ' ' && /[\p{Cc}\p{Cf}\p{Z}]/u.test(char)) {
+    const code = `U+${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
+    return text(`the invisible character ${code} is not allowed here`, `此处不应出现不可见字符 ${code}`);
+  }
+  return text(`'${char}' cannot stand here`, `此处不应出现 '${char}'`);
+}
+
+const kinds: Readonly<Record<string, Text>> = {
+  string: text('a string', '字符串'),
+  number: text('a number', '数字'),
+  boolean: text('true or false', 'true 或 false'),
+  Object: text('an object', '对象'),
+  Array: text('an array', '数组'),
+};
+
+function expectedBy(issue: v.BaseIssue<unknown>, path: readonly (string | number)[], whole: Text): Text {
+  const name = path.length > 0 ? `"${path.join('.')}"` : undefined;
+  const subject = name === undefined ? whole : text(name, ` ${name} `);
+  if (issue.received === 'undefined') return text(`${subject.en} is missing`, `缺少${subject['zh-cn']}`.trimEnd());
+  if (issue.expected === 'never') {
+    return text(`${subject.en} is not known here`, `这里不认识${subject['zh-cn']}`.trimEnd());
+  }
+  const wanted = wantedBy(issue);
+  const got = issue.received.length > 60 ? `${issue.received.slice(0, 60)}…` : issue.received;
+  return text(
+    `${subject.en} must be ${wanted.en}, but is ${got}`,
+    `${subject['zh-cn'].trimStart()}应为${wanted['zh-cn']}，实际是 ${got}`,
+  );
+}
+
+function wantedBy(issue: v.BaseIssue<unknown>): Text {
+  if (issue.type === 'integer') return text('a whole number', '整数');
+  if (issue.type === 'non_empty') return text('not empty', '非空');
+  const expected = issue.expected ?? '';
+  const known = kinds[expected];
+  if (known !== undefined) return known;
+  const least = /^>=(\d+)$/.exec(expected)?.[1];
+  if (least !== undefined) return text(`at least ${least}`, `不小于 ${least} 的数`);
+  const choices = expected.match(/"[^"]*"/g);
+  if (choices !== null && choices.length > 1)
+    return text(`one of ${choices.join(', ')}`, ` ${choices.join('、')} 之一`);
+  return text(expected, ` ${expected}`);
+}

@@ -1,0 +1,46 @@
+/** Caps the size of a stored history. The run itself continues, and its verdict is based on all of its events. */
+
+import { excessNestingAt, mebibyte, nestedTooDeeply } from '../platform/files/size-limits.ts';
+import { formatDuration } from '../protocol/duration.ts';
+import type { HistoryEvent, Verdict } from '../protocol/history.ts';
+import { type Text, text } from '../protocol/text.ts';
+
+/** The most that is stored of one run, not counting its header and verdict. */
+export const maxRunBytes: number = 32 * mebibyte;
+
+const tooLarge = text(`the run exceeded ${maxRunBytes / mebibyte} MiB`, `本次运行超过了 ${maxRunBytes / mebibyte} MiB`);
+
+export class HistoryBudget {
+  #bytes = 0;
+  #omitted = 0;
+  #omittedFrom = Number.POSITIVE_INFINITY;
+  #reason: Text | undefined;
+
+  /** Returns the line to store, if any. Only the verdict follows an omitted event, so no completion lacks its invoke. */
+  lineFor(event: HistoryEvent): string | undefined {
+    if (event.type === 'verdict') return JSON.stringify(this.annotate(event));
+    if (!this.#reason) {
+      const line = JSON.stringify(event);
+      this.#bytes += Buffer.byteLength(line) + 1;
+      if (this.#bytes > maxRunBytes) this.#reason = tooLarge;
+      else if (excessNestingAt(line) !== undefined) this.#reason = nestedTooDeeply;
+      else return line;
+    }
+    this.#omitted++;
+    this.#omittedFrom = Math.min(this.#omittedFrom, event.time);
+    return undefined;
+  }
+
+  /** Adds a notice about omitted events to the verdict's cause, which every view of a verdict shows. */
+  annotate(verdict: Verdict): Verdict {
+    if (!this.#reason) return verdict;
+    const { en, 'zh-cn': zh } = verdict.cause ?? text('', '');
+    const events = this.#omitted === 1 ? 'event' : `${this.#omitted} events`;
+    const from = formatDuration(this.#omittedFrom);
+    const cause = text(
+      `${en} The history file omits the last ${events}, because ${this.#reason.en}. The replayed timeline is unreliable after ${from}. This verdict covers the whole run and cannot be recomputed from the file.`.trimStart(),
+      `${zh}由于${this.#reason['zh-cn']}，历史文件没有保存最后 ${this.#omitted} 个事件，回放时 ${from} 之后的时间线不可靠。此结论依据的是完整的运行过程，无法根据该文件重新得出。`,
+    );
+    return { ...verdict, cause, omittedEvents: this.#omitted };
+  }
+}

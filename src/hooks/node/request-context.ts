@@ -1,0 +1,92 @@
+/**
+ * Tracks which incoming HTTP request the program is working on.
+ *
+ * AsyncLocalStorage would attribute every callback of a pooled connection or a shared timer to the request that created
+ * it. Here a task passes only through promises and the request's own events, and it ends with the response.
+ */
+import type { ServerResponse } from 'node:http';
+import { type Method, safely, wrapMethod } from './patch.ts';
+import { budget } from './token-bucket.ts';
+
+interface Task {
+  readonly id: string;
+  readonly response: ServerResponse;
+}
+
+const mayTrack = budget(200, 1000);
+const promiseTasks = new WeakMap<Promise<unknown>, Task>();
+const openTasks = new Set<Task>();
+let current: Task | undefined;
+let requests = 0;
+let stopPromiseHooks: (() => void) | undefined;
+
+export function currentTask(): string | undefined {
+  return current && openTasks.has(current) && !current.response.writableEnded ? current.id : undefined;
+}
+
+function runIn(task: Task | undefined, method: Method, self: unknown, args: unknown[]): unknown {
+  const outer = current;
+  current = task;
+  try {
+    return method.apply(self, args);
+  } finally {
+    current = outer;
+  }
+}
+
+/** Keeps a callback in the current task, even if another request's code ends up calling it. */
+export function boundToTask(callback: Method): Method {
+  const task = current;
+  return function (...args) {
+    return runIn(task, callback, this, args);
+  };
+}
+
+function followPromises(): () => void {
+  const { promiseHooks } = require('node:v8') as typeof import('node:v8');
+  return promiseHooks.createHook({
+    init(promise) {
+      if (current) promiseTasks.set(promise, current);
+    },
+    before(promise) {
+      current = promiseTasks.get(promise);
+    },
+    after() {
+      current = undefined;
+    },
+  }) as () => void;
+}
+
+function startTask(request: object, response: ServerResponse): Task | undefined {
+  requests++;
+  if (!mayTrack()) return undefined;
+  const { threadId } = require('node:worker_threads') as typeof import('node:worker_threads');
+  const task = { id: threadId === 0 ? `request:${requests}` : `request:${threadId}.${requests}`, response };
+  // A listener would count toward the program's MaxListenersExceededWarning.
+  wrapMethod(response, 'emit', (emit, self, args) => {
+    if (args[0] === 'close') endTask(task);
+    return emit.apply(self, args);
+  });
+  // Body parsers continue from the request's 'end' event.
+  wrapMethod(request, 'emit', (emit, self, args) => runIn(task, emit, self, args));
+  stopPromiseHooks ??= followPromises();
+  openTasks.add(task);
+  return task;
+}
+
+function endTask(task: Task): void {
+  openTasks.delete(task);
+  if (openTasks.size > 0) return;
+  stopPromiseHooks?.();
+  stopPromiseHooks = undefined;
+}
+
+/** The servers of http, https and http2 all inherit from net.Server. */
+export function hookRequests(): void {
+  const net = require('node:net') as typeof import('node:net');
+  wrapMethod(net.Server.prototype, 'emit', (emit, server, args) => {
+    if (args[0] !== 'request') return emit.apply(server, args);
+    const task = safely(() => startTask(args[1] as object, args[2] as ServerResponse));
+    return runIn(task, emit, server, args);
+  });
+}

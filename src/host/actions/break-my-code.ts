@@ -1,0 +1,95 @@
+/** Break My Code: runs a fault search in the lab process and reports the result. */
+import * as v from 'valibot';
+import * as vscode from 'vscode';
+import { withSearchPass } from '../../course/exercises/progress.ts';
+import { mine } from '../../protocol/catalogue.ts';
+import type { SourceLine } from '../../protocol/history.ts';
+import { isFullyTested } from '../../protocol/injection-results.ts';
+import { publishedCaseNames } from '../../protocol/published-faults.ts';
+import type { SearchResult } from '../../protocol/search-result.ts';
+import { searchSceneId, searchSeconds, searchSummary } from '../../protocol/search-result.ts';
+import { commands, section } from '../manifest-ids.ts';
+import { localize, showingErrors } from '../ui/notifications.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
+import type { Host, Target } from './host.ts';
+import { resolveLab, selectExercise } from './lab-actions.ts';
+import { prepareExercise, runScene, setLatestHistory } from './run-scene.ts';
+
+/**
+ * Searches for faults that break the learner's code, and records in the progress if it passes at every injection point.
+ * @param ask whether to ask for a time limit; otherwise the configured one is extended until every injection point is tested
+ */
+export async function breakMyCode(host: Host, target: Target, ask: boolean): Promise<void> {
+  const lab = await resolveLab(host, target.lab);
+  if (!lab) return;
+  // Before anything is asked: in an untrusted workspace no code is run.
+  await host.exercises.ensure(lab);
+  const usual = vscode.workspace.getConfiguration(section).get<number>('search.seconds', searchSeconds.usual);
+  const seconds = ask ? await askSeconds(usual) : usual;
+  if (seconds === undefined) return;
+  await selectExercise(host, lab);
+  await host.starter.open(lab);
+  const own = await prepareExercise(host, lab);
+  const title = vscode.l10n.t('Breaking your code');
+  const answer = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
+    host.process.request(
+      { method: 'search', client: mine, ...own, seconds, extent: ask ? undefined : 'whole' },
+      options,
+    ),
+  );
+  const result = (await import('../processes/message-validation.ts')).readSearchResult(answer);
+  const { found, places } = result;
+  host.faultMap.show(own.mine, places ?? [], blamedBy(result));
+  if (result.found) await setLatestHistory(host, result.file);
+  showResult(result, host);
+  if (!found && places !== undefined && isFullyTested(places)) {
+    await host.progress.change(lab, (before) => withSearchPass(before, new Date()));
+  }
+}
+
+const trialArgument = v.object({ place: v.number(), trial: v.picklist(publishedCaseNames) });
+
+/** Plays one of the trials of the last search, in sight. @param argument a link of {@link FaultMap} */
+export async function runFaultCase(host: Host, argument: unknown): Promise<void> {
+  const trial = v.parse(trialArgument, argument);
+  await host.process.request({ method: 'take', ...trial });
+  await runScene(host, { scene: searchSceneId, client: mine });
+}
+
+/** How long to search; nothing when the person turns away. */
+async function askSeconds(usual: number): Promise<number | undefined> {
+  const { most } = searchSeconds;
+  const answer = await vscode.window.showInputBox({
+    title: vscode.l10n.t('Break My Code'),
+    prompt: vscode.l10n.t('How many seconds to search for faults that break it'),
+    value: String(usual),
+    validateInput: (value) =>
+      isDuration(value, most) ? undefined : vscode.l10n.t('A whole number from 1 to {0}', most),
+  });
+  return answer === undefined ? undefined : Number(answer);
+}
+
+function isDuration(value: string, most: number): boolean {
+  return /^\d{1,5}$/.test(value) && Number(value) >= 1 && Number(value) <= most;
+}
+
+function blamedBy(result: SearchResult): SourceLine | undefined {
+  return result.found ? (result.verdict.line ?? result.verdict.places?.[0]?.line) : undefined;
+}
+
+function showResult(result: SearchResult, { viewer: code, session, log }: Host): void {
+  const summary = localize(searchSummary(result));
+  if (!result.found) {
+    void vscode.window.showInformationMessage(summary);
+    return;
+  }
+  const open = vscode.l10n.t('Open Panel');
+  const show = vscode.l10n.t('Show Line');
+  const line = blamedBy(result);
+  void vscode.window.showWarningMessage(summary, open, ...(line ? [show] : [])).then((chosen) =>
+    showingErrors(log, async () => {
+      if (chosen === open) await vscode.commands.executeCommand(commands.openPanel);
+      if (chosen === show && line) await code.showLine(line, session.state.mine);
+    }),
+  );
+}

@@ -1,0 +1,43 @@
+import * as v from 'valibot';
+import * as vscode from 'vscode';
+import { HumanError } from '../../protocol/errors.ts';
+import { type DoctorFinding, doctorFinding } from '../../protocol/lab-process-messages.ts';
+import { text } from '../../protocol/text.ts';
+import { processRedactor } from '../../redaction/process-secrets.ts';
+import type { LabStarter } from '../labs/lab-starter.ts';
+import { displayLanguage } from '../ui/display-language.ts';
+import { withProgress } from '../ui/progress-indicator.ts';
+import { doctorPage } from './doctor-page.ts';
+import type { Host } from './host.ts';
+
+/** Asks the lab process what this machine has and shows the report as a page; a wrong setting is part of it. */
+export async function runDoctor({ starter: opening, process, viewer: code }: Host): Promise<void> {
+  const title = vscode.l10n.t('Looking at this machine');
+  const findings = await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
+    const wrong = await wrongSetting(opening);
+    const found = v.parse(v.array(doctorFinding), await process.request({ method: 'doctor' }, options));
+    // After a refused setting, the lab process still reports its readiness under the previous settings.
+    return [...wrong, ...found.filter(({ id }) => wrong.length === 0 || id !== 'chosen')];
+  });
+  await code.showMarkdown('Doctor.md', doctorPage(processRedactor().json(findings, ['id', 'mend']), displayLanguage()));
+}
+
+async function wrongSetting(opening: LabStarter): Promise<DoctorFinding[]> {
+  try {
+    await opening.configure();
+    return [];
+  } catch (error) {
+    if (error instanceof HumanError && ['bad-setting', 'bad-path'].includes(error.code)) {
+      const { text: cause, next = text('', '') } = error;
+      return [
+        {
+          id: 'chosen',
+          status: 'broken',
+          text: text('Labs cannot run: a setting is invalid.', '实验无法运行：有设置项无效。'),
+        },
+        { id: 'setting', status: 'broken', text: text(`${cause.en} ${next.en}`, `${cause['zh-cn']}${next['zh-cn']}`) },
+      ];
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,47 @@
+import * as vscode from 'vscode';
+import type { FromPanel } from '../../protocol/panel-messages.ts';
+import { contexts } from '../manifest-ids.ts';
+import { markDone, openExercise, showHint, showSolution, startNextLab } from './exercise-actions.ts';
+import type { Host } from './host.ts';
+import { leaveReplay, openGuide, refreshPanel, resetLab, selectAndShow } from './lab-actions.ts';
+import { abortScene, runScene } from './run-scene.ts';
+
+export async function handlePanelMessage(host: Host, message: FromPanel): Promise<unknown> {
+  const { process, viewer: code, session, progress: learning, pastRuns } = host;
+  switch (message.type) {
+    case 'ready':
+      await refreshPanel(host);
+      await learning.refresh();
+      return pastRuns.refresh();
+    case 'choose':
+      await leaveReplay(host);
+      return selectAndShow(host, { scene: message.scene, client: message.client });
+    case 'run':
+      return runScene(host, await leaveReplay(host));
+    case 'abort':
+      return abortScene(host);
+    case 'reset':
+      await leaveReplay(host);
+      return resetLab(host);
+    case 'guide':
+      return openGuide(host);
+    case 'share':
+      return (await import('./replay-and-share.ts')).shareRun(host);
+    case 'exercise':
+      return exerciseActions[message.action](host);
+    case 'fault':
+      return process.request({ method: 'fault', fault: message.fault, target: message.target, on: message.on });
+    case 'goto':
+      await code.showLine(message.line, session.state.mine);
+      return vscode.commands.executeCommand('setContext', contexts.sawLine, true);
+  }
+}
+
+const exerciseActions = {
+  open: openExercise,
+  hint: showHint,
+  solution: showSolution,
+  done: markDone,
+  break: async (host: Host): Promise<void> => (await import('./break-my-code.ts')).breakMyCode(host, {}, false),
+  next: startNextLab,
+};

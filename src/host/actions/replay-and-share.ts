@@ -1,0 +1,105 @@
+/** Opens, replays and shares history files. Loaded on demand, because it imports the history schemas. */
+import { join } from 'node:path';
+import * as v from 'valibot';
+import * as vscode from 'vscode';
+import { containsHistory } from '../../history/html-embedding.ts';
+import { readHistory } from '../../history/read.ts';
+import type { LabInfo } from '../../protocol/catalogue.ts';
+import { HumanError } from '../../protocol/errors.ts';
+import type { RunHeader } from '../../protocol/history.ts';
+import { emptyView } from '../../protocol/panel-state.ts';
+import { failureSceneInfo, searchSceneId } from '../../protocol/search-result.ts';
+import { text } from '../../protocol/text.ts';
+import { registerPasswordsIn } from '../../redaction/process-secrets.ts';
+import { readShared } from '../../sharing/read-run-page.ts';
+import { sharePage } from '../../sharing/run-page.ts';
+import { findLab } from '../labs/catalogue.ts';
+import { currentSettings } from '../settings/current-settings.ts';
+import { displayLanguage } from '../ui/display-language.ts';
+import { announcePage, askWhereToSave } from '../ui/save-page-dialogs.ts';
+import type { Host } from './host.ts';
+
+/** Shows the latest history as text. */
+export async function openHistory({ session }: Host): Promise<void> {
+  if (!session.latestHistory) throw noHistory();
+  await vscode.window.showTextDocument(vscode.Uri.file(session.latestHistory), { viewColumn: vscode.ViewColumn.One });
+}
+
+/** Shows a stored run in the panel. @throws HumanError 'no-history', 'damaged-history', 'foreign-history', 'unknown-lab' */
+export async function replayHistory({ catalogue, panel, viewer: code }: Host): Promise<void> {
+  const file = await chooseHistory();
+  if (!file) return;
+  const shared = await readShared(file);
+  const labs = await catalogue();
+  const { history, truncated } = await readHistory(file);
+  if (truncated) {
+    void vscode.window.showInformationMessage(
+      vscode.l10n.t('The file breaks off in the middle of a line; what is before it is shown.'),
+    );
+  }
+  const { header, events } = history;
+  const { scene, client } = header;
+  // Only the shared page describes a lab from someone else's workspace.
+  const lab = labOf(header, shared && !labs.some(({ id }) => id === shared.lab.id) ? [shared.lab] : labs);
+  if (shared) code.addSharedFiles(shared.files);
+  await code.showClient(lab, client);
+  panel.replay(file, { ...emptyView, lab, scene, client, run: { header, events: [...events] } });
+  panel.page.show();
+}
+
+/** Saves the panel's run as a page. @throws HumanError 'no-history', 'damaged-history', 'unknown-lab', 'page-unwritable' */
+export async function shareRun({ catalogue, session, process, panel, dist }: Host): Promise<void> {
+  const { state: standing } = session;
+  const selected = standing.results.find(({ scene, client }) => scene === standing.scene && client === standing.client);
+  const file = panel.replayed?.file ?? selected?.file ?? session.latestHistory;
+  if (!file) throw noHistory();
+  const { history } = await readHistory(file);
+  const { lab, scene, client } = history.header;
+  const page = await askWhereToSave(vscode.l10n.t('Share this run'), `${lab}-${scene}-${client}.html`);
+  if (!page) return;
+  // The history may predate redaction, and no lab may have been opened yet.
+  registerPasswordsIn(currentSettings());
+  const { mine } = session.state;
+  await sharePage(history, page.fsPath, {
+    lab: labOf(history.header, await catalogue()),
+    mine: mine ?? undefined,
+    isOwn: (path) => path === mine || vscode.workspace.getWorkspaceFolder(vscode.Uri.file(path)) !== undefined,
+    maskable: async (words) =>
+      v.parse(v.array(v.string()), await process.request({ method: 'maskable', lab, file, words })),
+    package: dist,
+    assets: join(dist, 'webview'),
+    language: displayLanguage(),
+  });
+  await announcePage(page);
+}
+
+/** The history or shared page in the active editor, or else the file that the user picks. */
+async function chooseHistory(): Promise<string | undefined> {
+  const active = vscode.window.activeTextEditor?.document;
+  // A very large file has a tab but no text editor.
+  const tab = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+  const uri = active?.uri ?? (tab instanceof vscode.TabInputText ? tab.uri : undefined);
+  if (uri?.scheme === 'file' && (/\.jsonl$/i.test(uri.path) || containsHistory(active?.getText() ?? ''))) {
+    return uri.fsPath;
+  }
+  const chosen = await vscode.window.showOpenDialog({
+    title: vscode.l10n.t('Replay a history file'),
+    filters: {
+      [vscode.l10n.t('Histories')]: ['jsonl', 'ndjson', 'json', 'txt', 'html', 'htm'],
+      [vscode.l10n.t('All files')]: ['*'],
+    },
+  });
+  return chosen?.[0]?.fsPath;
+}
+
+/** A run's lab, including the scene that a search generated. @throws HumanError 'unknown-lab' */
+function labOf({ lab, scene, processes }: RunHeader, labs: readonly LabInfo[]): LabInfo {
+  const known = findLab(labs, lab);
+  const found = scene === searchSceneId ? [failureSceneInfo(processes)] : [];
+  return { ...known, scenes: [...known.scenes, ...found] };
+}
+
+function noHistory(): HumanError {
+  const cause = text('There is no history yet.', '还没有历史文件。');
+  return new HumanError('no-history', cause, text('Run a scene first.', '请先运行一个场景。'));
+}

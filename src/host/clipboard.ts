@@ -1,9 +1,0 @@
-import * as vscode from 'vscode';
-import { text } from '../protocol/text.ts';
-import { say } from './messages.ts';
-
-/** Copies a value and confirms it without displaying it, because it may contain a password. */
-export async function copySecret(value: string): Promise<void> {
-  await vscode.env.clipboard.writeText(value);
-  vscode.window.setStatusBarMessage(`$(check) ${say(text('Copied to the clipboard', '已复制到剪贴板'))}`, 3_000);
-}

@@ -1,0 +1,170 @@
+/** The Test Explorer's labs and scenes: each scene is a test of the learner's file. Loaded when the Test Explorer asks. */
+import * as vscode from 'vscode';
+import { exerciseFile } from '../../platform/files/exercise-paths.ts';
+import { serialQueue } from '../../platform/serial-queue.ts';
+import { type LabInfo, mine } from '../../protocol/catalogue.ts';
+import { cancelledError } from '../../protocol/errors.ts';
+import { redactedReport } from '../../redaction/error-reports.ts';
+import { debugScene } from '../actions/debug-scene.ts';
+import type { Host } from '../actions/host.ts';
+import { onExerciseSaved } from '../actions/run-on-save.ts';
+import { runScene } from '../actions/run-scene.ts';
+import { displayLanguage } from '../ui/display-language.ts';
+import { localize } from '../ui/notifications.ts';
+import { outputOf, testOutcome } from './test-outcome.ts';
+
+type Kind = 'run' | 'debug';
+
+export class SceneTests {
+  readonly #controller: vscode.TestController;
+  readonly #host: Host;
+  /** What is asked for while something runs comes after it. */
+  readonly #enqueue = serialQueue();
+
+  constructor(controller: vscode.TestController, host: Host) {
+    this.#controller = controller;
+    this.#host = host;
+  }
+
+  /** Lists the labs and their scenes. */
+  async resolve(): Promise<void> {
+    const labs = await this.#host.catalogue();
+    this.#controller.items.replace(await Promise.all(labs.map((lab, i) => this.#itemOf(lab, i))));
+  }
+
+  /** Lists a lab anew when its exercise is opened for the first time: only then there is a file to show it beside. */
+  async opened({ uri }: vscode.TextDocument): Promise<void> {
+    const labs = await this.#host.catalogue();
+    const lab = this.#host.exercises.labOf(uri, labs);
+    const item = lab && this.#controller.items.get(lab.id);
+    if (item && !item.uri) this.#controller.items.add(await this.#itemOf(lab, labs.indexOf(lab)));
+  }
+
+  /** Runs what is asked for, or watches it; resolves when that is over. */
+  async run(request: vscode.TestRunRequest, token: vscode.CancellationToken, kind: Kind): Promise<void> {
+    if (this.#controller.items.size === 0) await this.resolve();
+    if (request.continuous) return this.#watch(request, token);
+    await this.#queueRun(request, token, kind);
+  }
+
+  /** Runs the scenes of a lab whenever its exercise is saved, the latest save first. */
+  #watch(request: vscode.TestRunRequest, token: vscode.CancellationToken): void {
+    let current: vscode.CancellationTokenSource | undefined;
+    const saves = onExerciseSaved(this.#host, (lab) => {
+      const items = this.#scenesOf(request).filter((item) => item.parent?.id === lab.id);
+      if (items.length === 0) return;
+      current?.cancel();
+      current = new vscode.CancellationTokenSource();
+      const again = new vscode.TestRunRequest(items, request.exclude, request.profile, true, true);
+      void this.#queueRun(again, current.token, 'run');
+    });
+    token.onCancellationRequested(() => {
+      saves.dispose();
+      current?.cancel();
+    });
+  }
+
+  #queueRun(request: vscode.TestRunRequest, token: vscode.CancellationToken, kind: Kind): Promise<void> {
+    const items = this.#scenesOf(request);
+    const run = this.#controller.createTestRun(request);
+    for (const item of items) run.enqueued(item);
+    return this.#enqueue(async () => {
+      try {
+        for (const scenes of Map.groupBy(items, ({ parent }) => parent?.id).values()) {
+          // The scenes of a lab go side by side; one by itself, or with a debugger, is played in sight.
+          const aside = kind === 'run' && scenes.length > 1;
+          const play = (item: vscode.TestItem): Promise<void> => this.#one(run, item, token, kind, aside);
+          if (aside) await Promise.all(scenes.map(play));
+          else for (const item of scenes) await play(item);
+        }
+      } finally {
+        run.end();
+      }
+    });
+  }
+
+  /** The scenes that a request names, by themselves or by their lab. */
+  #scenesOf({ include, exclude }: vscode.TestRunRequest): vscode.TestItem[] {
+    const scenes = (item: vscode.TestItem): vscode.TestItem[] =>
+      item.children.size === 0 ? [item] : [...item.children].flatMap(([, child]) => scenes(child));
+    const named = include ?? [...this.#controller.items].map(([, item]) => item);
+    const left = new Set((exclude ?? []).flatMap(scenes).map(({ id }) => id));
+    // An item may have been made anew since the request.
+    const fresh = (item: vscode.TestItem): vscode.TestItem =>
+      this.#controller.items.get(item.parent?.id ?? item.id)?.children.get(item.id) ?? item;
+    return named
+      .flatMap(scenes)
+      .map(fresh)
+      .filter(({ id }) => !left.has(id));
+  }
+
+  async #one(
+    run: vscode.TestRun,
+    item: vscode.TestItem,
+    token: vscode.CancellationToken,
+    kind: Kind,
+    aside: boolean,
+  ): Promise<void> {
+    if (token.isCancellationRequested || run.token.isCancellationRequested) return run.skipped(item);
+    const abort = new AbortController();
+    const subscriptions = [token, run.token].map((asked) =>
+      asked.onCancellationRequested(() => abort.abort(cancelledError())),
+    );
+    const began = performance.now();
+    run.started(item);
+    try {
+      const [lab, scene] = item.id.split('/') as [string, string];
+      const target = { lab, scene, client: mine };
+      const options = { quiet: kind === 'run', aside, signal: abort.signal };
+      const judged = await (kind === 'debug'
+        ? debugScene(this.#host, target, options)
+        : runScene(this.#host, target, options));
+      if (!judged) return run.skipped(item);
+      const outcome = testOutcome(judged.verdict);
+      const language = displayLanguage();
+      run.appendOutput(outputOf(item.label, judged.output, outcome, language), undefined, item);
+      const message = new vscode.TestMessage(localize(outcome.message));
+      if (outcome.line) {
+        const position = new vscode.Position(outcome.line.line - 1, 0);
+        message.location = new vscode.Location(vscode.Uri.file(outcome.line.file), position);
+      }
+      if (outcome.state === 'passed') run.passed(item, judged.duration);
+      else if (outcome.state === 'skipped') run.skipped(item);
+      else run[outcome.state](item, message, judged.duration);
+    } catch (error) {
+      const report = redactedReport(error);
+      if (report.code === 'cancelled') return run.skipped(item);
+      this.#host.log.error(report.stack ?? `${report.code}: ${report.text.en}`);
+      const words = [report.text, report.next].filter((part) => part !== undefined).map(localize);
+      run.errored(item, new vscode.TestMessage(words.join('\n')), performance.now() - began);
+    } finally {
+      for (const subscription of subscriptions) subscription.dispose();
+    }
+  }
+
+  /** The learner's file, where there is one already. */
+  async #fileOf(lab: LabInfo): Promise<vscode.Uri | undefined> {
+    const workspace = await this.#host.exercises.workspace(lab).catch(() => undefined);
+    if (workspace === undefined) return undefined;
+    const uri = vscode.Uri.file(exerciseFile(workspace, lab.id));
+    return vscode.workspace.fs.stat(uri).then(
+      () => uri,
+      () => undefined,
+    );
+  }
+
+  async #itemOf(lab: LabInfo, index: number): Promise<vscode.TestItem> {
+    const uri = await this.#fileOf(lab);
+    const item = this.#controller.createTestItem(lab.id, localize(lab.title), uri);
+    item.sortText = String(index).padStart(3, '0');
+    // In the margin of the file's first line.
+    if (uri) item.range = new vscode.Range(0, 0, 0, 0);
+    const scenes = lab.scenes.map((scene, i) => {
+      const child = this.#controller.createTestItem(`${lab.id}/${scene.id}`, `${i + 1} ${localize(scene.title)}`, uri);
+      child.sortText = String(i).padStart(3, '0');
+      return child;
+    });
+    item.children.replace(scenes);
+    return item;
+  }
+}

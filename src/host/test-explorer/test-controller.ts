@@ -1,0 +1,34 @@
+/** Registers the labs with the Test Explorer; what lists and runs them is loaded when it is first needed. */
+import * as vscode from 'vscode';
+import type { Host } from '../actions/host.ts';
+import type { SceneTests } from './scene-tests.ts';
+
+/** @param changed fires when labs may have come, gone or changed */
+export function registerTests(host: Host, changed: vscode.Event<void>): vscode.Disposable {
+  const controller = vscode.tests.createTestController('distributedLab', vscode.l10n.t('Distributed Lab'));
+  let made: Promise<SceneTests> | undefined;
+  const tests = (): Promise<SceneTests> =>
+    (made ??= import('./scene-tests.ts').then(({ SceneTests }) => new SceneTests(controller, host)));
+  controller.resolveHandler = async (item) => {
+    if (!item) await (await tests()).resolve();
+  };
+  controller.refreshHandler = async () => (await tests()).resolve();
+  const { Run, Debug } = vscode.TestRunProfileKind;
+  controller.createRunProfile(
+    vscode.l10n.t('Run on my code'),
+    Run,
+    async (request, token) => (await tests()).run(request, token, 'run'),
+    true,
+    undefined,
+    true,
+  );
+  controller.createRunProfile(
+    vscode.l10n.t('Debug my code'),
+    Debug,
+    async (request, token) => (await tests()).run(request, token, 'debug'),
+    true,
+  );
+  const opened = vscode.workspace.onDidOpenTextDocument(async (document) => (await made)?.opened(document));
+  const renewed = changed(async () => (await made)?.resolve());
+  return vscode.Disposable.from(controller, opened, renewed);
+}

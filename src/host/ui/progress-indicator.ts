@@ -1,0 +1,30 @@
+import * as vscode from 'vscode';
+import { cancelledError } from '../../protocol/errors.ts';
+import type { LabRequestOptions } from '../processes/lab-process.ts';
+import { localize } from './notifications.ts';
+
+/** Runs something long with its progress in sight; a notification has a Cancel button, which aborts the signal. */
+export function withProgress<T>(
+  title: string,
+  location: vscode.ProgressLocation,
+  work: (options: LabRequestOptions) => Promise<T>,
+): Thenable<T> {
+  const cancellable = location === vscode.ProgressLocation.Notification;
+  return vscode.window.withProgress({ title, location, cancellable }, async (progress, token) => {
+    const abort = new AbortController();
+    const cancelled = token.onCancellationRequested(() => abort.abort(cancelledError()));
+    let shown = 0;
+    try {
+      return await work({
+        signal: abort.signal,
+        progress: (text, fraction) => {
+          const increment = fraction === undefined ? undefined : Math.max(0, fraction * 100 - shown);
+          shown += increment ?? 0;
+          progress.report({ message: localize(text), ...(increment === undefined ? {} : { increment }) });
+        },
+      });
+    } finally {
+      cancelled.dispose();
+    }
+  });
+}

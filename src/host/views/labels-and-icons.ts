@@ -1,0 +1,118 @@
+/** The labels and icons of the trees, quick picks and status bar, as data. */
+import type { LabInfo } from '../../protocol/catalogue.ts';
+import { codeChoices } from '../../protocol/client-choices.ts';
+import type { LabServerStatus, LabState } from '../../protocol/panel-state.ts';
+import type { Language, Text } from '../../protocol/text.ts';
+import { text } from '../../protocol/text.ts';
+import type { SceneResult } from '../labs/window-session.ts';
+
+/** What is said of a lab beside its title: its services, and whether it is the workspace's own. */
+export function labDescription({ services, folder }: LabInfo): Text {
+  const ids = services.map(({ id }) => id).join(', ');
+  return folder === undefined ? text(ids, ids) : text(`${ids} · workspace`, `${ids} · 工作区`);
+}
+
+export interface Icon {
+  readonly id: string;
+  readonly color?: string;
+}
+
+const outcomes: Readonly<Record<SceneResult['outcome'], { icon: Icon; label: Text; sign: string }>> = {
+  holds: { icon: { id: 'pass', color: 'testing.iconPassed' }, label: text('held', '守住了'), sign: '✓' },
+  violated: { icon: { id: 'error', color: 'testing.iconFailed' }, label: text('broken', '没守住'), sign: '✗' },
+  unknown: { icon: { id: 'question', color: 'testing.iconQueued' }, label: text('not proven', '无法证明'), sign: '?' },
+  aborted: {
+    icon: { id: 'circle-slash', color: 'testing.iconSkipped' },
+    label: text('not judged', '未判定'),
+    sign: '–',
+  },
+};
+
+/** Icon of a verdict; of a scene that never ran where there is none. */
+export function outcomeIcon(outcome: SceneResult['outcome'] | undefined): Icon {
+  return outcome ? outcomes[outcome].icon : { id: 'circle-outline' };
+}
+
+export interface SceneLine {
+  /** Of the latest result. */
+  readonly icon: Icon;
+  /** What each client came to, short. */
+  readonly description: Text;
+  /** The same in words, for a screen reader. */
+  readonly spoken: Text;
+}
+
+/** A scene's line in the tree. */
+export function sceneLine(lab: LabInfo, scene: string, results: readonly SceneResult[]): SceneLine {
+  const own = results.filter((result) => result.scene === scene);
+  const parts = codeChoices(lab).flatMap(({ id, title }) => {
+    const result = own.find((candidate) => candidate.client === id);
+    return result ? [{ outcome: result.outcome, title }] : [];
+  });
+  const short = (language: Language): string =>
+    parts.map(({ outcome, title }) => `${outcomes[outcome].sign} ${title[language]}`).join(' · ');
+  const spoken = (language: Language): string =>
+    parts.map(({ outcome, title }) => `${title[language]}: ${outcomes[outcome].label[language]}`).join(', ');
+  return {
+    icon: outcomeIcon(own.at(-1)?.outcome),
+    description: text(short('en'), short('zh-cn')),
+    spoken: text(spoken('en'), spoken('zh-cn')),
+  };
+}
+
+/** A lab's line in the list of the course: its services, and how long it takes or how far it was gone through. */
+export function courseLine(
+  lab: LabInfo,
+  results: readonly SceneResult[],
+): { readonly icon: Icon; readonly description: Text } {
+  const scenes = lab.scenes.filter(({ beyond }) => !beyond);
+  const seen = scenes.filter(({ id }) => results.some(({ scene }) => scene === id)).length;
+  const about = labDescription(lab);
+  const also = (en: string, zhCn: string): Text => text(`${about.en} · ${en}`, `${about['zh-cn']} · ${zhCn}`);
+  if (seen > 0) {
+    return {
+      icon: seen === scenes.length ? outcomeIcon('holds') : { id: 'circle-filled' },
+      description: also(`${seen} of ${scenes.length} scenes seen`, `已看 ${seen}/${scenes.length} 个场景`),
+    };
+  }
+  const { minutes } = lab;
+  return {
+    icon: outcomeIcon(undefined),
+    description: minutes === undefined ? about : also(`${minutes} min`, `约 ${minutes} 分钟`),
+  };
+}
+
+export const stateIcons: Readonly<Record<LabServerStatus['state'], Icon>> = {
+  stopped: { id: 'circle-outline' },
+  starting: { id: 'sync~spin' },
+  ready: { id: 'pass', color: 'testing.iconPassed' },
+  failed: { id: 'error', color: 'testing.iconFailed' },
+};
+
+export const stateLabels: Readonly<Record<LabServerStatus['state'], Text>> = {
+  stopped: text('stopped', '已停止'),
+  starting: text('starting', '启动中'),
+  ready: text('ready', '就绪'),
+  failed: text('failed', '失败'),
+};
+
+const phaseWords: Readonly<Record<LabState['phase'], Text>> = {
+  closed: text('closed', '未启动'),
+  starting: text('starting services', '正在启动服务'),
+  ready: text('ready', '就绪'),
+  running: text('running', '运行中'),
+  stopping: text('stopping', '正在停止'),
+};
+
+/** The status bar's line: lab, scene, and what it is doing or came to. */
+export function statusLine(standing: LabState, language: Language): { icon: string; text: string } | undefined {
+  const { lab, phase } = standing;
+  if (!lab || phase === 'closed') return undefined;
+  const scene = lab.scenes.find(({ id }) => id === standing.scene);
+  const result = standing.results.findLast((r) => r.scene === standing.scene && r.client === standing.client);
+  const settled = phase === 'ready' && result;
+  const state = settled ? outcomes[result.outcome].label : phaseWords[phase];
+  const icon = settled ? outcomeIcon(result.outcome).id : phase === 'ready' ? 'beaker' : 'sync~spin';
+  const words = [lab.title, scene?.title, state].filter((part) => part !== undefined).map((part) => part[language]);
+  return { icon, text: words.join(' · ') };
+}

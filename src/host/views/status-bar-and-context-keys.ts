@@ -1,0 +1,44 @@
+/** What follows the session by itself: the status bar's item and the context keys of `when` clauses. */
+import * as vscode from 'vscode';
+import type { WindowSession } from '../labs/window-session.ts';
+import { commands, contexts } from '../manifest-ids.ts';
+import { displayLanguage } from '../ui/display-language.ts';
+import { statusLine } from './labels-and-icons.ts';
+
+/** Shows lab, scene and state in the status bar while a lab is open; a click opens the panel. */
+export function registerStatusBar(session: WindowSession): vscode.Disposable {
+  const item = vscode.window.createStatusBarItem('distributedLab.status', vscode.StatusBarAlignment.Left);
+  item.name = vscode.l10n.t('Distributed Lab');
+  item.command = commands.openPanel;
+  item.tooltip = vscode.l10n.t('Open the panel of Distributed Lab');
+  const end = session.onChange(() => {
+    const line = statusLine(session.state, displayLanguage());
+    if (!line) return item.hide();
+    item.text = `$(${line.icon}) ${line.text}`;
+    item.show();
+  });
+  return vscode.Disposable.from(item, { dispose: end });
+}
+
+/** Keeps the context keys as the session is. */
+export function syncContextKeys(session: WindowSession): vscode.Disposable {
+  const known = new Map<string, unknown>();
+  const set = (key: string, value: unknown): void => {
+    if (known.get(key) === value) return;
+    known.set(key, value);
+    void vscode.commands.executeCommand('setContext', key, value);
+  };
+  const end = session.onChange(() => {
+    const { phase, services, results } = session.state;
+    set(contexts.labOpen, session.open);
+    set(contexts.phase, phase);
+    set(
+      contexts.servicesRunning,
+      services.some(({ state }) => state === 'ready' || state === 'starting'),
+    );
+    // Once seen, it stays seen: a walkthrough's step does not become undone.
+    if (results.some(({ outcome }) => outcome === 'violated')) set(contexts.sawViolation, true);
+    if (results.some(({ outcome }) => outcome === 'holds')) set(contexts.sawHold, true);
+  });
+  return { dispose: end };
+}

@@ -1,0 +1,149 @@
+/** Decodes one proxied connection and reports it to the sink. No error escapes to the connection. */
+import type { DecodedCommand, Decoder, DecoderListener, OnReply } from '../../instrumentation/wire/decoder.ts';
+import type { InspectedKind } from '../../protocol/inspector/records.ts';
+import { PostgresDecoder } from '../../servers/postgres/connector/decoder.ts';
+import { RedisDecoder } from '../../servers/redis/connector/decoder.ts';
+import { ZooKeeperDecoder } from '../../servers/zookeeper/connector/decoder.ts';
+import type { Command, Connection, TrafficSink } from '../traffic.ts';
+import type { ClientFaults } from './client-faults.ts';
+import type { Budget, limits } from './decoding-budget.ts';
+import { MariaDbDecoder } from './mariadb-decoder.ts';
+
+type Side = 'fromClient' | 'fromServer';
+type PassiveDecoder = Pick<Decoder, Side> & Partial<Decoder>;
+type GapReason = Parameters<TrafficSink['gap']>[1];
+
+const decoders: Record<InspectedKind, new (reporter: Reporter) => PassiveDecoder> = {
+  redis: RedisDecoder,
+  postgres: PostgresDecoder,
+  zookeeper: ZooKeeperDecoder,
+  mariadb: MariaDbDecoder,
+};
+
+/** How often a continuing gap is reported, in nanoseconds. */
+const gapInterval = 500e6;
+const never = Number.NEGATIVE_INFINITY;
+
+export interface ReporterOptions {
+  readonly connection: Connection;
+  readonly sink: TrafficSink;
+  readonly faults: ClientFaults;
+  readonly budgets: Readonly<Record<keyof typeof limits, Budget>>;
+  now(): number;
+  onSessionPassword?(session: string, password: Uint8Array): void;
+  onError?(error: unknown): void;
+}
+
+export class Reporter implements DecoderListener {
+  readonly #options: ReporterOptions;
+  readonly #connection: Connection;
+  #decoder: PassiveDecoder | undefined;
+  /** The time of the chunk being decoded. */
+  #time = 0;
+  readonly #lastGap: Record<GapReason, number> = { detail: never, overload: never, unreadable: never };
+  /** Commands reported before an overload get no reply. */
+  #overloads = 0;
+  #isDropRequested = false;
+  #droppedReply: 'pending' | 'arrived' | undefined;
+  #isClosed = false;
+
+  constructor(options: ReporterOptions) {
+    this.#options = options;
+    this.#connection = options.connection;
+    this.#decoder = new decoders[options.connection.kind](this);
+    this.#notify((sink) => sink.opened(this.#connection));
+  }
+
+  /** The state of the reply that must not reach the client, if there is one. */
+  get droppedReply(): 'pending' | 'arrived' | undefined {
+    return this.#droppedReply;
+  }
+
+  decode(side: Side, chunk: Buffer): void {
+    if (this.#isClosed) return;
+    this.#time = this.#options.now();
+    this.#isDropRequested = this.#options.faults.of(this.#connection.client.id).dropNextReply;
+    try {
+      if (side === 'fromClient') this.#decoder?.fromClient(chunk);
+      else this.#decoder?.fromServer(chunk);
+    } catch {
+      this.#decoder = undefined;
+    }
+    if (!this.#decoder) this.#gap('unreadable');
+  }
+
+  close(): void {
+    if (!this.#isClosed) this.#notify((sink) => sink.closed(this.#connection));
+    this.#isClosed = true;
+  }
+
+  admit(mayAffectLock: boolean): boolean {
+    const { client, server, locks } = this.#options.budgets;
+    const time = this.#time;
+    if (this.#isDropRequested || client.take(time) || server.take(time) || (mayAffectLock && locks.take(time)))
+      return true;
+    this.#gap(mayAffectLock ? 'overload' : 'detail');
+    return false;
+  }
+
+  command({ operation, key, args, hasNoReply }: DecodedCommand): OnReply {
+    const offset = this.#decoder?.offset;
+    const command: Command = { connection: this.#connection, time: this.#time, operation, key, args, offset };
+    const overloads = this.#overloads;
+    // The sink relies on this connection again, so it must learn of the next overload at once.
+    this.#lastGap.overload = never;
+    this.#notify((sink) => sink.command(command));
+    const onReply = hasNoReply ? undefined : this.undecodedCommand();
+    return (reply) => {
+      onReply?.();
+      if (overloads === this.#overloads) this.#notify((sink) => sink.reply(command, { time: this.#time, ...reply }));
+    };
+  }
+
+  /** Applies a requested reply drop to the current command. */
+  undecodedCommand(): (() => void) | undefined {
+    if (!this.#isDropRequested) return undefined;
+    this.#isDropRequested = false;
+    this.#droppedReply = 'pending';
+    this.#notify(() => this.#options.faults.dropNextReply(this.#connection.client.id, false));
+    return () => {
+      this.#droppedReply = 'arrived';
+    };
+  }
+
+  isLockKey(key: string): boolean {
+    try {
+      return this.#options.sink.isLockKey(this.#connection.server, key);
+    } catch (error) {
+      this.#options.onError?.(error);
+      return true;
+    }
+  }
+
+  session(id: string, password?: Uint8Array): void {
+    if (password) this.#options.onSessionPassword?.(id, password);
+    this.#connection.session = id;
+  }
+
+  database(name: string): void {
+    this.#connection.database = name;
+  }
+
+  #gap(reason: GapReason): void {
+    if (this.#time - this.#lastGap[reason] >= gapInterval) this.#reportGap(reason);
+  }
+
+  #reportGap(reason: GapReason): void {
+    this.#lastGap[reason] = this.#time;
+    if (reason === 'overload') this.#overloads++;
+    this.#notify((sink) => sink.gap(this.#connection, reason));
+  }
+
+  #notify(call: (sink: TrafficSink) => void): void {
+    try {
+      call(this.#options.sink);
+    } catch (error) {
+      this.#options.onError?.(error);
+    }
+  }
+}

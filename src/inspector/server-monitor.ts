@@ -1,0 +1,177 @@
+/** Samples one server for an Inspector, reconnects when necessary, and keeps the server's record current. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { serialQueue } from '../platform/serial-queue.ts';
+import { unlessAborted } from '../platform/timeouts.ts';
+import { reportOf } from '../protocol/errors.ts';
+import type { InspectedKind, ServerRecord } from '../protocol/inspector/records.ts';
+import type { Endpoint } from '../servers/core/admin.ts';
+import type { Limitation, SamplerOptions } from '../servers/core/sampler.ts';
+import type { Inspector } from './inspector.ts';
+import { type Connected, connectSampler, type Target } from './sampling/connect.ts';
+import { explain } from './sampling/errors.ts';
+import { attachLimitations, incompleteScan } from './sampling/limitations.ts';
+
+const pace = {
+  sandbox: { intervalMs: 100, maxPauseMs: 1000 },
+  attach: { intervalMs: 500, maxPauseMs: 5000 },
+} as const;
+/** The pause after a slow sample, as a multiple of its duration. */
+const restFactor = 4;
+/** Some warnings need to see a lock twice, a second apart, unless it was found at the start. */
+const confirmationMs = 1100;
+
+type Sink = Pick<Inspector, 'now' | 'scopeOf' | 'sample' | 'updateServer'>;
+
+export interface MonitoredServer extends Target {
+  readonly id: string;
+  readonly mode: SamplerOptions['mode'];
+  readonly limitations?: readonly Limitation[];
+}
+
+export class ServerMonitor {
+  readonly #inspector: Sink;
+  readonly #server: MonitoredServer;
+  readonly #options: SamplerOptions;
+  readonly #closed = new AbortController();
+  #connected: Connected | undefined;
+  #everSampled = false;
+  #failures = 0;
+  #lastReadMs = 0;
+  #scanLimitMs: number | undefined;
+  #published: Partial<ServerRecord> = {};
+  readonly #enqueue = serialQueue();
+
+  constructor(inspector: Sink, server: MonitoredServer) {
+    this.#inspector = inspector;
+    this.#server = server;
+    const { id, mode } = server;
+    this.#options = { mode, intervalMs: pace[mode].intervalMs, scope: inspector.scopeOf(id) };
+  }
+
+  /** Takes a sample that begins after this call, connecting first if necessary. @throws HumanError */
+  sample(): Promise<void> {
+    return this.#enqueue(() => this.#sample());
+  }
+
+  /** Like `sample`, but a failure appears only in the server's record. */
+  refresh(): Promise<void> {
+    return this.sample().catch(() => {});
+  }
+
+  /** Samples as fast as the server's load allows until the scan is complete, or the time is up. @throws HumanError */
+  async scanFully(limitMs: number): Promise<void> {
+    this.#scanLimitMs = limitMs;
+    const { signal } = this.#closed;
+    const deadline = performance.now() + limitMs;
+    await this.sample();
+    const sampler = this.#connected?.sampler;
+    if (!sampler?.inFirstPass) return;
+    while (sampler.inFirstPass && performance.now() < deadline) {
+      await delay(sampler.scanPauseMs, undefined, { signal });
+      await this.sample();
+    }
+    await delay(Math.min(confirmationMs, limitMs), undefined, { signal });
+    await this.sample();
+  }
+
+  /** Samples periodically, and resolves when the monitor is closed. */
+  async run(): Promise<void> {
+    const { signal } = this.#closed;
+    const { intervalMs, maxPauseMs } = pace[this.#server.mode];
+    while (!signal.aborted) {
+      const wanted = this.#failures > 0 ? intervalMs * 2 ** (this.#failures - 1) : this.#lastReadMs * restFactor;
+      await delay(Math.min(maxPauseMs, Math.max(intervalMs, wanted)), undefined, { signal }).catch(() => {});
+      await this.refresh();
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await this.#disconnect();
+  }
+
+  async #sample(): Promise<void> {
+    const { signal } = this.#closed;
+    const { id, kind, mode } = this.#server;
+    signal.throwIfAborted();
+    try {
+      this.#connected ??= await connectSampler(
+        this.#server,
+        this.#options,
+        mode === 'attach' && !this.#everSampled,
+        signal,
+      );
+      const { sampler } = this.#connected;
+      await sampler.prepare?.();
+      const from = this.#inspector.now();
+      const sample = await sampler.read();
+      const to = this.#inspector.now();
+      signal.throwIfAborted();
+      this.#publish({
+        state: 'connected',
+        error: undefined,
+        limitations: this.#limitations(this.#connected),
+        ...(sampler.version ? { version: sampler.version } : {}),
+      });
+      this.#inspector.sample(id, sample, { from, to });
+      this.#lastReadMs = (to - from) / 1e6;
+      this.#failures = 0;
+      this.#everSampled = true;
+    } catch (thrown) {
+      const error = this.#connected ? explain(kind, this.#connected.endpoint, thrown) : thrown;
+      const { code, text, next } = reportOf(error);
+      this.#failures += 1;
+      this.#publish({ state: this.#everSampled ? 'reconnecting' : 'connecting', error: { code, text, next } });
+      await this.#disconnect();
+      throw error;
+    }
+  }
+
+  #limitations({ sampler }: Connected): Limitation[] {
+    const { kind, mode, limitations = [] } = this.#server;
+    const general = mode === 'attach' ? attachLimitations(kind, pace.attach.intervalMs) : [];
+    const all = [...sampler.limitations(), ...limitations, ...general];
+    if (this.#scanLimitMs === undefined) return all;
+    const unfinished = sampler.inFirstPass ? [incompleteScan(this.#scanLimitMs)] : [];
+    return [...unfinished, ...all.filter(({ code }) => code !== 'slow-scan')];
+  }
+
+  #publish(change: Partial<ServerRecord>): void {
+    if (this.#closed.signal.aborted || isDeepStrictEqual(change, this.#published)) return;
+    this.#published = change;
+    this.#inspector.updateServer(this.#server.id, change);
+  }
+
+  async #disconnect(): Promise<void> {
+    const connected = this.#connected;
+    this.#connected = undefined;
+    await connected?.sampler.close();
+  }
+}
+
+/**
+ * Monitors a sandbox server that has been added to the Inspector, and resolves after the first attempt to sample it.
+ * @param signal cancels only the start; `close` ends the monitoring
+ */
+export async function monitorServer(
+  inspector: Sink,
+  server: { readonly id: string; readonly kind: InspectedKind; endpoint(): Endpoint },
+  signal: AbortSignal,
+): Promise<Pick<ServerMonitor, 'refresh' | 'close'>> {
+  const { id, kind } = server;
+  const monitor = new ServerMonitor(inspector, {
+    id,
+    kind,
+    mode: 'sandbox',
+    endpoints: () => [{ ...server.endpoint(), tls: false }],
+  });
+  try {
+    await unlessAborted(signal, monitor.refresh());
+  } catch (error) {
+    await monitor.close();
+    throw error;
+  }
+  void monitor.run();
+  return monitor;
+}

@@ -1,0 +1,16 @@
+/** What the rows of this lab mean. */
+import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
+
+export const meanings: DataAnnotations = {
+  money: ['amount', 'balance'],
+  notices: [
+    {
+      table: 'notification',
+      state: 'state',
+      pending: 'pending',
+      givenUp: 'given up',
+      tries: 'tries',
+      problem: 'problem',
+    },
+  ],
+};

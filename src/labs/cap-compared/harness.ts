@@ -1,0 +1,50 @@
+/** Registers and looks up a service in each of the compared registries. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Operation } from '../../engine/stage/stage.ts';
+import { hasAddress, roleKey } from '../../workloads/registry/registry.ts';
+import { ServiceHarness } from '../../workloads/services/service-harness.ts';
+import type { System } from './registries.ts';
+
+export const [oldAddress, newAddress] = ['10.0.0.1:8080', '10.0.0.2:8080'];
+/** So often something is tried that an election may spoil, and so long apart, ms. */
+const [tries, apart] = [10, 200];
+
+export class RegistriesHarness extends ServiceHarness {
+  /** Resolves when these servers say that they have an address. */
+  async waitForAddress({ name, registered }: System, servers: readonly string[], address: string): Promise<void> {
+    await this.waitUntil(
+      () => servers.every((server) => this.stage.latestValue(server, registered) === address),
+      `${name} has ${address}`,
+    );
+  }
+
+  async register(system: System, address: string, known: readonly string[]): Promise<void> {
+    const request = { address, through: system.servers[0] };
+    await this.#insist(async () => (await this.stage.client('payments').ask('register', request).done).type === 'ok');
+    await this.waitForAddress(system, known, address);
+  }
+
+  /** Cuts the last server off; where there is a leader, resolves when it has noticed that and the others have one. */
+  async cut({ kind, servers, last }: System): Promise<void> {
+    await this.stage.fault('cut', last);
+    if (kind === 'eureka' || this.stage.faultless) return;
+    const roles = (): string => servers.map((server) => this.stage.latestValue(server, roleKey)).join();
+    await this.waitUntil(
+      () => /^(leader,follower|follower,leader),undecided$/.test(roles()),
+      `only ${last} has no leader`,
+    );
+  }
+
+  lookup({ client }: System): Operation {
+    return this.stage.client(client).ask('lookup', {});
+  }
+
+  async lookupUntilAnswered(system: System): Promise<void> {
+    await this.#insist(async () => hasAddress((await this.lookup(system).done).value));
+  }
+
+  async #insist(attempt: () => Promise<boolean>): Promise<void> {
+    for (let left = tries; left > 0 && !(await attempt()); left--)
+      await delay(apart, undefined, { signal: this.stage.signal });
+  }
+}

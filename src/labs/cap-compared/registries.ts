@@ -1,0 +1,32 @@
+/** The three registries. The service registers with the first server of each; the client asks the last, which is cut off. */
+import { type ServerKind, serverKindInfo } from '../../protocol/server-kinds.ts';
+
+export interface System {
+  readonly kind: ServerKind;
+  readonly name: string;
+  readonly servers: readonly string[];
+  readonly last: string;
+  readonly client: string;
+  /** The key under which a server tells where `payments` is. */
+  readonly registered: string;
+}
+
+function system(kind: ServerKind, length: number, registered: string): System {
+  const servers = Array.from({ length }, (_, i) => `${kind}-${i + 1}`);
+  return {
+    kind,
+    name: serverKindInfo[kind].name,
+    servers,
+    last: `${kind}-${length}`,
+    client: `on-${kind}`,
+    registered,
+  };
+}
+
+export const eureka: System = system('eureka', 2, 'payments');
+
+export const systems: readonly System[] = [
+  system('zookeeper', 3, '/services/payments'),
+  system('consul', 3, 'payments'),
+  eureka,
+];

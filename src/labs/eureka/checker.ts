@@ -1,0 +1,118 @@
+/** Whether each payment has reached one instance, of those that the registry has named. In every scene one lives and is registered. */
+import { blame } from '../../checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
+import { activeFaults, type FaultAt, statesByService } from '../../checkers/core/history-indexes.ts';
+import { type GroupedIndex, memoized } from '../../checkers/core/interval-index.ts';
+import { childrenOf, type Operation, type Operations, operationsOf } from '../../checkers/core/operations.ts';
+import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
+import { type Text, text } from '../../protocol/text.ts';
+
+const isOk = ({ completion }: Operation): boolean => completion?.type === 'ok';
+const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
+
+export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
+  const operations = operationsOf(events);
+  const own = [...operations.values()].filter(({ invoke }) => invoke.process === 'checkout');
+  const listedAt = firstListings(own);
+  const wasNamed = ({ invoke }: Operation): boolean =>
+    (listedAt.get(invoke.service) ?? Number.POSITIVE_INFINITY) <= invoke.time;
+  const states = memoized((key: string) => statesByService(events, key));
+  const faultAt = activeFaults(events);
+  const judged = own.flatMap(({ invoke: pay, completion }): CheckResult[] => {
+    if (pay.operation !== 'pay' || !completion) return [];
+    const { id } = pay.value as { id: string };
+    const commands = childrenOf(operations, pay.op).filter(({ invoke }) => invoke.process === pay.process);
+    const broken = (name: string, sentence: Text, guilty?: Operation): CheckResult => ({
+      outcome: 'violated',
+      name,
+      sentence,
+      operations: [pay.op],
+      interval: { from: pay.time, to: completion.time },
+      ...blame(operations, guilty?.invoke.op ?? pay.op),
+    });
+    const guess = commands.find((call) => isCall(call) && !wasNamed(call));
+    if (guess) {
+      const { service } = guess.invoke;
+      const sentence = text(
+        `checkout called ${service}, which no Eureka had named to it.`,
+        `checkout 调用了 ${service}，可没有哪台 Eureka 告诉过它这个实例。`,
+      );
+      return [broken('made-up-answer', sentence, guess)];
+    }
+    const [charged, again] = commands.filter(isCall).filter(isOk);
+    if (again) return [broken('duplicate-effect', text(`${id} was charged twice.`, `${id} 扣了两次款。`), again)];
+    const renamed = underAnotherId(operations, commands.filter(isCall));
+    if (renamed) {
+      const sentence = text(
+        `${id} was charged twice: checkout tried it again under another id.`,
+        `${id} 扣了两次款：checkout 重试时换了一个 id。`,
+      );
+      return [broken('duplicate-effect', sentence, renamed)];
+    }
+    const failed = commands.find((command) => !isOk(command));
+    const cause = failed && obstacle(states, faultAt, failed);
+    if (!charged) {
+      const sentence = text(
+        `${id} was not paid, though an instance of payments was up.`,
+        `${id} 没付成，可 payments 明明有实例活着。`,
+      );
+      return [{ ...broken('needless-refusal', sentence, failed), ...(cause && { cause }) }];
+    }
+    const { service } = charged.invoke;
+    const sentence = cause
+      ? text(`${cause.en} ${id} reached ${service} all the same.`, `${cause['zh-cn']}${id} 还是在 ${service} 付成了。`)
+      : text('Each payment reached an instance that was up.', '每笔付款都找到了活着的实例。');
+    return [passed(cause ? 'found-another-way' : 'all-served', sentence)];
+  });
+  const none = text('No payment came to its end.', '没有一笔付款走完。');
+  return (
+    judged.find(({ outcome }) => outcome === 'violated') ??
+    judged.findLast(({ name }) => name === 'found-another-way') ??
+    judged[0] ??
+    inconclusive('nobody-answered', none)
+  );
+}
+
+/** A call without an answer may have arrived; only by its id can an instance tell that the next is the same. */
+function underAnotherId(operations: Operations, calls: readonly Operation[]): Operation | undefined {
+  const charges = calls.flatMap((call) => {
+    const charge = childrenOf(operations, call.invoke.op).find(isOk);
+    const charged = charge?.completion?.value as { id?: unknown } | undefined;
+    return charged ? [{ call, id: charged.id }] : [];
+  });
+  return charges.find(({ id }) => id !== charges[0]?.id)?.call;
+}
+
+/** When each instance first appeared in a response, ns. */
+function firstListings(commands: readonly Operation[]): ReadonlyMap<unknown, number> {
+  const first = new Map<unknown, number>();
+  for (const { completion: list } of commands) {
+    if (!Array.isArray(list?.value)) continue;
+    for (const instance of list.value) first.set(instance, Math.min(list.time, first.get(instance) ?? list.time));
+  }
+  return first;
+}
+
+/** Why a command has failed, by the servers' own word. */
+function obstacle(
+  states: (key: string) => GroupedIndex<string, ServerState>,
+  faultAt: FaultAt,
+  failed: Operation,
+): Text {
+  const { service = '', time } = failed.invoke;
+  if (!isCall(failed)) return text(`checkout could not reach ${service}.`, `checkout 连不上 ${service}。`);
+  const has = (server: string, key: string): boolean =>
+    states(key)(server).findLast({ to: time })?.value?.includes(service) === true;
+  if (faultAt('eureka-2', time) && has('eureka-2', 'payments') && !has('eureka-1', 'payments')) {
+    return text(
+      `${service} had left, but eureka-2 was cut off and still listed it.`,
+      `${service} 已经下线，可 eureka-2 被断开了，列表里还有它。`,
+    );
+  }
+  return has('eureka-2', 'overdue/payments')
+    ? text(
+        `${service} was dead and its lease over, but Eureka still listed it.`,
+        `${service} 已经宕机，租约也过期了，Eureka 却没有剔除它。`,
+      )
+    : text(`${service} did not answer.`, `${service} 没有回答。`);
+}

@@ -1,0 +1,9 @@
+/** What the rows and streams of this lab mean. */
+import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
+import { orderBranches } from '../../workloads/messaging/stock-withdrawals.ts';
+
+export const meanings: DataAnnotations = {
+  money: ['amount', 'balance'],
+  branches: orderBranches,
+  halfMessages: [{ stream: '{messages}:half', transaction: 'key', parked: '{messages}:parked' }],
+};

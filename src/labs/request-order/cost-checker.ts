@@ -1,0 +1,55 @@
+/** What it costs to keep the order of changes: commands, and the time until a change is in the database. */
+
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { allOf } from '../../checkers/core/combine-checks.ts';
+import { operationsOf } from '../../checkers/core/operations.ts';
+import { changesOf } from '../../checkers/core/row-changes.ts';
+import { quantile } from '../../checkers/locks/waiting/polling-cost.ts';
+import { formatDuration } from '../../protocol/duration.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { text } from '../../protocol/text.ts';
+import { lineIn } from './cart.ts';
+import { checkCart, sentChanges, timeOf } from './checker.ts';
+
+/**
+ * Measures the changes of lines whose names begin with `measured`: those before them open sessions and claim partitions.
+ * Each change of a line has to have a quantity of its own.
+ */
+export function checkWithCost(events: readonly HistoryEvent[], measured: string): CheckResult {
+  const operations = operationsOf(events);
+  const made = new Map<string, number>();
+  for (const { state } of changesOf(events)) {
+    const line = lineIn(state);
+    if (line) made.set(`${state.key} ${line.quantity}`, timeOf(state));
+  }
+  const changes = [...sentChanges(operations)].flatMap(([key, sent]) =>
+    key.startsWith(measured)
+      ? sent.flatMap(({ change, sending }) => {
+          const at = made.get(`entry/${key} ${change.quantity}`);
+          return sending && at !== undefined
+            ? [{ asked: sending.invoke.time, took: at - sending.invoke.time, at }]
+            : [];
+        })
+      : [],
+  );
+  const judgement = checkCart(events);
+  if (judgement.outcome !== 'holds' || changes.length === 0) return judgement;
+  const began = changes.map(({ asked }) => asked).reduce((a, b) => Math.min(a, b));
+  const length = changes.map(({ at }) => at).reduce((a, b) => Math.max(a, b)) - began;
+  const sent = [...operations.values()].filter(({ invoke }) => invoke.service !== undefined && invoke.time >= began);
+  const took = changes.map((change) => Math.max(0, change.took)).toSorted((a, b) => a - b);
+  const [p50, p99] = [quantile(took, 0.5) ?? 0, quantile(took, 0.99) ?? 0];
+  const commands = sent.length / changes.length;
+  const rate = (changes.length / length) * 1e9;
+  const [each, half, most, second] = [commands.toFixed(1), formatDuration(p50), formatDuration(p99), rate.toFixed(0)];
+  return allOf(judgement, {
+    outcome: 'holds',
+    name: 'cost-measured',
+    sentence: text(
+      `${changes.length} of the changes were measured: each cost ${each} commands and calls, and was in the database after ${half} (p50), ${most} (p99); ${second} changes a second.`,
+      `其中 ${changes.length} 次变更计了时：每次花 ${each} 条命令和调用，进库要 ${half}（p50）、${most}（p99）；每秒 ${second} 次变更。`,
+    ),
+    operations: [],
+    figures: { changeCommands: commands, writtenP50: p50, writtenP99: p99, changeRate: rate },
+  });
+}

@@ -1,0 +1,97 @@
+/** Checks sagas for atomicity, completion, conservation of money and stock, and dirty reads. */
+
+import { blame } from '../../checkers/core/blame.ts';
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { allOf } from '../../checkers/core/combine-checks.ts';
+import { operationsOf } from '../../checkers/core/operations.ts';
+import { checkAtomicity, type Transactions, transactionOutcomes } from '../../checkers/transactions/atomicity.ts';
+import { checkMoneyConserved } from '../../checkers/transactions/money-conservation.ts';
+import { checkIsolation } from '../../checkers/transactions/saga-isolation.ts';
+import type { OpenItem } from '../../checkers/transactions/unfinished-work.ts';
+import { checkUnfinished } from '../../checkers/transactions/unfinished-work.ts';
+import type { Completion, HistoryEvent, ServerState } from '../../protocol/history.ts';
+import { formatMoney } from '../../protocol/money.ts';
+import { text } from '../../protocol/text.ts';
+import { requireCompleted } from '../../workloads/orders/order-checker.ts';
+import { rowOf } from '../../workloads/services/table-rows.ts';
+import { findLostBooks } from './stock-checker.ts';
+
+interface OrderRow {
+  readonly id: string;
+  readonly status: string;
+}
+
+/** What a service notes of a step, in the transaction that does it or takes it back. */
+interface StepRow {
+  readonly saga: string;
+  readonly state: 'done' | 'refused' | 'compensated';
+}
+
+const transactions: Transactions = {
+  branches: ['orders', 'inventory', 'accounts'],
+  branch(state) {
+    const order = rowOf<OrderRow>('orders', state);
+    if (order) return { transaction: order.id, branch: 'orders', done: order.status === 'approved' };
+    const step = state.service === 'orders' ? undefined : rowOf<StepRow>('saga_step', state);
+    return step && { transaction: step.saga, branch: state.service, done: step.state === 'done' };
+  },
+  asked: ({ operation, parent, value }) =>
+    operation === 'order' && parent === undefined ? (value as OrderRow).id : undefined,
+  said(reply) {
+    const { state } = (reply ?? {}) as { readonly state?: unknown };
+    return state === 'approved' ? 'done' : state === 'rejected' ? 'refused' : undefined;
+  },
+};
+
+function pendingOrder(state: ServerState): OpenItem | undefined {
+  const order = rowOf<OrderRow>('orders', state);
+  return order?.status === 'pending' ? { id: order.id, what: text('a pending order', '没有定论的订单') } : undefined;
+}
+
+function balanceIn(state: ServerState): number | undefined {
+  return rowOf<{ balance: number }>('account', state)?.balance;
+}
+
+/** Blames who has asked for it, and not the service, which did what it was asked for. */
+function blameCaller(events: readonly HistoryEvent[], judgement: CheckResult): CheckResult {
+  const operations = operationsOf(events);
+  const parentOf = (op: number | undefined): number | undefined => operations.get(op ?? -1)?.invoke.parent;
+  const call = parentOf(parentOf(judgement.guilty));
+  return call === undefined ? judgement : { ...judgement, ...blame(operations, call) };
+}
+
+/** Each order is carried out whole or leaves nothing behind, somebody has decided it, and no cent or book is made or lost. */
+export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
+  const judgement = allOf(
+    checkAtomicity(events, transactions),
+    checkUnfinished(events, pendingOrder),
+    checkMoneyConserved(events, { held: balanceIn }),
+  );
+  return judgement.outcome === 'violated' ? blameCaller(events, judgement) : (findLostBooks(events) ?? judgement);
+}
+
+/** Besides, an order that nothing stood in the way of was carried out: who rejects everything leaves nothing behind. */
+export function checkOrderCompleted(events: readonly HistoryEvent[], id: string): CheckResult {
+  const sentence = text(`${id} was rejected, though nothing stood in its way.`, `什么问题也没有，${id} 却被拒绝了。`);
+  return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id, sentence);
+}
+
+/** Besides, nobody has seen money that was taken back later. */
+export function checkDirtyReads(events: readonly HistoryEvent[]): CheckResult {
+  const isolation = checkIsolation(events, {
+    value: balanceIn,
+    step(state) {
+      const step = rowOf<StepRow>('saga_step', state);
+      return step && step.state !== 'refused'
+        ? { saga: step.saga, compensation: step.state === 'compensated' }
+        : undefined;
+    },
+    read({ invoke, completion }) {
+      if (invoke.operation !== 'look') return undefined;
+      const { owner, balance } = (completion as Completion).value as { owner: string; balance: number };
+      return { service: 'accounts', key: `account/${owner}`, value: balance };
+    },
+    say: formatMoney,
+  });
+  return allOf(blameCaller(events, isolation), checkOrders(events));
+}

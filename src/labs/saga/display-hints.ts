@@ -1,0 +1,29 @@
+/** What the rows of this lab mean. */
+import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
+
+export const meanings: DataAnnotations = {
+  money: ['amount', 'balance'],
+  branches: [
+    {
+      table: 'saga',
+      transaction: 'id',
+      whole: true,
+      state: {
+        column: 'state',
+        words: { running: 'running', compensating: 'compensating', done: 'done', compensated: 'compensated' },
+      },
+    },
+    // The order's own row tells more than its steps: it is open until it is approved or rejected.
+    {
+      table: 'orders',
+      transaction: 'id',
+      state: { column: 'status', words: { pending: 'running', approved: 'done', rejected: 'compensated' } },
+    },
+    {
+      table: 'saga_step',
+      services: ['inventory', 'accounts'],
+      transaction: 'saga',
+      state: { column: 'state', words: { done: 'done', refused: 'refused', compensated: 'compensated' } },
+    },
+  ],
+};

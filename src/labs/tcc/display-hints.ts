@@ -1,0 +1,28 @@
+/** What the rows of this lab mean. A service that keeps no fence is known by what it has set aside and what it has paid. */
+import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
+
+export const meanings: DataAnnotations = {
+  money: ['amount', 'balance', 'account.reserved'],
+  branches: [
+    {
+      table: 'tcc_log',
+      transaction: 'id',
+      whole: true,
+      state: {
+        column: 'state',
+        words: { trying: 'trying', confirm: 'confirming', cancel: 'cancelling', ended: 'ended' },
+      },
+    },
+    {
+      table: 'tcc_fence',
+      transaction: 'branch',
+      state: { column: 'state', words: { tried: 'trying', confirmed: 'confirmed', cancelled: 'cancelled' } },
+    },
+    { table: 'shipment', transaction: 'id', state: 'confirmed' },
+    { table: 'payment', transaction: 'order_id', state: 'confirmed' },
+  ],
+  setAside: [
+    { table: 'stock', column: 'reserved' },
+    { table: 'account', column: 'reserved' },
+  ],
+};

@@ -1,0 +1,129 @@
+/** Chooses the Python interpreter for learners' programs and Python libraries. */
+import { constants } from 'node:fs';
+import { access, stat } from 'node:fs/promises';
+import { basename, dirname, join, posix, resolve, sep, win32 } from 'node:path';
+import { outputOf } from '../platform/executables/find-executable.ts';
+import { folderName, legacyFolderName } from '../platform/files/exercise-paths.ts';
+import { userPath } from '../platform/files/user-path.ts';
+import { HumanError } from '../protocol/errors.ts';
+import { text } from '../protocol/text.ts';
+
+export interface PythonChoice {
+  /** `distributedLab.pythonPath`: an interpreter, a virtual environment or a command on the PATH. */
+  readonly setting?: string | undefined;
+  /** The interpreter or environment that is selected in the editor's Python extension. */
+  readonly selected?: string | undefined;
+  /** A trusted folder that may hold a virtual environment. The default is the working directory. */
+  readonly workspace?: string | undefined;
+}
+
+const settingName = 'distributedLab.pythonPath';
+
+/** The executables that a path may stand for: itself, or the interpreter of a venv or conda environment. */
+export function interpretersAt(path: string, platform: NodeJS.Platform = process.platform): string[] {
+  return platform === 'win32'
+    ? [path, `${path}.exe`, win32.join(path, 'Scripts', 'python.exe'), win32.join(path, 'python.exe')]
+    : [path, posix.join(path, 'bin', 'python3'), posix.join(path, 'bin', 'python')];
+}
+
+/** Where Python, or the given command, may be on the PATH. */
+export function interpretersOnPath(
+  command?: string,
+  path: string = process.env.PATH ?? '',
+  platform: NodeJS.Platform = process.platform,
+): string[] {
+  const isWindows = platform === 'win32';
+  const paths = isWindows ? win32 : posix;
+  const names = command ? [command] : isWindows ? ['python', 'py'] : ['python3', 'python'];
+  const folders = path.split(paths.delimiter).filter((folder) => folder !== '');
+  const all = names.flatMap((name) =>
+    folders.map((folder) => paths.resolve(folder, isWindows ? name.replace(/(\.exe)?$/i, '.exe') : name)),
+  );
+  return all.sort((a, b) => Number(isStoreAlias(a)) - Number(isStoreAlias(b)));
+}
+
+/** Unless Python came from the Microsoft Store, this alias only offers to install it. */
+const isStoreAlias = (path: string): boolean => /\\WindowsApps\\[^\\]+\.exe$/i.test(path);
+
+/** The folders from the file up to the workspace. Other ancestors, such as /tmp, may belong to someone else. */
+function projectFolders(workspace: string, file: string | undefined): string[] {
+  if (file === undefined) return [workspace];
+  const folders = [dirname(file)];
+  for (let folder = dirname(file); folder.startsWith(workspace + sep); folder = dirname(folder))
+    folders.push(dirname(folder));
+  if ([folderName, legacyFolderName].includes(basename(dirname(file)))) folders.push(dirname(dirname(file)));
+  return [...folders, workspace];
+}
+
+async function executables(paths: readonly string[]): Promise<string[]> {
+  const found: string[] = [];
+  for (const path of new Set(paths)) {
+    const isExecutable = await access(path, constants.X_OK)
+      .then(async () => isStoreAlias(path) || (await stat(path)).isFile())
+      .catch(() => false);
+    if (isExecutable) found.push(path);
+  }
+  return found;
+}
+
+/** All interpreters in order of preference. Links are not resolved: a virtual environment is recognized by the link's location. */
+async function interpreters(
+  { setting, selected, workspace = process.cwd() }: PythonChoice,
+  file?: string,
+): Promise<[string, ...string[]]> {
+  const named = (path: string): string[] => [
+    ...(basename(path) === path ? interpretersOnPath(path) : []),
+    ...interpretersAt(resolve(workspace, path)),
+  ];
+  const configured = setting?.trim() ? await executables(named(userPath(setting, settingName, workspace))) : undefined;
+  if (configured?.length === 0) {
+    throw new HumanError(
+      'bad-setting',
+      text(
+        `The setting ${settingName} is '${setting}', but there is no Python interpreter there.`,
+        `设置项 ${settingName} 的值是 '${setting}'，但那里没有 Python 解释器。`,
+      ),
+      text(
+        'Enter the path of an interpreter or a virtual environment, or clear the setting.',
+        '请填写解释器或虚拟环境的路径，或清空该设置。',
+      ),
+    );
+  }
+  const environments = projectFolders(workspace, file).flatMap((folder) => [
+    join(folder, '.venv'),
+    join(folder, 'venv'),
+  ]);
+  // The Python extension reports a bare 'python' when nothing is selected.
+  const chosen = [selected === 'python' ? undefined : selected, process.env.VIRTUAL_ENV, ...environments];
+  const [first, ...rest] = await executables([
+    ...(configured ?? []),
+    ...chosen.flatMap((path) => (path ? named(path) : [])),
+    ...interpretersOnPath(),
+  ]);
+  if (first) return [first, ...rest];
+  throw new HumanError(
+    'no-builder',
+    text('Python was not found in a virtual environment or on the PATH.', '在虚拟环境和 PATH 中都没有找到 Python。'),
+    text(
+      `Install it from https://www.python.org/downloads, or set ${settingName}.`,
+      `请从 https://www.python.org/downloads 安装，或设置 ${settingName}。`,
+    ),
+  );
+}
+
+/**
+ * The first of: the setting, the editor's selection, the active virtual environment, the nearest `.venv` or `venv`, the PATH.
+ * @throws HumanError 'bad-setting', 'bad-path', 'no-builder'
+ */
+export async function findPython(choice: PythonChoice, file: string): Promise<string> {
+  return (await interpreters(choice, file))[0];
+}
+
+/** Like {@link findPython}, but prefers an interpreter that has pip, which environments created by uv lack. */
+export async function findPythonWithPip(choice: PythonChoice): Promise<string> {
+  const all = await interpreters(choice);
+  // The probe must not import a pip.py from the working directory.
+  const probe = 'import sys; sys.path[:] = filter(None, sys.path); import pip; print(pip.__version__)';
+  for (const python of all) if (await outputOf(python, ['-c', probe], 30_000)) return python;
+  return all[0];
+}

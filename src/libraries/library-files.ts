@@ -1,0 +1,26 @@
+/** What the folder of a library has. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { librariesFolder } from '../platform/package-paths.ts';
+import type { Library } from '../protocol/library-list.ts';
+
+export function folderOf({ id }: Library): string {
+  return join(librariesFolder, id);
+}
+
+/** '4.7.0' */
+export function versionOf(library: Library): string {
+  const pinned = readFileSync(join(folderOf(library), library.manifest), 'utf8');
+  const at = pinned.indexOf(library.package) + library.package.length;
+  return /^\d+(\.\d+)*(-[a-z.\d]+)?/.exec(pinned.slice(at))?.[0] ?? '';
+}
+
+/** The files of its folder, by their names. */
+export function filesOf(library: Library): ReadonlyMap<string, string> {
+  const folder = folderOf(library);
+  return new Map(
+    readdirSync(folder)
+      .sort()
+      .map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
+  );
+}

@@ -1,0 +1,164 @@
+/**
+ * Prepares a learner's file for running: chooses its Python or Java, and compiles Go and Java with the client libraries that
+ * `usual/` pins. Each version of a file is compiled once.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, extname, join } from 'node:path';
+import { fetchJars } from '../platform/downloads/maven.ts';
+import { findJava } from '../platform/executables/find-java.ts';
+import { readUserFile } from '../platform/files/size-limits.ts';
+import { decodeSource, encodingOf, guessEncoding, notUtf8 } from '../platform/files/text-encoding.ts';
+import { librariesFolder } from '../platform/package-paths.ts';
+import { commandFile, extensionOf, languages } from '../platform/programming-languages.ts';
+import { serialQueue } from '../platform/serial-queue.ts';
+import { HumanError } from '../protocol/errors.ts';
+import { type Text, text } from '../protocol/text.ts';
+import { buildCached } from './build.ts';
+import { type Build, builders, clientJdk, compileJava, writeCommand } from './builders.ts';
+import { findPython, type PythonChoice } from './find-python.ts';
+
+type ProgressListener = (words: Text) => void;
+
+const pinned = (name: string): [string, string] => [name, readFileSync(join(librariesFolder, 'usual', name), 'utf8')];
+
+/** Scenes that are asked for at once wait for one another here, and all but the first find it built. */
+const serially = serialQueue();
+
+/**
+ * What is run in the place of a file: the file itself, where there is nothing to compile.
+ * @throws HumanError 'does-not-compile', 'no-builder', 'not-built', 'not-fetched', 'not-unicode', 'bad-setting'; the signal's reason
+ */
+export function prepareProgram(
+  file: string,
+  told: ProgressListener,
+  signal: AbortSignal,
+  python: PythonChoice = {},
+): Promise<string> {
+  return serially(() => prepare(file, told, signal, python));
+}
+
+/** Chooses Python or Java for a file that a lab names. Unlike {@link prepareProgram}, it adds no libraries. */
+export async function withInterpreter(file: string, signal: AbortSignal, python: PythonChoice): Promise<string> {
+  const extension = extensionOf(file);
+  if (extension === '.java') return javaLauncher(file, await readUserFile(file), signal);
+  return extension === '.py' || extension === '.jar' ? prepareProgram(file, () => {}, signal, python) : file;
+}
+
+async function prepare(
+  file: string,
+  told: ProgressListener,
+  signal: AbortSignal,
+  python: PythonChoice,
+): Promise<string> {
+  const extension = extensionOf(file);
+  if (!languages.includes(extension)) return file;
+  if (extension === '.jar') return programOfCommand([await findJava(), '-jar', file], signal);
+  const name = basename(file);
+  const bytes = await readUserFile(file).catch((cause: Error) => {
+    if (cause instanceof HumanError) throw cause;
+    throw new HumanError(
+      'no-file',
+      text(`Cannot read ${file}: ${cause.message}.`, `无法读取 ${file}：${cause.message}。`),
+      text('Check that it is a readable file.', '请确认它是可读的文件。'),
+      { cause },
+    );
+  });
+  const source = decodeSource(bytes);
+  if (extension === '.java') return (await ofJava(name, source, told, signal)) ?? javaLauncher(file, bytes, signal);
+  const compiled = extension === '.go' && ofGo(name, source, told, signal);
+  if (compiled) return compiled;
+
+  // The remaining files are run in place, so their interpreter has to be able to read them.
+  if (encodingOf(bytes) !== 'utf-8') throw notUtf8(name);
+  if (extension === '.go' && extname(file) !== extension) {
+    throw new HumanError(
+      'does-not-compile',
+      text(`Go does not accept the extension of ${name}.`, `Go 不接受 ${name} 的扩展名。`),
+      text('Rename the file so that it ends in lower-case .go.', '请把扩展名改为小写的 .go。'),
+    );
+  }
+  if (extension !== '.py') return file;
+  const declaresEncoding = /^(?:.*\n)?[ \t]*#.*coding[:=]/.test(source);
+  if (guessEncoding(bytes) !== 'utf-8' && !declaresEncoding) throw notUtf8(name);
+  return programOfCommand([await findPython(python, file), file], signal);
+}
+
+/** Runs a file with Java's source launcher, which needs a lower-case extension and UTF-8 without a byte-order mark. */
+async function javaLauncher(file: string, bytes: Buffer, signal: AbortSignal): Promise<string> {
+  const tool = await clientJdk(basename(file));
+  const launcher = [tool.path, '-Dfile.encoding=UTF-8'];
+  const isPlain = guessEncoding(bytes) === 'utf-8' && !bytes.toString().startsWith('\ufeff');
+  if (isPlain && extname(file) === '.java') return programOfCommand([...launcher, file], signal);
+  const name = `${basename(file, extname(file))}.java`;
+  const build: Build = ({ folder, home }) => writeCommand(folder, [...launcher, join(home, name)]);
+  return buildCached({ id: 'own', name, files: new Map([[name, decodeSource(bytes)]]), tool, build }, () => {}, signal);
+}
+
+function ofGo(name: string, source: string, told: ProgressListener, signal: AbortSignal): Promise<string> | undefined {
+  // With any other library it belongs to a module of the learner's own.
+  const libraries = [...source.matchAll(/^\s*(?:import\s+)?(?:\w+\s+)?"(\w+\.\w+\/[^"]+)"\s*$/gm)].map(
+    ([, path]) => path,
+  );
+  if (libraries.some((path) => !pinned('go.mod')[1].includes(`${path} v`))) return undefined;
+  const files = new Map([pinned('go.mod'), pinned('go.sum'), ['lock.go', source]]);
+  return buildCached({ id: 'own', name, files, build: builders['go.mod'] }, told, signal);
+}
+
+/** What is brought along for a file in Java that names it. */
+const javaLibraries = [
+  { name: 'Jedis', used: /\bredis\.clients\./, pins: 'jedis.json' },
+  { name: 'JDBC', used: /\bjava\.sql\./, pins: 'jdbc.json' },
+  { name: 'Curator', used: /\borg\.apache\.(curator|zookeeper)\./, pins: '../curator/jars.json' },
+];
+
+/** Paths of the jars that it needs. */
+async function jarsFor(source: string, told: ProgressListener, signal: AbortSignal): Promise<string[]> {
+  const paths = new Map<string, string>();
+  for (const { name, pins } of javaLibraries.filter(({ used }) => used.test(source))) {
+    const [, jars] = pinned(pins);
+    const build: Build = ({ folder }) => fetchJars(JSON.parse(jars), folder, signal).then(() => '.');
+    const files = new Map([['jars.json', jars]]);
+    const folder = await buildCached({ id: `jars-${name.toLowerCase()}`, name, files, build }, told, signal);
+    for (const jar of readdirSync(folder)) if (jar.endsWith('.jar')) paths.set(jar, join(folder, jar));
+  }
+  return [...paths.values()];
+}
+
+async function ofJava(
+  name: string,
+  source: string,
+  told: ProgressListener,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const classPath = await jarsFor(source, told, signal);
+  if (classPath.length === 0) return undefined;
+  // As with `java File.java`: the first class is run, and may be public whatever its file is called.
+  const [, inPackage] = /^package\s+([\w.]+)/m.exec(source) ?? [];
+  const [, first] = /^(?:\w+ +)*class\s+([^\s{]+)/m.exec(source) ?? [];
+  const files = new Map([
+    ['jars.txt', classPath.join('\n')],
+    ['lock.java', source.replace(/^public +(?=(?:\w+ +)*class\b)/m, '')],
+  ]);
+  const main = [inPackage ?? [], first].flat().join('.');
+  return buildCached(
+    {
+      id: 'own',
+      name,
+      files,
+      tool: await clientJdk(name),
+      build: (site) => compileJava(site, 'lock.java', main, classPath),
+    },
+    told,
+    signal,
+  );
+}
+
+/** A file that stands for a command, where a client's file is asked for. */
+export function programOfCommand(words: readonly string[], signal: AbortSignal): Promise<string> {
+  const files = new Map([[commandFile, JSON.stringify(words)]]);
+  return buildCached(
+    { id: 'command', name: words.join(' '), files, kept: 200, build: async () => commandFile },
+    () => {},
+    signal,
+  );
+}

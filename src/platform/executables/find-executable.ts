@@ -1,0 +1,78 @@
+/** Looking for programs: on the PATH, and where packages put those that are not on it. */
+import { constants, existsSync } from 'node:fs';
+import { access, readdir } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import { runCommand } from '../processes/run-command.ts';
+import type { InstallSource } from './install-hints.ts';
+import { installHint } from './install-hints.ts';
+
+async function isExecutable(path: string): Promise<boolean> {
+  try {
+    await access(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** The first of these that may be executed. Patterns ('*') stand for their matches, the highest version first. */
+export async function firstExecutable(
+  candidates: readonly (string | undefined | false)[],
+): Promise<string | undefined> {
+  for (const candidate of candidates) {
+    if (!candidate) continue;
+    for (const path of await expandGlob(candidate)) if (await isExecutable(path)) return path;
+  }
+  return undefined;
+}
+
+/** Paths that a pattern stands for, the highest version first. One name in it may have '*' and sets as '[0-9]'. */
+export async function expandGlob(pattern: string): Promise<string[]> {
+  const [, folder = '', part, rest = ''] = /^(.*[/\\])([^/\\]*\*[^/\\]*)(.*)$/.exec(pattern) ?? [];
+  if (part === undefined) return [pattern];
+  const fits = new RegExp(`^${part.replace(/[.+^${}()|]/g, '\\$&').replaceAll('*', '.*')}$`);
+  const names = await readdir(folder).catch(() => []);
+  const found = names.filter((name) => fits.test(name)).map((name) => `${folder}${name}${rest}`);
+  return found.filter((path) => existsSync(path)).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }));
+}
+
+/** Where the command would be in each folder of the PATH. */
+export function onPath(command: string): string[] {
+  const name = process.platform === 'win32' && !command.endsWith('.sh') ? `${command}.exe` : command;
+  return (process.env.PATH ?? '')
+    .split(delimiter)
+    .filter((folder) => folder !== '')
+    .map((folder) => join(folder, name));
+}
+
+/** The path under each Homebrew prefix. An editor opened from the Dock may not have Homebrew on its PATH. */
+export function inHomebrew(path: string): string[] {
+  const prefixes = [process.env.HOMEBREW_PREFIX, '/opt/homebrew', '/usr/local', '/home/linuxbrew/.linuxbrew'];
+  return [...new Set(prefixes)].flatMap((prefix) => (prefix ? `${prefix}/${path}` : []));
+}
+
+/** The path under the Windows Program Files folder, which is not always on drive C. */
+export function inProgramFiles(path: string): string {
+  return `${process.env.ProgramFiles || 'C:/Program Files'}/${path}`;
+}
+
+/** What a command prints, within `timeout` ms; '' when it fails. */
+export async function outputOf(command: string, args: readonly string[], timeout = 5000): Promise<string> {
+  try {
+    const { stdout, stderr } = await runCommand(command, [...args], { timeout, windowsHide: true });
+    return `${stdout}${stderr}`;
+  } catch {
+    return '';
+  }
+}
+
+/** @returns HumanError 'no-server-binary' */
+export function notInstalled(name: string, what: InstallSource): HumanError {
+  return new HumanError(
+    'no-server-binary',
+    text(`${name} is not installed on this machine.`, `本机没有安装 ${name}。`),
+    installHint(what),
+  );
+}

@@ -1,0 +1,79 @@
+/** Finds Java for servers, libraries and learners' programs. */
+import { join, resolve } from 'node:path';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import { expandHome } from '../files/user-path.ts';
+import { expandGlob, firstExecutable, notInstalled, onPath, outputOf } from './find-executable.ts';
+import { installHint, javaPackages as origin } from './install-hints.ts';
+
+export const oldestJava = 17;
+
+export interface Jdk {
+  /** The `java` executable. */
+  readonly path: string;
+  /** The major version, or 0 for a Java without the compiler module. */
+  readonly version: number;
+}
+
+/** Where Java may be, in order of preference. */
+function candidates(): string[] {
+  const home = process.env.JAVA_HOME;
+  return [
+    ...(home ? [resolve(join(expandHome(home), 'bin', process.platform === 'win32' ? 'java.exe' : 'java'))] : []),
+    // Before the PATH, where macOS has a stub that only reports that Java is missing.
+    '/opt/homebrew/opt/openjdk/bin/java',
+    '/usr/local/opt/openjdk/bin/java',
+    ...onPath('java'),
+    '/usr/lib/jvm/*/bin/java',
+  ];
+}
+
+/** The preferred Java of any version. @throws HumanError 'no-server-binary' */
+export async function findJava(): Promise<string> {
+  const found = await firstExecutable(candidates());
+  if (!found) throw notInstalled('Java', origin);
+  return found;
+}
+
+interface JdkSearch {
+  /** The code of the error. */
+  readonly code?: string;
+  /** An older version to accept when no JDK reaches {@link oldestJava}. */
+  readonly fallback?: number;
+  readonly locations?: readonly string[];
+}
+
+/**
+ * The first Java that has a compiler and is recent enough. JAVA_HOME often stays at Java 8 for other projects, so an
+ * unsuitable Java is skipped.
+ * @param name what needs the JDK, for the error
+ * @throws HumanError 'no-server-binary', or the given code
+ */
+export async function findJdk(
+  name: string,
+  { code = 'no-server-binary', fallback = oldestJava, locations = candidates() }: JdkSearch = {},
+): Promise<Jdk> {
+  const skipped: Jdk[] = [];
+  for (const path of new Set((await Promise.all(locations.map(expandGlob))).flat())) {
+    if (!(await firstExecutable([path]))) continue;
+    const modules = await outputOf(path, ['--list-modules'], 30_000);
+    const jdk = { path, version: Number(/^jdk\.compiler@(\d+)/m.exec(modules)?.[1] ?? 0) };
+    if (jdk.version >= oldestJava) return jdk;
+    skipped.push(jdk);
+  }
+  const older = skipped.find(({ version }) => version >= fallback);
+  if (older) return older;
+  const path = skipped[0]?.path;
+  const found = path
+    ? text(`${path} is older or has no compiler`, ` ${path} 版本过低或不含编译器`)
+    : text('Java was not found in JAVA_HOME or on the PATH', '在 JAVA_HOME 和 PATH 中都没有找到 Java');
+  const hint = installHint(origin);
+  throw new HumanError(
+    code,
+    text(
+      `${name} needs JDK ${oldestJava} or later, but ${found.en}.`,
+      `${name} 需要 JDK ${oldestJava} 或更高版本，但${found['zh-cn']}。`,
+    ),
+    text(`Set JAVA_HOME to such a JDK. ${hint.en}`, `请把 JAVA_HOME 指向符合要求的 JDK。${hint['zh-cn']}`),
+  );
+}

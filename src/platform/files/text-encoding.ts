@@ -1,0 +1,57 @@
+/** The text of a file that a person keeps, however an editor, a shell or Windows has saved it. */
+import { isUtf8 } from 'node:buffer';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+
+/** By the byte-order mark; without one, by the zeros beside the Latin letter that such a file begins with. */
+export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
+  return 'utf-8';
+}
+
+/**
+ * Without its byte-order mark, and with '\n' at the end of each line.
+ * @param file its name, for the error
+ * @throws HumanError 'not-unicode', as for what Notepad saves as ANSI
+ */
+export function decodeText(bytes: Uint8Array, file: string): string {
+  try {
+    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes).replace(/\r\n?/g, '\n');
+  } catch (cause) {
+    throw notUtf8(file, { cause });
+  }
+}
+
+/**
+ * Decodes source code without ever failing: UTF-8, UTF-16, GBK, or Windows-1252 as the last resort. The result has no
+ * byte-order mark, and its lines end with '\n'. Use {@link decodeText} where a wrong guess would do harm, as in a path.
+ */
+export function decodeSource(bytes: Uint8Array): string {
+  return new TextDecoder(guessEncoding(bytes)).decode(bytes).replace(/\r\n?/g, '\n');
+}
+
+/** Like {@link encodingOf}, but also recognizes what Chinese and Western editions of Windows call ANSI. */
+export function guessEncoding(bytes: Uint8Array): ReturnType<typeof encodingOf> | 'gb18030' | 'windows-1252' {
+  const unicode = encodingOf(bytes);
+  if (unicode !== 'utf-8' || isUtf8(bytes)) return unicode;
+  const count = (encoding: string, pattern: RegExp): number =>
+    new TextDecoder(encoding).decode(bytes).match(pattern)?.length ?? 0;
+  // An accented Latin letter and the ASCII letter after it are valid GBK too, but common Chinese characters have two high bytes.
+  const hasPairs = count('windows-1252', /\P{ASCII}{2}/gu) * 4 > count('windows-1252', /\P{ASCII}/gu);
+  if (hasPairs && count('gb18030', /\ufffd/g) === 0) return 'gb18030';
+  const isMostlyUtf8 = count('utf-8', /\ufffd/g) * 2 < count('utf-8', /\P{ASCII}/gu);
+  return isMostlyUtf8 ? 'utf-8' : 'windows-1252';
+}
+
+export function notUtf8(file: string, options?: ErrorOptions): HumanError {
+  return new HumanError(
+    'not-unicode',
+    text(`${file} is not saved as UTF-8.`, `${file} 不是以 UTF-8 编码保存的。`),
+    text(
+      'In VS Code, run "Change File Encoding", then choose "Save with Encoding" and "UTF-8".',
+      '请在 VS Code 中运行“更改文件编码”，选择“通过编码保存”，再选“UTF-8”。',
+    ),
+    options,
+  );
+}

@@ -1,0 +1,213 @@
+/** The JSON lines of `dlab up` and `dlab inspect`. Times and durations are milliseconds; unknown values are null. */
+import type { SourceLine } from '../history.ts';
+import type { Language } from '../text.ts';
+import { partyText } from './labels.ts';
+import type {
+  Holder,
+  LockRecord,
+  ServerRecord,
+  Snapshot,
+  TransactionRecord,
+  WarningName,
+  WarningRecord,
+} from './records.ts';
+import type { ChangeCause } from './state.ts';
+import { type Party, type WaitNode, waitTrees } from './wait-graph.ts';
+import { lessons } from './warning-lessons.ts';
+
+/** One acquisition of a lock that has ended. Its time is in nanoseconds, like those of the records. */
+export interface Release {
+  readonly lock: LockRecord;
+  readonly holder: Holder;
+  readonly time: number;
+  readonly cause: ChangeCause;
+}
+
+/** The current records, and the releases since the previous report. */
+export interface ReportInput extends Snapshot {
+  readonly released: readonly Release[];
+  readonly releasedOmitted: number;
+}
+
+interface ReportedActor {
+  readonly client: string | null;
+  readonly session: string | null;
+  readonly task: string | null;
+  readonly line: SourceLine | null;
+}
+
+interface ReportedHolder extends ReportedActor {
+  readonly token: string | null;
+  readonly heldMs: number;
+  /** The lock was already held when it was first sampled. */
+  readonly heldMsIsMinimum: boolean;
+  readonly count: number;
+  readonly shared: boolean;
+}
+
+interface LockIdentity extends Pick<LockRecord, 'id' | 'server' | 'name' | 'kind'> {
+  readonly database: string | null;
+}
+
+interface ReportedLock extends LockIdentity, Pick<LockRecord, 'expiry' | 'renewals'> {
+  readonly remainingMs: number | null;
+  readonly holders: readonly ReportedHolder[];
+  readonly waiters: readonly (ReportedActor & { readonly waitingMs: number; readonly inferred: boolean })[];
+}
+
+interface ReportedTransaction
+  extends ReportedActor,
+    Pick<TransactionRecord, 'id' | 'server' | 'state' | 'tables' | 'blockedBy'> {
+  readonly ageMs: number;
+  readonly stateMs: number;
+  readonly gid: string | null;
+  readonly waitingFor: NonNullable<TransactionRecord['waitingFor']> | null;
+  readonly statements: readonly { readonly sql: string; readonly timeMs: number; readonly line: SourceLine | null }[];
+}
+
+interface ReportedFact {
+  readonly message: string;
+  readonly timeMs: number;
+  readonly line: SourceLine | null;
+}
+
+interface ReportedWarning extends ReportedFact, Pick<WarningRecord, 'id' | 'server' | 'subject' | 'count'> {
+  readonly name: WarningName;
+  readonly lab: string;
+  readonly inferred: boolean;
+  readonly evidence: readonly (ReportedFact & { readonly detail: string | null })[];
+}
+
+interface ReportedWait extends ReportedActor {
+  readonly role: Party['role'];
+  /** The ID of the lock or transaction. */
+  readonly id: string;
+  readonly message: string;
+  readonly inferred: boolean;
+  readonly inCycle: boolean;
+  readonly blocks: readonly ReportedWait[];
+}
+
+interface ReportedServer extends Pick<ServerRecord, 'id' | 'kind' | 'state' | 'version' | 'address'> {
+  readonly error: { readonly code: string; readonly message: string; readonly next: string | null } | null;
+  readonly limitations: readonly { readonly code: string; readonly message: string }[];
+}
+
+export interface Report {
+  /** Since the inspection began. */
+  readonly timeMs: number;
+  readonly locks: readonly ReportedLock[];
+  readonly transactions: readonly ReportedTransaction[];
+  readonly warnings: readonly ReportedWarning[];
+  /** The wait-for trees; each element is a root blocker. */
+  readonly waits: readonly ReportedWait[];
+  readonly released: readonly (LockIdentity &
+    ReportedHolder & { readonly timeMs: number; readonly cause: ChangeCause })[];
+  readonly releasedOmitted: number;
+  readonly servers: readonly ReportedServer[];
+  readonly clients: readonly { readonly id: string; readonly pid: number | null; readonly connections: number }[];
+}
+
+export interface ReportLine extends Report {
+  readonly type: 'start' | 'change' | 'heartbeat' | 'end';
+  /** Only in the first line of `dlab up`. It contains the sandbox's passwords. */
+  readonly environment?: Readonly<Record<string, string>>;
+  /** Only in the first line of `dlab up`. */
+  readonly runtime?: string;
+  /** Only in the last line: the exit code of the command after `--`. */
+  readonly exitCode?: number;
+}
+
+const milliseconds = (ns: number): number => Math.round(ns / 1e3) / 1e3;
+const elapsed = (from: number, to: number): number => milliseconds(Math.max(0, to - from));
+
+export function inspectionReport(input: ReportInput, language: Language): Report {
+  const now = input.time;
+  return {
+    timeMs: milliseconds(now),
+    locks: input.locks.map((lock) => lockOf(lock, now)),
+    transactions: input.transactions.map((transaction) => transactionOf(transaction, now)),
+    warnings: input.warnings.map((warning) => warningOf(warning, language)),
+    waits: waitTrees(input).map((root) => waitOf(root, language)),
+    released: input.released.map(({ lock, holder, time, cause }) => ({
+      ...identityOf(lock),
+      ...holderOf(holder, time),
+      timeMs: milliseconds(time),
+      cause,
+    })),
+    releasedOmitted: input.releasedOmitted,
+    servers: input.servers.map((server) => serverOf(server, language)),
+    clients: input.clients.map(({ id, pid, connections }) => ({ id, pid: pid ?? null, connections })),
+  };
+}
+
+function actorOf({ client, session, task, line }: Party['actor']): ReportedActor {
+  return { client: client ?? null, session: session ?? null, task: task ?? null, line: line ?? null };
+}
+
+function identityOf({ id, server, name, database, kind }: LockRecord): LockIdentity {
+  return { id, server, name, database: database ?? null, kind };
+}
+
+function holderOf(holder: Holder, now: number): ReportedHolder {
+  const { token = null, since, sinceFirstSeen = false, count = 1, shared = false } = holder;
+  return { ...actorOf(holder), token, heldMs: elapsed(since, now), heldMsIsMinimum: sinceFirstSeen, count, shared };
+}
+
+function lockOf(lock: LockRecord, now: number): ReportedLock {
+  return {
+    ...identityOf(lock),
+    expiry: lock.expiry,
+    remainingMs: lock.lease ? elapsed(now, lock.lease.until) : null,
+    renewals: lock.renewals,
+    holders: lock.holders.map((holder) => holderOf(holder, now)),
+    waiters: lock.waiters.map((waiter) => ({
+      ...actorOf(waiter),
+      waitingMs: elapsed(waiter.since, now),
+      inferred: waiter.inferred,
+    })),
+  };
+}
+
+function transactionOf(transaction: TransactionRecord, now: number): ReportedTransaction {
+  const { id, server, state, since, stateSince, gid = null, tables, waitingFor = null, blockedBy } = transaction;
+  const statements = transaction.statements.map(({ sql, time, line = null }) => ({
+    sql,
+    timeMs: milliseconds(time),
+    line,
+  }));
+  const ages = { ageMs: elapsed(since, now), stateMs: elapsed(stateSince, now) };
+  return { id, server, ...actorOf(transaction), state, ...ages, gid, statements, tables, waitingFor, blockedBy };
+}
+
+function warningOf(warning: WarningRecord, language: Language): ReportedWarning {
+  const { id, name, server, subject, count, inferred = false, line = null } = warning;
+  const evidence = warning.evidence.map((fact) => ({
+    message: fact.text[language],
+    timeMs: milliseconds(fact.time),
+    line: fact.line ?? null,
+    detail: fact.detail ?? null,
+  }));
+  const latest = { message: warning.message[language], timeMs: milliseconds(warning.time), line };
+  return { id, name, server, subject, ...latest, count, inferred, evidence, lab: lessons[name].lab };
+}
+
+function waitOf({ party, edge, inCycle, children }: WaitNode, language: Language): ReportedWait {
+  return {
+    role: party.role,
+    id: party.role === 'transaction' ? party.actor.id : party.lock.id,
+    ...actorOf(party.actor),
+    message: partyText(party)[language],
+    inferred: edge?.inferred ?? false,
+    inCycle,
+    blocks: children.map((child) => waitOf(child, language)),
+  };
+}
+
+function serverOf({ error, limitations, ...server }: ServerRecord, language: Language): ReportedServer {
+  return {
+    ...server,
+    error: error ? { code: error.code, message: error.text[language], next: error.next?.[language] ?? null } : null,
+    limitations: limitations.map(({ code, text }) => ({ code, message: text[language] })),
+  };
+}

@@ -1,0 +1,41 @@
+/** Requests from the extension host to an inspector process, and their results. One process serves one session. */
+import * as v from 'valibot';
+import { requestId as id } from '../ipc-responses.ts';
+import { bilingual } from '../text-schema.ts';
+import { sandboxFault } from './controls.ts';
+import { eventList, inspectionHeader } from './state.ts';
+
+export const environment = v.record(v.string(), v.string());
+
+/** `settings` and `patterns` are passed as the user wrote them, so that the error can name an invalid setting. */
+export const inspectorRequest = v.variant('method', [
+  /** Starts the sandbox. The result is {@link sandboxAccess}. */
+  v.object({ id, method: v.literal('sandbox'), settings: v.unknown(), workspace: v.optional(v.string()) }),
+  /** Adds a server to the attach session. The result is the server's ID. */
+  v.object({ id, method: v.literal('attach'), url: v.string(), patterns: v.optional(v.unknown()) }),
+  v.object({ id, method: v.literal('detach'), server: v.string() }),
+  /** Waits for the next {@link eventBatch}. */
+  v.object({ id, method: v.literal('events') }),
+  v.object({ id, method: v.literal('patterns'), patterns: v.optional(v.unknown()) }),
+  v.object({ id, method: v.literal('fault'), fault: sandboxFault }),
+  /** The result is the {@link environment} to add to `inherited`. */
+  v.object({ id, method: v.literal('environment'), inherited: environment }),
+]);
+export type InspectorRequest = v.InferOutput<typeof inspectorRequest>;
+
+export const eventBatch = v.object({
+  /** Present when the receiver must discard its events: in the first batch, and after it has fallen behind. */
+  reset: v.optional(v.object({ header: inspectionHeader, from: v.number() })),
+  now: v.number(),
+  events: eventList,
+});
+export type EventBatch = v.InferOutput<typeof eventBatch>;
+
+/** The URLs and variables contain passwords. */
+export const sandboxAccess = v.object({
+  connections: v.array(v.object({ server: v.string(), url: v.string(), jdbcUrl: v.optional(v.string()) })),
+  variables: environment,
+  /** Why a port or password differs from the usual one. */
+  notices: v.array(bilingual),
+});
+export type SandboxAccess = v.InferOutput<typeof sandboxAccess>;

@@ -1,0 +1,22 @@
+/** Masks passwords that look like ordinary words in the data of events. A checker may depend on such a word. */
+import type { HistoryEvent } from '../protocol/history.ts';
+import { PasswordMask } from './known-passwords.ts';
+import { mapStrings } from './redactor.ts';
+
+const dataFields = ['key', 'value', 'token', 'queue', 'error'];
+
+/** Copies an event, applying `change` to the text that came from a program or a server, and to a verdict's quotes of it. */
+export function mapData(event: HistoryEvent, change: (text: string) => string): HistoryEvent {
+  if (event.type === 'fault')
+    return event.at ? { ...event, at: { ...event.at, words: change(event.at.words) } } : event;
+  const copy: Record<string, unknown> = { ...event };
+  for (const field of event.type === 'verdict' ? ['sentence', 'cause'] : dataFields) {
+    if (field in copy) copy[field] = mapStrings(copy[field], change);
+  }
+  return copy as HistoryEvent;
+}
+
+export function wordMasker(words: readonly string[]): (text: string) => string {
+  const passwords = new PasswordMask(words);
+  return (text) => passwords.asWords(text);
+}

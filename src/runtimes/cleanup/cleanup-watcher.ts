@@ -1,0 +1,35 @@
+/** A process that outlives this one and removes its leftovers, even after SIGKILL. */
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { self } from '../../platform/processes/process-identity.ts';
+
+const entry = join(import.meta.dirname, import.meta.filename.endsWith('.ts') ? 'cleanup-main.ts' : 'cleanup.mjs');
+/** A shell waits for its input to close, so Node starts only if there is something to remove. */
+const waitThenRun = 'read -r line; exec "$@"';
+
+/**
+ * Not on Windows, where libuv's job object ends child processes together with their parent.
+ * @param record the absolute path of the file that lists what this process has started
+ * @returns a function that stops the watcher without any cleanup
+ */
+export function startCleanupWatcher(record: string): () => Promise<void> {
+  if (process.platform === 'win32') return async () => {};
+  const command = [process.execPath, entry, record, String(self.pid), self.start];
+  const watcher = spawn('/bin/sh', ['-c', waitThenRun, 'distributed-lab-cleanup', ...command], {
+    cwd: '/',
+    // Signals for the terminal or the process group must not reach it.
+    detached: true,
+    // Where sh is Bash, TMOUT would end the wait early, and SHELLOPTS could make the shell exit after it.
+    env: { ...process.env, TMOUT: undefined, SHELLOPTS: undefined, NODE_OPTIONS: undefined, ELECTRON_RUN_AS_NODE: '1' },
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
+  // If it cannot start, the next start of Distributed Lab removes the leftovers.
+  const ended = new Promise((resolve) => watcher.once('exit', resolve).on('error', resolve));
+  watcher.unref();
+  return async () => {
+    if (watcher.pid === undefined) return;
+    watcher.ref();
+    watcher.kill('SIGKILL');
+    await ended;
+  };
+}

@@ -1,0 +1,185 @@
+/**
+ * Images: is it there, and fetching it with progress and an end. Testcontainers' own pull never settles when the engine
+ * or the registry falls silent, and swallows errors that come inside the stream.
+ */
+import { createInterface } from 'node:readline';
+import { errorMessage, HumanError } from '../../protocol/errors.ts';
+import type { Text } from '../../protocol/text.ts';
+import { text } from '../../protocol/text.ts';
+import type { Progress } from '../runtime.ts';
+import type { DockerApi } from './docker-api.ts';
+import { engineMessage } from './docker-api.ts';
+
+export interface PullOptions {
+  readonly signal: AbortSignal;
+  readonly progress: (progress: Progress) => void;
+  /** Given up after so many ms in which nothing new is told. */
+  readonly stallLimit: number;
+}
+
+/** Whether the engine has the image already. */
+export async function hasImage(engine: DockerApi, image: string, signal?: AbortSignal): Promise<boolean> {
+  const { status, body } = await engine.request(`/images/${encodeURI(image)}/json`, { signal });
+  if (status === 200) return true;
+  if (status === 404) return false;
+  throw failed('image-refused', image, engineMessage(body));
+}
+
+/** Whether the registry would give the image, asked through the engine, within `limit` ms. */
+export async function canPull(engine: DockerApi, image: string, limit: number, signal?: AbortSignal): Promise<boolean> {
+  try {
+    const { status } = await engine.request(`/distribution/${encodeURI(image)}/json`, { limit, signal });
+    if (status !== 404) return status === 200;
+    // Podman lacks that endpoint, but its own API can inspect a remote manifest. Docker returns 404 for this path.
+    const path = `/v4.0.0/libpod/manifests/${encodeURI(withRegistry(image))}/json`;
+    const manifest = await engine.request(path, { limit, signal });
+    // This error means that Podman downloaded the manifest of an image built for one platform.
+    return manifest.status === 200 || /single images as manifest lists/i.test(engineMessage(manifest.body));
+  } catch {
+    signal?.throwIfAborted();
+    return false;
+  }
+}
+
+/** Podman's Docker-compatible API pulls short names from Docker Hub, but its own API needs the registry's name. */
+function withRegistry(image: string): string {
+  return /^(localhost|[^/]*[.:][^/]*)\//.test(image) ? image : `docker.io/${image}`;
+}
+
+/** A line of the engine's report. */
+interface Line {
+  readonly id?: string;
+  readonly status?: string;
+  readonly error?: string;
+  readonly errorDetail?: { readonly message?: string };
+  readonly progressDetail?: { readonly current?: number; readonly total?: number };
+}
+
+/**
+ * Fetches an image.
+ * @throws HumanError 'image-refused' (the registry or the engine says no), 'image-reset' (the connection broke),
+ *   'image-stalled' (nothing new for `stallLimit`); the signal's reason when it aborts
+ */
+export async function pullImage(engine: DockerApi, image: string, options: PullOptions): Promise<void> {
+  const stall = new AbortController();
+  const onStall = (): void => stall.abort(stalled(image, options.stallLimit));
+  let timer = setTimeout(onStall, options.stallLimit);
+  const signal = AbortSignal.any([options.signal, stall.signal]);
+  const heard = (): void => {
+    clearTimeout(timer);
+    timer = setTimeout(onStall, options.stallLimit);
+  };
+  try {
+    // Without a tag the engine would fetch all tags.
+    const reference = /[:@][^/]+$/.test(image) ? image : `${image}:latest`;
+    const path = `/images/create?fromImage=${encodeURIComponent(reference)}`;
+    const response = await engine.stream(path, 'POST', signal);
+    const layers = new Layers(image, options.progress);
+    let last = '';
+    // Readline does not pass on its input's errors.
+    const broken = new Promise<never>((_, reject) => {
+      response.once('error', reject);
+      response.once('aborted', () => reject(new Error('aborted')));
+    });
+    broken.catch(() => {});
+    const read = async (): Promise<void> => {
+      for await (const raw of createInterface({ input: response })) {
+        const line = parse(raw);
+        const error = line.errorDetail?.message ?? line.error;
+        if (error || (response.statusCode ?? 500) >= 400)
+          throw failed('image-refused', image, error ?? engineMessage(line));
+        if (raw !== last) heard();
+        last = raw;
+        layers.hear(line);
+      }
+    };
+    await Promise.race([read(), broken]);
+    if ((response.statusCode ?? 500) >= 400) throw failed('image-refused', image, `HTTP ${response.statusCode}`);
+  } catch (error) {
+    if (signal.aborted) throw signal.reason;
+    if (error instanceof HumanError) throw error;
+    throw failed('image-reset', image, errorMessage(error));
+  } finally {
+    clearTimeout(timer);
+    stall.abort();
+  }
+  if (!(await hasImage(engine, image, options.signal)))
+    throw failed('image-refused', image, 'it is not there after the download');
+}
+
+function parse(raw: string): Line {
+  try {
+    return JSON.parse(raw) as Line;
+  } catch {
+    return { status: raw };
+  }
+}
+
+/** Adds up the layers of an image to one figure. */
+class Layers {
+  readonly #image: string;
+  readonly #progress: (progress: Progress) => void;
+  readonly #layers = new Map<string, { current: number; total: number }>();
+  #fraction = 0;
+
+  constructor(image: string, progress: (progress: Progress) => void) {
+    this.#image = image;
+    this.#progress = progress;
+  }
+
+  hear({ id, status, progressDetail }: Line): void {
+    if (!id) return;
+    const { current, total } = progressDetail ?? {};
+    if (status === 'Downloading' && current !== undefined && total) this.#layers.set(id, { current, total });
+    const layer = this.#layers.get(id);
+    if (layer && /^(Download complete|Extracting|Pull complete)/.test(status ?? '')) layer.current = layer.total;
+    const sum = (of: 'current' | 'total'): number =>
+      [...this.#layers.values()].reduce((all, each) => all + each[of], 0);
+    const [fetched, all] = [sum('current'), sum('total')];
+    // Layers become known one after the other; the figure must not run backwards.
+    if (all > 0) this.#fraction = Math.max(this.#fraction, fetched / all);
+    this.#progress({ text: this.#text(status ?? '', fetched, all), ...(all > 0 && { fraction: this.#fraction }) });
+  }
+
+  #text(status: string, fetched: number, all: number): Text {
+    if (status === 'Extracting') return text(`Unpacking ${this.#image}`, `正在解压 ${this.#image}`);
+    const amount = all > 0 ? `: ${megabytes(fetched)} / ${megabytes(all)} MB` : '';
+    return text(`Fetching ${this.#image}${amount}`, `正在拉取 ${this.#image}${amount}`);
+  }
+}
+
+function megabytes(bytes: number): string {
+  return (bytes / 1e6).toFixed(1);
+}
+
+function nextStep(image: string): Text {
+  return text(
+    `Try \`docker pull ${image}\`, set another image in distributedLab.images, or choose the runtime "processes".`,
+    `请尝试 \`docker pull ${image}\`，在 distributedLab.images 中换一个镜像，或把运行方式改为“processes”。`,
+  );
+}
+
+function failed(code: 'image-refused' | 'image-reset', image: string, message: string): HumanError {
+  return new HumanError(
+    code,
+    code === 'image-refused'
+      ? text(`The image ${image} cannot be fetched: ${message}`, `无法拉取镜像 ${image}：${message}`)
+      : text(
+          `The connection broke while the image ${image} was being fetched: ${message}`,
+          `拉取镜像 ${image} 时连接中断：${message}`,
+        ),
+    nextStep(image),
+  );
+}
+
+function stalled(image: string, limit: number): HumanError {
+  const seconds = Math.round(limit / 1000);
+  return new HumanError(
+    'image-stalled',
+    text(
+      `The image ${image} stopped coming: nothing for ${seconds} s.`,
+      `镜像 ${image} 的拉取停滞：${seconds} 秒内没有任何进展。`,
+    ),
+    nextStep(image),
+  );
+}

@@ -1,0 +1,69 @@
+/** Addresses of servers as people write them in settings. */
+import { HumanError } from '../../protocol/errors.ts';
+import type { CommonKind } from '../../protocol/server-kinds.ts';
+import { text } from '../../protocol/text.ts';
+import { redactUrl } from '../../redaction/credential-patterns.ts';
+import { registerPasswordsIn } from '../../redaction/process-secrets.ts';
+import type { Endpoint } from '../../servers/core/admin.ts';
+
+const forms: Record<CommonKind, string> = {
+  redis: 'redis://[user:password@]host[:port]',
+  zookeeper: 'host[:port]',
+  postgres: 'postgres://user:password@host[:port]/database',
+};
+
+const ports: Record<CommonKind, number> = { redis: 6379, zookeeper: 2181, postgres: 5432 };
+const schemes: Record<CommonKind, readonly string[]> = {
+  redis: ['redis:'],
+  zookeeper: ['zookeeper:'],
+  postgres: ['postgres:', 'postgresql:'],
+};
+
+/**
+ * One address or several, separated by commas. Redis and ZooKeeper may be given as 'host:port' alone.
+ * @throws HumanError 'bad-address'
+ */
+export function parseAddresses(kind: CommonKind, setting: string): readonly Endpoint[] {
+  registerPasswordsIn(setting);
+  const parts = setting.split(',').map((part) => part.trim());
+  try {
+    return parts.filter((part) => part !== '').map((part) => parseAddress(kind, part));
+  } catch {
+    // A comma in a password splits it, so only the whole setting can be redacted.
+    throw badAddress(kind, setting);
+  }
+}
+
+/** @throws if the address is malformed or unsupported */
+function parseAddress(kind: CommonKind, address: string): Endpoint {
+  const url = new URL(address.includes('://') ? address : `${schemes[kind][0]}//${address}`);
+  const path = decodeURIComponent(url.pathname.slice(1));
+  // Labs use database 0 of Redis and the root of ZooKeeper; neither TLS nor another database goes through their links.
+  const wrongPath = kind === 'postgres' ? path === '' : path !== '' && !(kind === 'redis' && path === '0');
+  if (!schemes[kind].includes(url.protocol) || url.hostname === '' || wrongPath || url.search !== '') {
+    throw new Error('Unsupported address');
+  }
+  return {
+    host: url.hostname.replace(/^\[|\]$/g, ''),
+    port: Number(url.port || ports[kind]),
+    ...(url.username !== '' && { user: decodeURIComponent(url.username) }),
+    ...(url.password !== '' && { password: decodeURIComponent(url.password) }),
+    ...(kind === 'postgres' && { database: path }),
+  };
+}
+
+function badAddress(kind: CommonKind, address: string): HumanError {
+  const shown = redactUrl(address);
+  const setting = `distributedLab.external.${kind}`;
+  return new HumanError(
+    'bad-address',
+    text(
+      `'${shown}' in ${setting} is not an address of the form ${forms[kind]}.`,
+      `${setting} 中的“${shown}”不符合格式 ${forms[kind]}。`,
+    ),
+    text(
+      'TLS, options and other databases of Redis are not supported; for TLS give the address of a tunnel.',
+      '不支持 TLS、附加参数以及 Redis 的其他数据库；如需 TLS，请填写隧道的地址。',
+    ),
+  );
+}

@@ -1,0 +1,162 @@
+/** Servers as processes of this machine, on ports of loopback, with their data in a temporary folder each. */
+import { randomBytes } from 'node:crypto';
+import { readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { freePort, isFree } from '../../platform/free-port.ts';
+import { removeFolder, temporaryFolder } from '../../platform/processes/owned-resources.ts';
+import { HumanError } from '../../protocol/errors.ts';
+import type { ServerKind } from '../../protocol/server-kinds.ts';
+import { text } from '../../protocol/text.ts';
+import { registerPassword } from '../../redaction/process-secrets.ts';
+import type { Endpoint } from '../../servers/core/admin.ts';
+import type { ServerExecutable } from '../../servers/core/executable.ts';
+import { adminOf, servers } from '../../servers/registry.ts';
+import type { Running, ServerInstance } from '../managed-node.ts';
+import { ManagedNode } from '../managed-node.ts';
+import { NodeSet } from '../node-set.ts';
+import type { PeerNetwork, Runtime, ServerNode, StartOptions } from '../runtime.ts';
+import { ClusterLinks } from './cluster-links.ts';
+import { ServerProcess } from './server-process.ts';
+
+class ProcessInstance implements ServerInstance {
+  readonly #id: string;
+  readonly #program: ServerExecutable;
+  readonly #group: ClusterLinks | undefined;
+  readonly #options: StartOptions;
+  readonly #secret: string;
+  #folder: string | undefined;
+  #process: ServerProcess | undefined;
+  #endpoint: Endpoint | undefined;
+  #removed = false;
+
+  constructor(id: string, program: ServerExecutable, group: ClusterLinks | undefined, options: StartOptions) {
+    this.#id = id;
+    this.#group = group;
+    this.#program = program;
+    this.#options = options;
+    this.#secret = options.password ?? randomBytes(18).toString('base64url');
+  }
+
+  get endpoint(): Endpoint {
+    if (!this.#endpoint) throw new Error(`${this.#id} was never started`);
+    return this.#endpoint;
+  }
+
+  get peers(): PeerNetwork | undefined {
+    const group = this.#group;
+    return group && { cut: async () => group.cut(this.#id), heal: async () => group.heal(this.#id) };
+  }
+
+  async boot(signal: AbortSignal): Promise<Running> {
+    this.#folder ??= await temporaryFolder(this.#id);
+    const port = await this.#choosePort();
+    const peers = this.#group?.peersOf(this.#id);
+    for (const secret of [this.#secret, peers?.secret]) registerPassword(secret);
+    const launch = await this.#program.prepare(this.#folder, port, this.#secret, signal, peers, this.#options.purpose);
+    signal.throwIfAborted();
+    if (this.#removed) throw new Error(`${this.#id} is stopped`);
+    const process = await ServerProcess.start(launch, this.#folder, this.#options.log);
+    this.#process = process;
+    this.#endpoint = launch.endpoint;
+    return process;
+  }
+
+  /** The port it had, if that is still free. */
+  async #choosePort(): Promise<number> {
+    if (this.#options.port !== undefined) {
+      if (await isFree(this.#options.port)) return this.#options.port;
+      throw portTaken(this.#id, this.#options.port);
+    }
+    const before = this.#endpoint?.port;
+    return before !== undefined && (await isFree(before)) ? before : freePort();
+  }
+
+  /** Somebody may have taken the port between our choosing it and the server's listening on it. */
+  async canRetry(): Promise<boolean> {
+    return !(await isFree(this.endpoint.port));
+  }
+
+  async kill(): Promise<void> {
+    await this.#process?.kill();
+  }
+
+  async clear(): Promise<void> {
+    if (!this.#folder) return;
+    await this.#program.recycleData?.(this.#folder);
+    for (const name of await readdir(this.#folder))
+      await rm(join(this.#folder, name), { recursive: true, force: true });
+  }
+
+  async pause(): Promise<void> {
+    await this.#process?.pause();
+  }
+
+  async resume(): Promise<void> {
+    await this.#process?.resume();
+  }
+
+  async remove(): Promise<void> {
+    this.#removed = true;
+    await this.#process?.kill();
+    if (!this.#folder) return;
+    await this.#program.recycleData?.(this.#folder).catch(() => {});
+    await removeFolder(this.#folder);
+  }
+
+  recentOutput(): Promise<string> {
+    return Promise.resolve(this.#process?.lastLines ?? '');
+  }
+}
+
+function portTaken(id: string, port: number): HumanError {
+  return new HumanError(
+    'port-taken',
+    text(
+      `${id} is to listen on 127.0.0.1:${port}, which is taken by another program.`,
+      `${id} 要监听的 127.0.0.1:${port} 已被其他程序占用。`,
+    ),
+    text('End that program, or choose another port.', '请结束占用该端口的程序，或换一个端口。'),
+  );
+}
+
+/** Runs servers as they are installed. */
+export class ProcessRuntime implements Runtime {
+  readonly kind = 'processes';
+  readonly #programs: Partial<Record<ServerKind, ServerExecutable>>;
+  readonly #nodes = new NodeSet();
+  /** By the ids of their members. */
+  readonly #groups = new Map<string, ClusterLinks>();
+
+  /** @param programs to be run in the place of those that are installed */
+  constructor(programs: Partial<Record<ServerKind, ServerExecutable>> = {}) {
+    this.#programs = programs;
+  }
+
+  start(id: string, kind: ServerKind, options: StartOptions): Promise<ServerNode> {
+    return this.#nodes.start(options.signal, async (signal) => {
+      const program = this.#programs[kind] ?? servers[kind].executable;
+      await program.find();
+      await servers[kind].fetch?.(signal, options.progress);
+      options.progress({ text: text(`Starting ${id}`, `正在启动 ${id}`) });
+      const body = new ProcessInstance(id, program, this.#groupOf(options), options);
+      return ManagedNode.start(id, adminOf(kind), body, { ...options, signal });
+    });
+  }
+
+  async close(): Promise<void> {
+    try {
+      await this.#nodes.close();
+    } finally {
+      for (const group of this.#groups.values()) await group.close();
+      this.#groups.clear();
+    }
+  }
+
+  #groupOf({ group }: StartOptions): ClusterLinks | undefined {
+    if (!group) return undefined;
+    const key = group.join(' ');
+    const links = this.#groups.get(key) ?? new ClusterLinks(group);
+    this.#groups.set(key, links);
+    return links;
+  }
+}

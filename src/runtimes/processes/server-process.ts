@@ -1,0 +1,118 @@
+/** One run of a server program. */
+import type { ChildProcess } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { forgetProcess, recordProcess } from '../../platform/processes/owned-resources.ts';
+import { identify } from '../../platform/processes/process-identity.ts';
+import { descendants, freezeTree, killTree, signal, waitForExit } from '../../platform/processes/process-tree.ts';
+import { releaseSharedMemory } from '../../platform/processes/shared-memory.ts';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import type { Launch } from '../../servers/core/executable.ts';
+
+const keptLines = 20;
+
+export class ServerProcess {
+  readonly #child: ChildProcess;
+  readonly #lines: string[] = [];
+  readonly #pid: number;
+  readonly #leavesSharedMemory: boolean;
+  #frozen: readonly number[] = [];
+  /** Resolves with the reason of its end. */
+  readonly ended: Promise<string>;
+
+  private constructor(child: ChildProcess, pid: number, launch: Launch, log: (line: string) => void) {
+    this.#leavesSharedMemory = launch.leavesSharedMemory ?? false;
+    this.#child = child;
+    this.#pid = pid;
+    for (const stream of [child.stdout, child.stderr]) {
+      if (!stream) continue;
+      createInterface({ input: stream }).on('line', (line) => {
+        this.#lines.push(line);
+        if (this.#lines.length > keptLines) this.#lines.shift();
+        log(line);
+      });
+    }
+    const { promise, resolve } = Promise.withResolvers<string>();
+    child.once('exit', (code, signalName) => {
+      forgetProcess(pid);
+      resolve(signalName ?? `exit code ${code}`);
+    });
+    this.ended = promise;
+  }
+
+  /**
+   * Starts it, in a group of its own so that Ctrl+C in a terminal does not reach it, and records it.
+   * @throws HumanError 'server-not-started' when the system refuses
+   */
+  static async start(launch: Launch, cwd: string, log: (line: string) => void): Promise<ServerProcess> {
+    const { command, args, account } = launch;
+    const detached = process.platform !== 'win32';
+    const child = spawn(command, [...args], {
+      cwd,
+      env: { ...process.env, ...launch.environment },
+      detached,
+      windowsHide: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      ...account,
+    });
+    if (child.pid !== undefined) {
+      recordProcess(child.pid);
+      return new ServerProcess(child, child.pid, launch, log);
+    }
+    const [error] = (await once(child, 'error')) as [Error];
+    throw new HumanError(
+      'server-not-started',
+      text(`${command} cannot be run: ${error.message}`, `无法运行 ${command}：${error.message}`),
+      text('Run "Distributed Lab: Doctor".', '请运行“Distributed Lab: 环境诊断”。'),
+      { cause: error },
+    );
+  }
+
+  get lastLines(): string {
+    return this.#lines.join('\n');
+  }
+
+  /** SIGKILL to it and to all its children; resolves when all are gone, with what they have left in memory. */
+  async kill(): Promise<void> {
+    if (this.#child.exitCode === null && this.#child.signalCode === null) {
+      const children = (await this.#children()).map(identify);
+      await killTree(this.#pid);
+      await this.ended;
+      // They are not our children, so there is no event; SIGKILL takes a moment where much memory is to be given back.
+      await waitForExit(children);
+    }
+    if (this.#leavesSharedMemory) await releaseSharedMemory(this.#pid);
+    for (const pid of this.#frozen) forgetProcess(pid);
+    this.#frozen = [];
+  }
+
+  /**
+   * SIGSTOP to it and to all its children.
+   * @throws HumanError 'cannot-pause' on Windows, which has no such thing
+   */
+  async pause(): Promise<void> {
+    if (process.platform === 'win32') {
+      throw new HumanError(
+        'cannot-pause',
+        text('Windows cannot freeze a server that runs as a process.', 'Windows 无法冻结以进程方式运行的服务器。'),
+        text('Choose the runtime "containers".', '请把运行方式改为“containers”。'),
+      );
+    }
+    const frozen = await freezeTree(this.#pid);
+    // A frozen child does not notice that its parent is gone, so it has to be ended by its own id.
+    for (const pid of frozen) if (pid !== this.#pid) recordProcess(pid);
+    this.#frozen = frozen.filter((pid) => pid !== this.#pid);
+  }
+
+  async resume(): Promise<void> {
+    for (const pid of [...this.#frozen, ...(await this.#children()), this.#pid]) signal(pid, 'SIGCONT');
+    for (const pid of this.#frozen) forgetProcess(pid);
+    this.#frozen = [];
+  }
+
+  #children(): Promise<number[]> {
+    return process.platform === 'win32' ? Promise.resolve([]) : descendants(this.#pid);
+  }
+}

@@ -1,0 +1,48 @@
+/** Reports a server's role in its cluster. Servers do not announce elections, so the role is polled. */
+
+import { closeOnError } from '../../platform/close-resource.ts';
+import type { ClusterRole, Endpoint, Observation, Observe, ObservedState } from './admin.ts';
+import { readWithRetries, repeatUntilAborted } from './polling.ts';
+
+/** Observing this prefix reports the role, under this key. */
+export const clusterRoleKey = 'standing';
+
+const pollIntervalMs = 50;
+
+/** Extends an observer to report the server's role when {@link clusterRoleKey} is among the prefixes. */
+export function withClusterRole(observe: Observe, ask: (endpoint: Endpoint) => Promise<ClusterRole>): Observe {
+  return async (endpoint, prefixes, saw, onConnection) => {
+    const data = await observe(endpoint, prefixes, saw, onConnection);
+    if (!prefixes.includes(clusterRoleKey)) return data;
+    const role = observeRole(() => ask(endpoint), saw);
+    return combineObservations(data, role);
+  };
+}
+
+/** Reports the role at once, and whenever it changes. A server that does not answer keeps its last role. */
+async function observeRole(ask: () => Promise<ClusterRole>, saw: (seen: ObservedState) => void): Promise<Observation> {
+  let last = '';
+  const closing = new AbortController();
+  const { signal } = closing;
+  const look = async (): Promise<void> => {
+    const { role } = await ask();
+    if (signal.aborted || role === last) return;
+    last = role;
+    saw({ key: clusterRoleKey, value: role, left: null, cause: 'seen' });
+  };
+  await look();
+  void repeatUntilAborted(signal, pollIntervalMs, look);
+  return {
+    look: () => readWithRetries(look, signal),
+    close: async () => closing.abort(),
+  };
+}
+
+/** Combines two observations. If the second fails to start, the first is closed. */
+export async function combineObservations(one: Observation, second: Promise<Observation>): Promise<Observation> {
+  const other = await closeOnError(second, () => one.close());
+  return {
+    look: async () => void (await Promise.all([one.look(), other.look()])),
+    close: async () => void (await Promise.all([one.close(), other.close()])),
+  };
+}

@@ -1,0 +1,43 @@
+/** Connection strings for users' programs. They contain the password. */
+import { hostAndPort } from '../../protocol/inspector/server-url.ts';
+import type { ServerKind } from '../../protocol/server-kinds.ts';
+import type { Endpoint } from './admin.ts';
+
+function credentials(user: string | undefined, password: string | undefined): string {
+  if (!user) return '';
+  return `${encodeURIComponent(user)}${password ? `:${encodeURIComponent(password)}` : ''}@`;
+}
+
+/** The form that the server's usual clients accept. ZooKeeper and RocketMQ clients take `host:port` without a scheme. */
+export function connectionUrl(kind: ServerKind, endpoint: Endpoint): string {
+  const { user, password, database } = endpoint;
+  const address = hostAndPort(endpoint);
+  const path = database ? `/${encodeURIComponent(database)}` : '';
+  switch (kind) {
+    case 'redis':
+      // redis-cli 7.0 sends an empty user name as it is, and the server rejects it.
+      return `redis://${credentials(user || (password && 'default'), password)}${address}${path}`;
+    case 'postgres':
+      return `postgresql://${credentials(user, password)}${address}${path}`;
+    case 'mariadb':
+      return `mysql://${credentials(user, password)}${address}${path}`;
+    case 'consul':
+      return `http://${address}`;
+    case 'eureka':
+      return `http://${credentials(user, password)}${address}/eureka`;
+    case 'zookeeper':
+    case 'rocketmq':
+      return address;
+  }
+}
+
+/** Includes the endpoint's user and password, if it has them. Undefined for a server that is not an SQL database. */
+export function jdbcUrl(kind: ServerKind, endpoint: Endpoint): string | undefined {
+  if (kind !== 'postgres' && kind !== 'mariadb') return undefined;
+  const { user, password, database = '' } = endpoint;
+  const query = Object.entries({ user, password })
+    .flatMap(([name, value]) => (value ? `${name}=${encodeURIComponent(value)}` : []))
+    .join('&');
+  const driver = kind === 'postgres' ? 'postgresql' : 'mariadb';
+  return `jdbc:${driver}://${hostAndPort(endpoint)}/${encodeURIComponent(database)}${query && `?${query}`}`;
+}

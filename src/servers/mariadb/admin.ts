@@ -1,0 +1,78 @@
+import { createHash } from 'node:crypto';
+import type { Connection } from 'mysql2/promise';
+import { retryUntilReady } from '../../platform/timeouts.ts';
+import type { Endpoint, ServerAdmin } from '../core/admin.ts';
+import { accessDenied } from '../core/external-claim.ts';
+import { rowsOf, withMariaDb } from './connection.ts';
+import { databaseName } from './executable.ts';
+import { observeMariaDb, observerLock } from './observer.ts';
+import { preparedBranches, rollBackPrepared } from './xa-branches.ts';
+
+function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
+  return retryUntilReady(
+    signal,
+    20,
+    () =>
+      withMariaDb(endpoint, async (client) => {
+        const [row] = await rowsOf<{ version: string }>(client, 'SELECT VERSION() AS version');
+        return { version: row?.version.split('-')[0] ?? '' };
+      }),
+    (error) => error.code === 'ER_ACCESS_DENIED_ERROR' && accessDenied('MariaDB', endpoint, error),
+  );
+}
+
+/** Databases that are not the system's. */
+async function databases(client: Connection): Promise<string[]> {
+  const system = `('mysql', 'sys', 'information_schema', 'performance_schema')`;
+  const rows = await rowsOf<{ name: string }>(
+    client,
+    `SELECT schema_name AS name FROM information_schema.schemata WHERE schema_name NOT IN ${system} ORDER BY 1`,
+  );
+  return rows.map(({ name }) => name);
+}
+
+/** Ends all connections but observers', first of all: what one has prepared nobody else can end while it is open. */
+async function reset(endpoint: Endpoint): Promise<void> {
+  await withMariaDb({ ...endpoint, database: 'mysql' }, async (client) => {
+    const others = await rowsOf<{ id: number }>(
+      client,
+      `SELECT id FROM information_schema.processlist
+       WHERE id <> CONNECTION_ID() AND user = SUBSTRING_INDEX(USER(), '@', 1) AND IS_USED_LOCK(${observerLock('id')}) IS NULL`,
+    );
+    // It may just have ended by itself.
+    for (const { id } of others) await client.query(`KILL ${id}`).catch(() => {});
+    await rollBackPrepared(client);
+    for (const name of await databases(client)) await client.query('DROP DATABASE ??', [name]);
+    await client.query('CREATE DATABASE ??', [databaseName]);
+  });
+}
+
+async function fingerprint(endpoint: Endpoint): Promise<string> {
+  return withMariaDb(endpoint, async (client) => {
+    const hash = createHash('sha256');
+    hash.update(JSON.stringify((await preparedBranches(client)).map(({ id }) => id)));
+    for (const database of await databases(client)) {
+      const tables = await rowsOf<{ name: string }>(
+        client,
+        'SELECT table_name AS name FROM information_schema.tables WHERE table_schema = ? ORDER BY 1',
+        [database],
+      );
+      hash.update(JSON.stringify([database, tables]));
+      for (const { name } of tables) {
+        const rows = await rowsOf(client, 'SELECT * FROM ??.??', [database, name]);
+        hash.update(JSON.stringify(rows.map((row) => JSON.stringify(row)).sort()));
+      }
+    }
+    return hash.digest('hex');
+  });
+}
+
+/** MariaDB: all databases of one server but the system's, and what is prepared there. */
+export const mariaDbAdmin: ServerAdmin = {
+  kind: 'mariadb',
+  ready,
+  reset,
+  fill: (endpoint, content) => withMariaDb(endpoint, async (client) => void (await client.query(content))),
+  fingerprint,
+  observe: observeMariaDb,
+};

@@ -1,0 +1,218 @@
+/**
+ * The database that labs use on an external Postgres: a scratch database, so that the user can keep working in the configured one,
+ * or the configured database itself if no other can be created.
+ */
+import type { Client, QueryConfig } from 'pg';
+import { retryUntilReady } from '../../../platform/timeouts.ts';
+import { HumanError } from '../../../protocol/errors.ts';
+import { hostAndPort } from '../../../protocol/inspector/server-url.ts';
+import { text } from '../../../protocol/text.ts';
+import type { ClaimedRun, Endpoint } from '../../core/admin.ts';
+import { claimMark, notEmpty } from '../../core/external-claim.ts';
+import { openRelay } from '../../core/ownership-relay.ts';
+import { withPostgres } from '../connection.ts';
+import { digestRows, type ListedObject, ledgerSchema, listObjects, scratchPrefix } from '../stored-data.ts';
+import { RunTraffic } from './run-traffic.ts';
+
+/** Starts the comment on the scratch database or ledger schema. Entries of the form `id` or `id=digest` follow, so that ownership survives a crash. */
+const signature = 'Created by Distributed Lab. Objects:';
+
+/** Creating or dropping a database can wait for a checkpoint. */
+function slow(sql: string): QueryConfig {
+  return { text: sql, query_timeout: 60_000 } as QueryConfig;
+}
+
+function isLockTimeout(error: unknown): boolean {
+  return (error as { code?: unknown }).code === '55P03';
+}
+
+/** The IDs of the lab's objects. A table has a digest of the rows that the last run left, if those are known. */
+type Owned = ReadonlyMap<string, string | undefined>;
+
+function parseEntries(entries: readonly string[]): Owned {
+  return new Map(entries.map((entry) => entry.split('=') as [string, string | undefined]));
+}
+
+/** A table has no digest if a prepared transaction keeps it locked. */
+async function entryWithDigest(client: Client, { id, kind, identity }: ListedObject): Promise<string> {
+  try {
+    return kind === 'table' ? `${id}=${await digestRows(client, identity)}` : id;
+  } catch (error) {
+    if (isLockTimeout(error)) return id;
+    throw error;
+  }
+}
+
+export class LabDatabase {
+  readonly endpoint: Endpoint;
+  readonly #admin: Client;
+  /** Undefined if the lab uses the configured database. */
+  readonly #scratch: string | undefined;
+  #owned: Owned;
+
+  private constructor(admin: Client, server: Endpoint, scratch: string | undefined, comment: string) {
+    this.endpoint = scratch ? { ...server, database: scratch } : server;
+    this.#admin = admin;
+    this.#scratch = scratch;
+    if (!comment.startsWith(signature)) throw notEmpty('Postgres', server, [this.#ledger]);
+    this.#owned = parseEntries(comment.slice(signature.length).split(' '));
+  }
+
+  get #ledger(): string {
+    return this.#scratch ? `DATABASE ${this.#scratch}` : `SCHEMA ${ledgerSchema}`;
+  }
+
+  /**
+   * Creates the database, or takes over the one that an earlier window left.
+   * @param admin is connected to the configured database, and holds the claim
+   */
+  static async open(admin: Client, server: Endpoint): Promise<LabDatabase> {
+    const { rows } = await admin.query<{ name: string; onScratch: string | null; onSchema: string | null }>(
+      `SELECT $1::text || d.oid AS name,
+         (SELECT coalesce(shobj_description(oid, 'pg_database'), '') FROM pg_database WHERE datname = $1::text || d.oid) AS "onScratch",
+         (SELECT coalesce(obj_description(oid, 'pg_namespace'), '') FROM pg_namespace WHERE nspname = $2) AS "onSchema"
+       FROM pg_database d WHERE datname = current_database()`,
+      [scratchPrefix, ledgerSchema],
+    );
+    const { name, onScratch, onSchema } = rows[0] ?? {};
+    const configured = new LabDatabase(admin, server, undefined, onSchema ?? signature);
+    await configured.#labObjects(admin);
+    if (onSchema) return configured;
+    const scratch = new LabDatabase(admin, server, name, onScratch ?? signature);
+    if (onScratch) await scratch.reset();
+    if (onScratch || (await scratch.#createScratch())) return scratch;
+    await admin.query(`CREATE SCHEMA ${ledgerSchema}`);
+    await configured.#own([]);
+    return configured;
+  }
+
+  /** @throws HumanError 'not-empty' if the database also has other objects */
+  async #labObjects(client: Client): Promise<ListedObject[]> {
+    const objects = await listObjects(client);
+    const foreign = objects.filter(({ id }) => !this.#owned.has(id)).map(({ kind, name }) => `${kind} ${name}`);
+    if (foreign.length > 0) throw notEmpty('Postgres', this.endpoint, foreign);
+    return objects;
+  }
+
+  /** @throws HumanError 'not-empty' or 'locked' */
+  reset(): Promise<void> {
+    return withPostgres(this.endpoint, async (client) => {
+      const objects = await this.#labObjects(client);
+      // An open transaction may contain objects that are not visible yet.
+      if ((await this.#sessions('backend_xid IS NOT NULL')).length > 0) throw locked(this.endpoint);
+      const drops: string[] = [];
+      for (const { kind, name, identity } of objects) {
+        if (kind === 'prepared transaction') await client.query(`ROLLBACK PREPARED ${client.escapeLiteral(name)}`);
+        else drops.push(`DROP ${kind} IF EXISTS ${identity} CASCADE`);
+      }
+      await client.query(`BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'`);
+      await this.#refuseModifiedTables(client, objects);
+      await client.query([...drops, 'COMMIT'].join(';'));
+    }).catch((error: unknown) => {
+      throw isLockTimeout(error) ? locked(this.endpoint) : error;
+    });
+  }
+
+  /** Locks the tables until the transaction ends, so that no row is added between this check and DROP. */
+  async #refuseModifiedTables(client: Client, objects: readonly ListedObject[]): Promise<void> {
+    const modified: string[] = [];
+    for (const { id, identity } of objects) {
+      const recorded = this.#owned.get(id);
+      if (recorded === undefined) continue;
+      await client.query(`LOCK ${identity}`);
+      const digest = await digestRows(client, identity);
+      if (digest !== '' && digest !== recorded) modified.push(`modified table ${identity}`);
+    }
+    if (modified.length > 0) throw notEmpty('Postgres', this.endpoint, modified);
+  }
+
+  /** Rows are recorded only after a run. Otherwise a crash would make the lab's own writes look foreign. */
+  #record(traffic: RunTraffic, detail: 'objects' | 'rows'): Promise<void> {
+    return withPostgres(this.endpoint, async (client) => {
+      await client.query(`SET lock_timeout = '100ms'`);
+      const entries: string[] = [];
+      for (const object of await listObjects(client)) {
+        if (traffic.created(object))
+          entries.push(detail === 'rows' ? await entryWithDigest(client, object) : object.id);
+      }
+      await this.#own(entries);
+    });
+  }
+
+  async beginRun(setup: string): Promise<ClaimedRun> {
+    await this.reset();
+    const traffic = new RunTraffic(setup);
+    await withPostgres(this.endpoint, (client) => client.query(setup)).finally(() => this.#record(traffic, 'objects'));
+    const relay = await openRelay(this.endpoint, () => traffic.tap());
+    const end = async (): Promise<void> => {
+      await relay.close(0);
+      // A backend that waits for a lock does not notice that its client is gone.
+      await this.#terminate([...traffic.backends]).finally(() => this.#record(traffic, 'rows'));
+      const gids = [...traffic.protectedGids].map((gid) => `prepared transaction ${gid}`);
+      if (gids.length > 0) throw notEmpty('Postgres', this.endpoint, gids);
+    };
+    return { address: relay.address, end };
+  }
+
+  /** A scratch database stays if it contains foreign objects, or if another client is connected to it. */
+  async drop(): Promise<void> {
+    await this.reset();
+    if (!this.#scratch) return void (await this.#admin.query(`DROP ${this.#ledger}`));
+    // The observer's idle connections.
+    await this.#terminate(await this.#sessions(`application_name = '${claimMark}'`));
+    if ((await this.#sessions()).length === 0) await this.#admin.query(slow(`DROP ${this.#ledger}`));
+  }
+
+  /** @returns false if the user lacks CREATEDB, or if pg_hba.conf or a connection pooler rejects the new database */
+  async #createScratch(): Promise<boolean> {
+    const succeeds = (work: Promise<unknown>): Promise<boolean> =>
+      work.then(
+        () => true,
+        () => false,
+      );
+    if (!(await succeeds(this.#admin.query(slow(`CREATE ${this.#ledger} TEMPLATE template0`))))) return false;
+    await this.#own([]);
+    if (await succeeds(this.reset())) return true;
+    await this.#admin.query(slow(`DROP ${this.#ledger}`));
+    return false;
+  }
+
+  async #own(entries: readonly string[]): Promise<void> {
+    this.#owned = parseEntries(entries);
+    await this.#admin.query(
+      `COMMENT ON ${this.#ledger} IS ${this.#admin.escapeLiteral([signature, ...entries].join(' '))}`,
+    );
+  }
+
+  /** Process IDs of the database's client sessions. Autovacuum workers have no user. */
+  async #sessions(condition = 'true'): Promise<number[]> {
+    const { rows } = await this.#admin.query<{ pid: number }>(
+      `SELECT pid FROM pg_stat_activity WHERE datname = $1 AND usesysid IS NOT NULL
+         AND coalesce(backend_type, 'client backend') = 'client backend' AND ${condition}`,
+      [this.endpoint.database],
+    );
+    return rows.map(({ pid }) => pid);
+  }
+
+  #terminate(pids: readonly number[]): Promise<void> {
+    return retryUntilReady(AbortSignal.timeout(5000), 10, async () => {
+      const { rowCount } = await this.#admin.query(
+        'SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = $1 AND pid = ANY ($2)',
+        [this.endpoint.database, pids],
+      );
+      if (rowCount) throw new Error('Some backends are still running.');
+    });
+  }
+}
+
+function locked(endpoint: Endpoint): HumanError {
+  const at = `${hostAndPort(endpoint)}/${endpoint.database}`;
+  return new HumanError(
+    'locked',
+    text(
+      `The lab cannot reset its database ${at}, because another client has an open transaction there.`,
+      `实验无法重置数据库 ${at}，因为其他客户端在其中有未结束的事务。`,
+    ),
+    text('Commit or roll back that transaction, then try again.', '请提交或回滚该事务后重试。'),
+  );
+}

@@ -1,0 +1,164 @@
+/** All that labs can have written to a Postgres: reading it, and removing it. */
+import { createHash, type Hash } from 'node:crypto';
+import type { Client } from 'pg';
+import type { Endpoint } from '../core/admin.ts';
+import { claimMark } from '../core/external-claim.ts';
+import { withPostgres } from './connection.ts';
+
+/** Schemas that are not the system's. */
+export const ownSchemas = `nspname <> 'information_schema' AND nspname NOT LIKE 'pg\\_%'`;
+/** Starts the name of the database that labs create on an external server. */
+export const scratchPrefix = 'distributed_lab_scratch_';
+/** Without a scratch database, this empty schema's comment records the lab's objects. */
+export const ledgerSchema = 'distributed_lab_claim';
+/** Roles that are not the system's, nor the one we are. */
+const otherRoles = `SELECT rolname AS name FROM pg_roles WHERE rolname NOT LIKE 'pg\\_%' AND rolname <> current_user ORDER BY 1`;
+const otherDatabases = `SELECT datname AS name FROM pg_database WHERE NOT datistemplate AND datname <> current_database() ORDER BY 1`;
+
+/**
+ * Whether a runtime of ours has started the server, for then it says so among its settings. Only there may databases and
+ * roles be dropped; of a server that the user gave, one database is ours and nothing else.
+ */
+async function isOurs(client: Client): Promise<boolean> {
+  const { rows } = await client.query<{ ours: boolean }>(
+    `SELECT coalesce(current_setting('distributed_lab.own', true), '') = 'on'
+       AND NOT starts_with(current_database(), '${scratchPrefix}') AS ours`,
+  );
+  return rows[0]?.ours ?? false;
+}
+
+async function names(client: Client, query: string): Promise<string[]> {
+  const { rows } = await client.query<{ name: string }>(query);
+  return rows.map(({ name }) => name);
+}
+
+/** Ends sessions, rolls back prepared transactions and drops schemas; on a server of ours also databases and roles. */
+export async function wipeServer(endpoint: Endpoint, client: Client): Promise<void> {
+  const ours = await isOurs(client);
+  // First, because one that is idle in a transaction would keep its locks.
+  await client.query(
+    `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+     WHERE (datname = current_database() OR $1) AND pid <> pg_backend_pid() AND application_name NOT LIKE $2
+       AND backend_type = 'client backend'`,
+    [ours, `${claimMark}%`],
+  );
+  await rollBackPrepared(client);
+  if (ours) await dropDatabases(endpoint, client);
+  await emptyDatabase(client);
+  if (ours) for (const role of await names(client, otherRoles)) await dropRole(client, role);
+}
+
+async function rollBackPrepared(client: Client): Promise<void> {
+  const prepared = 'SELECT gid AS name FROM pg_prepared_xacts WHERE database = current_database()';
+  for (const gid of await names(client, prepared)) await client.query(`ROLLBACK PREPARED ${client.escapeLiteral(gid)}`);
+}
+
+async function dropDatabases(endpoint: Endpoint, client: Client): Promise<void> {
+  for (const database of await names(client, otherDatabases)) {
+    // Only there can its prepared transactions be ended, and with one it cannot be dropped.
+    await withPostgres({ ...endpoint, database }, rollBackPrepared);
+    await client.query(`DROP DATABASE ${client.escapeIdentifier(database)} WITH (FORCE)`);
+  }
+}
+
+async function dropRole(client: Client, role: string): Promise<void> {
+  await client.query(`DROP OWNED BY ${client.escapeIdentifier(role)}`);
+  await client.query(`DROP ROLE ${client.escapeIdentifier(role)}`);
+}
+
+async function emptyDatabase(client: Client): Promise<void> {
+  await client.query('BEGIN');
+  for (const schema of await names(client, `SELECT nspname AS name FROM pg_namespace WHERE ${ownSchemas}`)) {
+    await client.query(`DROP SCHEMA ${client.escapeIdentifier(schema)} CASCADE`);
+  }
+  await client.query('CREATE SCHEMA public');
+  await client.query('GRANT USAGE ON SCHEMA public TO PUBLIC');
+  await client.query('COMMIT');
+}
+
+export interface ListedObject {
+  /** Changes when an object is dropped and created again under the same name. */
+  readonly id: string;
+  /** 'table', 'function', 'prepared transaction', and so on. */
+  readonly kind: string;
+  readonly name: string;
+  /** The quoted, qualified name that DROP accepts. */
+  readonly identity: string;
+}
+
+/** Everything that a new database does not have, except the parts of other objects, such as a table's indexes. */
+export async function listObjects(client: Client): Promise<ListedObject[]> {
+  const { rows } = await client.query<ListedObject>(`
+    SELECT d.classid || '/' || d.objid AS id, a.type AS kind, coalesce(CASE WHEN a.type = 'type' THEN o.name END, a.object_names[cardinality(a.object_names)]) AS name,
+      o.identity
+    FROM pg_depend d JOIN pg_namespace n ON d.refclassid = 'pg_namespace'::regclass AND d.refobjid = n.oid,
+      pg_identify_object(d.classid, d.objid, 0) o, pg_identify_object_as_address(d.classid, d.objid, 0) a
+    WHERE ${ownSchemas} AND NOT EXISTS (
+      SELECT FROM pg_depend part WHERE (part.classid, part.objid, part.objsubid) = (d.classid, d.objid, 0)
+        AND part.deptype IN ('a', 'i', 'e'))
+    UNION ALL SELECT 'schema/' || oid, 'schema', nspname::text, quote_ident(nspname) FROM pg_namespace
+      WHERE ${ownSchemas} AND nspname NOT IN ('public', '${ledgerSchema}')
+    UNION ALL SELECT 'lo/' || oid, 'large object', oid::text, '' FROM pg_largeobject_metadata
+    UNION ALL SELECT 'xid/' || transaction, 'prepared transaction', gid, '' FROM pg_prepared_xacts WHERE database = current_database()`);
+  return rows;
+}
+
+/** Relations with their columns, functions with a digest, schemas, and prepared transactions. */
+const objects = `
+  SELECT n.nspname AS schema, c.relname AS name, c.relkind::text AS kind,
+    (SELECT string_agg(a.attname || ' ' || format_type(a.atttypid, a.atttypmod) || ' ' || a.attnotnull, ',' ORDER BY a.attnum)
+     FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped) AS detail
+  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE ${ownSchemas} AND c.relkind <> 't'
+  UNION ALL
+  SELECT n.nspname, p.proname, 'function', md5(p.prosrc) FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
+  WHERE ${ownSchemas}
+  UNION ALL
+  SELECT n.nspname, '', 'schema', '' FROM pg_namespace n WHERE ${ownSchemas}
+  UNION ALL
+  SELECT '', gid, 'prepared transaction', '' FROM pg_prepared_xacts WHERE database = current_database()
+  ORDER BY 1, 2, 3, 4`;
+
+interface DatabaseObject {
+  readonly schema: string;
+  readonly name: string;
+  readonly kind: string;
+  readonly detail: string | null;
+}
+
+/** A digest of the database, and on a server of ours of all its databases and of the roles. */
+export async function fingerprint(endpoint: Endpoint): Promise<string> {
+  const hash = createHash('sha256');
+  const others = await withPostgres(endpoint, async (client) => {
+    await digestDatabase(client, hash);
+    if (!(await isOurs(client))) return [];
+    hash.update(JSON.stringify(await names(client, otherRoles)));
+    return names(client, otherDatabases);
+  });
+  for (const database of others) {
+    hash.update(JSON.stringify(database));
+    await withPostgres({ ...endpoint, database }, (client) => digestDatabase(client, hash));
+  }
+  return hash.digest('hex');
+}
+
+/** A digest of the rows of a quoted table or a subquery, in any order. Empty if there are no rows. */
+export async function digestRows(client: Client, source: string): Promise<string> {
+  const { rows } = await client.query<{ digest: string | null }>(
+    `SELECT md5(string_agg(hash, '' ORDER BY hash)) AS digest FROM (SELECT md5(ROW(t.*)::text) AS hash FROM ${source} t) hashes`,
+  );
+  return rows[0]?.digest ?? '';
+}
+
+async function digestDatabase(client: Client, hash: Hash): Promise<void> {
+  await client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
+  const { rows } = await client.query<DatabaseObject>(objects);
+  for (const object of rows) {
+    hash.update(JSON.stringify(object));
+    if (!['r', 'p', 'm', 'S'].includes(object.kind)) continue;
+    const table = `${client.escapeIdentifier(object.schema)}.${client.escapeIdentifier(object.name)}`;
+    // A sequence has no type of row.
+    const source = object.kind === 'S' ? `(SELECT last_value, is_called FROM ${table})` : table;
+    hash.update(await digestRows(client, source));
+  }
+  await client.query('COMMIT');
+}

@@ -1,0 +1,23 @@
+/** Whose the tables of a Postgres are. */
+import type { Client } from 'pg';
+import type { ObservedState } from '../core/admin.ts';
+import { ownSchemas } from './stored-data.ts';
+
+/** Who asks a Postgres about keys with this prefix is told whose its tables are. */
+export const ownerPrefix = 'owner/';
+
+/** Under 'owner/<table>' the role that owns it; the roles, where several schemas have a table of this name. */
+export async function readOwners(client: Client): Promise<ObservedState[]> {
+  const { rows } = await client.query<{ name: string; owner: string }>(
+    `SELECT c.relname AS name, string_agg(pg_get_userbyid(c.relowner), ', ' ORDER BY n.nspname) AS owner
+     FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+     WHERE ${ownSchemas} AND nspname <> 'distributed_lab' AND c.relkind IN ('r', 'p') GROUP BY 1 ORDER BY 1`,
+  );
+  return rows.map(({ name, owner }) => ({
+    key: ownerPrefix + name,
+    value: owner,
+    left: null,
+    whose: owner,
+    cause: 'seen',
+  }));
+}

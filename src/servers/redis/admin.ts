@@ -1,0 +1,55 @@
+import { createHash } from 'node:crypto';
+import { retryUntilReady } from '../../platform/timeouts.ts';
+import type { ClaimableAdmin, Endpoint } from '../core/admin.ts';
+import { accessDenied } from '../core/external-claim.ts';
+import { scanKeys, withRedis } from './connection.ts';
+import { claimKey, claimLeaseMs, claimRedis, ledgerKey } from './external/claim.ts';
+import { observeRedis } from './observer.ts';
+import { promoteRedis, replicationOf, waitForEmptyReplica } from './replication.ts';
+import { serverVersion } from './version.ts';
+
+/** 'ERR AUTH' comes from a server that has no password, which cannot be one that we started. */
+const refusedLogin = /^(WRONGPASS|NOAUTH|NOPERM|ERR (AUTH|invalid password|Client sent AUTH))/;
+
+function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
+  return retryUntilReady(
+    signal,
+    10,
+    () => withRedis(endpoint, async (redis) => ({ version: serverVersion(await redis.info('server')) })),
+    (error) => refusedLogin.test(error.message) && accessDenied('Redis', endpoint, error),
+  );
+}
+
+async function reset(endpoint: Endpoint): Promise<void> {
+  await withRedis(endpoint, async (redis) => {
+    if ((await replicationOf(redis)).role === 'replica') return waitForEmptyReplica(redis);
+    const holder = await redis.get(claimKey);
+    const transaction = redis.multi().flushdb();
+    if (holder) transaction.set(claimKey, holder, 'PX', claimLeaseMs);
+    await transaction.exec();
+  });
+}
+
+/** Of every key: its type, whether it has a lease (not how much is left of it), and its content as DUMP gives it. */
+async function fingerprint(endpoint: Endpoint): Promise<string> {
+  return withRedis(endpoint, async (redis) => {
+    const keys = (await scanKeys(redis, '*')).filter((key) => key !== ledgerKey && key !== claimKey).sort();
+    const hash = createHash('sha256');
+    for (const key of keys) {
+      const [lease, content] = await Promise.all([redis.pttl(key), redis.dumpBuffer(key)]);
+      hash.update(JSON.stringify([key, lease >= 0])).update(content ?? '');
+    }
+    return hash.digest('hex');
+  });
+}
+
+/** Redis: database 0 of one server. `reset` and `fingerprint` concern keys; scripts and configuration stay as they are. */
+export const redisAdmin: ClaimableAdmin = {
+  kind: 'redis',
+  ready,
+  reset,
+  fingerprint,
+  observe: observeRedis,
+  promote: promoteRedis,
+  claim: claimRedis,
+};

@@ -1,0 +1,127 @@
+/** An external Redis. The lab owns a key if only its clients wrote it during a run and it has not changed since. */
+import type { Redis } from 'ioredis';
+import { closeOnError } from '../../../platform/close-resource.ts';
+import type { Claim, ClaimedRun, Endpoint } from '../../core/admin.ts';
+import { ClaimLoss, claimMark, inUse, notEmpty } from '../../core/external-claim.ts';
+import { openRelay } from '../../core/ownership-relay.ts';
+import { connectRedis } from '../connection.ts';
+import { WriteLog } from './write-log.ts';
+
+/** Names the window that uses the server, and expires if that window crashes. */
+export const claimKey = `${claimMark}:claim`;
+export const claimLeaseMs = 15_000;
+/** A hash from each of the lab's keys to a digest of its value. It is stored on the server to survive a crash. */
+export const ledgerKey = `${claimMark}:keys`;
+
+const digestFunction = `local function digest(key) return redis.sha1hex(redis.call('DUMP', key) or '') end`;
+const readDigest = `${digestFunction} return digest(KEYS[1])`;
+const isForeign = `${digestFunction}
+if redis.call('EXISTS', KEYS[2]) == 0 then return false end
+local recorded = redis.call('HGET', KEYS[1], KEYS[2])
+return not recorded or recorded ~= digest(KEYS[2])`;
+const deleteIfUnchanged = `${digestFunction}
+if redis.call('HGET', KEYS[1], KEYS[2]) == digest(KEYS[2]) then redis.call('DEL', KEYS[2]) end
+redis.call('HDEL', KEYS[1], KEYS[2])`;
+
+/** Earlier releases stored 'window@machine' under this key. It does not show who wrote the other keys. */
+async function hasLegacyMark(redis: Redis): Promise<boolean> {
+  return (await redis.type(claimMark)) === 'string' && /^\S+@\S+$/.test((await redis.get(claimMark)) ?? '');
+}
+
+async function refuseForeignKeys(redis: Redis, endpoint: Endpoint, ignored: readonly string[] = []): Promise<void> {
+  const bookkeeping = [claimKey, ledgerKey, ...ignored];
+  for await (const page of redis.scanBufferStream({ count: 100 }) as AsyncIterable<Buffer[]>) {
+    const keys = page.filter((key) => !bookkeeping.includes(String(key)));
+    const results = await Promise.all(keys.map((key) => redis.eval(isForeign, 2, ledgerKey, key)));
+    const foreign = keys.filter((_, i) => results[i]);
+    if (foreign.length > 0) throw notEmpty('Redis', endpoint, foreign.map(String));
+  }
+}
+
+async function deleteLabKeys(redis: Redis): Promise<void> {
+  const keys = await redis.hkeysBuffer(ledgerKey);
+  await Promise.all(keys.map((key) => redis.eval(deleteIfUnchanged, 2, ledgerKey, key)));
+}
+
+async function recordLabKeys(redis: Redis, log: WriteLog): Promise<void> {
+  const keys = [...(await log.labKeys())].map((key) => Buffer.from(key, 'latin1'));
+  const digests = await Promise.all(keys.map((key) => redis.eval(readDigest, 1, key)));
+  // Another client may have written a key while the digests were read.
+  const confirmed = await log.labKeys();
+  await Promise.all(
+    keys.map((key, i) => confirmed.has(key.toString('latin1')) && redis.hset(ledgerKey, key, String(digests[i]))),
+  );
+}
+
+async function beginRun(redis: Redis, endpoint: Endpoint, reset: () => Promise<void>): Promise<ClaimedRun> {
+  // The log starts first, so that no write falls between the check for foreign keys and the run.
+  const log = await WriteLog.open(endpoint, redis);
+  try {
+    await reset();
+    const relay = await openRelay(endpoint, () => log.tap());
+    const end = async (): Promise<void> => {
+      await relay.close(2000);
+      await recordLabKeys(redis, log).finally(() => log.close());
+    };
+    return { address: relay.address, end };
+  } catch (error) {
+    log.close();
+    throw error;
+  }
+}
+
+async function acquire(redis: Redis, endpoint: Endpoint, owner: string): Promise<void> {
+  const holder = await redis.get(claimKey);
+  if (holder !== null) throw inUse('Redis', endpoint, holder);
+  const legacy = await hasLegacyMark(redis);
+  await refuseForeignKeys(redis, endpoint, legacy ? [claimMark] : []);
+  const taken = await redis.set(claimKey, owner, 'PX', claimLeaseMs, 'NX');
+  if (taken === null) throw inUse('Redis', endpoint, (await redis.get(claimKey)) ?? '?');
+  if (legacy) await redis.del(claimMark);
+}
+
+export async function claimRedis(endpoint: Endpoint, owner: string): Promise<Claim> {
+  const redis = await connectRedis(endpoint);
+  await closeOnError(acquire(redis, endpoint, owner), () => redis.disconnect());
+
+  const loss = new ClaimLoss();
+  const lose = (reason: string): void => {
+    clearInterval(timer);
+    redis.disconnect();
+    loss.lose(reason);
+  };
+  const renew = async (): Promise<void> => {
+    // The key is missing if the user removed their own data with FLUSHDB.
+    await redis.set(claimKey, owner, 'PX', claimLeaseMs, 'NX');
+    const holder = await redis.get(claimKey);
+    if (holder !== owner) {
+      lose(`taken by ${holder ?? 'nobody'}`);
+      throw inUse('Redis', endpoint, holder ?? '?');
+    }
+    await redis.pexpire(claimKey, claimLeaseMs);
+  };
+  const reset = async (): Promise<void> => {
+    await renew();
+    await refuseForeignKeys(redis, endpoint);
+    await deleteLabKeys(redis);
+  };
+  redis.on('end', () => lose('no answer'));
+  const timer = setInterval(() => renew().catch(() => lose('no answer')), claimLeaseMs / 5);
+  return {
+    endpoint,
+    onLost: loss.onLost,
+    reset,
+    beginRun: () => beginRun(redis, endpoint, reset),
+    release: async () => {
+      clearInterval(timer);
+      if (!loss.giveUp()) return;
+      try {
+        await renew();
+        await deleteLabKeys(redis);
+        await redis.del(claimKey);
+      } finally {
+        redis.disconnect();
+      }
+    },
+  };
+}

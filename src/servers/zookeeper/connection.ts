@@ -1,0 +1,148 @@
+/** A ZooKeeper session for observers, samplers and resets: `node-zookeeper-client` with promises and timeouts. */
+
+import { closeOnError } from '../../platform/close-resource.ts';
+import { NoResponseError, within } from '../../platform/timeouts.ts';
+import { hostAndPort } from '../../protocol/inspector/server-url.ts';
+import type { Endpoint } from '../core/admin.ts';
+import { openSocket, type SecureEndpoint } from '../core/tls-socket.ts';
+import {
+  type Done,
+  loadClientFactory,
+  type RawClient,
+  type RawError,
+  type RawStat,
+  type RawWatch,
+} from './connector/node-zookeeper-client.ts';
+import { modeFlags } from './connector/protocol.ts';
+
+const connectingState = 1;
+const sessionTimeout = 10_000;
+
+/** One session. Every operation rejects after `limit` ms without an answer. */
+export class ZooKeeperSession {
+  readonly #client: RawClient;
+  readonly #limit: number;
+  /** Why the connection of {@link openOnce} ended. */
+  #failure: Error | undefined;
+
+  private constructor(client: RawClient, limit: number) {
+    this.#client = client;
+    this.#limit = limit;
+  }
+
+  /** Connects within `limit` ms, or ends all it has begun and throws. */
+  static async open(endpoint: Endpoint, limit = 4000): Promise<ZooKeeperSession> {
+    const createClient = await loadClientFactory();
+    const client = createClient(hostAndPort(endpoint), sessionTimeout);
+    const session = new ZooKeeperSession(client, limit);
+    const connected = new Promise<void>((resolve) => client.once('connected', resolve));
+    client.connect();
+    await closeOnError(
+      within(limit, connected, () => new NoResponseError('no session')),
+      () => session.#destroy(),
+    );
+    return session;
+  }
+
+  /**
+   * Opens a session that never reconnects, with digest authentication and `database` as its chroot. The socket is opened
+   * here because the library supports neither TLS nor IPv6, and discards socket errors.
+   * @throws the socket's error
+   */
+  static async openOnce(endpoint: SecureEndpoint, limit = 4000): Promise<ZooKeeperSession> {
+    const createClient = await loadClientFactory();
+    const client = createClient(`unused${endpoint.database ?? ''}`, sessionTimeout);
+    const session = new ZooKeeperSession(client, limit);
+    if (endpoint.user) client.addAuthInfo('digest', Buffer.from(`${endpoint.user}:${endpoint.password ?? ''}`));
+    const { promise: connected, resolve, reject } = Promise.withResolvers<void>();
+    client.once('connected', resolve);
+    const manager = client.connectionManager;
+    manager.connect = () => {};
+    manager.setState(connectingState);
+    const socket = openSocket(endpoint, () => manager.onSocketConnected());
+    manager.socket = socket;
+    socket.on('drain', () => manager.onSocketDrain());
+    socket.on('data', (chunk: Buffer) => {
+      try {
+        manager.onSocketData(chunk);
+      } catch (error) {
+        // The library throws on other protocols and on error codes that it does not know.
+        socket.destroy(error as Error);
+      }
+    });
+    socket.on('error', (error: Error) => {
+      session.#failure ??= error;
+    });
+    socket.on('close', () => {
+      session.#failure ??= new Error('Connection closed');
+      reject(session.#failure);
+      manager.onSocketClosed();
+    });
+    await closeOnError(within(limit, connected), () => session.#destroy());
+    return session;
+  }
+
+  /** Null when the node does not exist. */
+  stat(path: string): Promise<RawStat | null> {
+    return this.#ask((done: Done<[RawStat | null]>) => this.#client.exists(path, undefined, done));
+  }
+
+  /** Calls the listener once when the connection breaks, whether or not the session lives on. */
+  onBroken(listener: () => void): void {
+    this.#client.once('disconnected', listener);
+  }
+
+  create(path: string, data: string, kind: 'persistent' | 'ephemeral'): Promise<string> {
+    return this.#ask((done: Done<[string]>) => this.#client.create(path, Buffer.from(data), modeFlags[kind], done));
+  }
+
+  async set(path: string, data: string): Promise<void> {
+    await this.#ask((done: Done<[RawStat]>) => this.#client.setData(path, Buffer.from(data), -1, done));
+  }
+
+  remove(path: string, version = -1): Promise<void> {
+    return this.#ask((done: Done<[]>) => this.#client.remove(path, version, done)) as Promise<never>;
+  }
+
+  /** @throws an error named 'NO_NODE' where there is none, as does `data` */
+  children(path: string, watcher?: RawWatch): Promise<string[]> {
+    return this.#ask((done: Done<[string[]]>) => this.#client.getChildren(path, watcher, done));
+  }
+
+  async data(path: string, watcher?: RawWatch): Promise<{ readonly data: string; readonly stat: RawStat }> {
+    const { promise, resolve, reject } = Promise.withResolvers<{ data: string; stat: RawStat }>();
+    this.#client.getData(path, watcher, (error, data, stat) =>
+      error ? reject(error) : resolve({ data: data?.toString('utf8') ?? '', stat }),
+    );
+    return within(this.#limit, promise);
+  }
+
+  /** Ends the session at the server, within 500 ms; whatever happens, nothing of it remains here. */
+  async close(): Promise<void> {
+    if (this.#failure) return;
+    const closed = new Promise<void>((resolve) => this.#client.once('disconnected', resolve));
+    this.#client.close();
+    await within(500, closed).catch(() => {});
+    this.#destroy();
+  }
+
+  /** The library has no way to stop trying. */
+  #destroy(): void {
+    const manager = this.#client.connectionManager;
+    manager.connect = () => {};
+    clearTimeout(manager.connectTimeoutHandler);
+    manager.socket?.destroy();
+  }
+
+  #ask<T>(call: (done: (error: RawError | null, result?: T) => void) => void): Promise<T> {
+    if (this.#failure) return Promise.reject(this.#failure);
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    call((error, result) => (error ? reject(error) : resolve(result as T)));
+    return within(this.#limit, promise, () => this.#failure ?? new NoResponseError());
+  }
+}
+
+/** The library's name of an error ('NO_NODE'), '' where it has none. */
+export function errorName(error: unknown): string {
+  return error instanceof Error ? error.name : '';
+}

@@ -1,0 +1,45 @@
+/** Errors of ZooKeeper under its own names. */
+import type { ZooKeeperFailure } from '../../../learner-api/api.ts';
+
+/** Source: KeeperException.Code, https://zookeeper.apache.org/doc/current/apidocs/zookeeper-server/ */
+const names: Readonly<Record<number, ZooKeeperFailure['code']>> = {
+  [-4]: 'ConnectionLoss',
+  [-6]: 'Unimplemented',
+  // The request was given up by the library; the server may have got it.
+  [-7]: 'ConnectionLoss',
+  [-8]: 'BadArguments',
+  [-9]: 'SessionExpired',
+  [-101]: 'NoNode',
+  [-102]: 'NoAuth',
+  [-103]: 'BadVersion',
+  [-108]: 'NoChildrenForEphemerals',
+  [-110]: 'NodeExists',
+  [-111]: 'NotEmpty',
+  [-112]: 'SessionExpired',
+  [-114]: 'InvalidACL',
+  [-115]: 'AuthFailed',
+  [-116]: 'SessionExpired',
+  [-118]: 'ConnectionLoss',
+};
+
+export class ZooKeeperError extends Error implements ZooKeeperFailure {
+  readonly code: ZooKeeperFailure['code'];
+  readonly sent: boolean;
+
+  constructor(code: ZooKeeperFailure['code'], path: string, sent = true) {
+    super(`${code}: ${path}`);
+    this.name = 'ZooKeeperError';
+    this.code = code;
+    this.sent = sent;
+  }
+
+  /** Whether a server has answered the request, with a refusal. */
+  get answered(): boolean {
+    return this.code !== 'ConnectionLoss' && this.code !== 'SessionExpired';
+  }
+}
+
+/** The error for a number of ZooKeeper's protocol. */
+export function zooKeeperError(code: number, path: string, sent = true): ZooKeeperError {
+  return new ZooKeeperError(names[code] ?? `Error ${code}`, path, sent);
+}

@@ -1,0 +1,163 @@
+/**
+ * A session by `node-zookeeper-client`, which is JavaScript and loads everywhere.
+ * Source: node-zookeeper-client 1.1.3. It has no types; it takes a connection for good until it breaks; it tries to connect
+ * for ever; and what is left of a reply when a connection breaks it reads into the next connection's.
+ */
+import type { NodeMode, NodeStat, Watch } from '../../../learner-api/api.ts';
+import { within } from '../../../platform/timeouts.ts';
+import type { Driver, DriverEvents, Library } from './driver.ts';
+import { ZooKeeperError, zooKeeperError } from './errors.ts';
+import {
+  loadClientFactory,
+  type RawClient,
+  type RawError,
+  type RawRequest,
+  type RawStat,
+  type RawWatch,
+} from './node-zookeeper-client.ts';
+import { modeFlags, notifyWatch, requestTypes } from './protocol.ts';
+
+/** Loads the library. */
+export async function javascriptLibrary(): Promise<Library> {
+  const createClient = await loadClientFactory();
+  return {
+    name: 'node-zookeeper-client',
+    open: (address, sessionTimeout, events) => new JavaScriptDriver(createClient(address, sessionTimeout), events),
+  };
+}
+
+class JavaScriptDriver implements Driver {
+  readonly #client: RawClient;
+  #connected = false;
+
+  constructor(client: RawClient, events: DriverEvents) {
+    this.#client = client;
+    client.on('connected', () => {
+      this.#connected = true;
+      events.connected();
+    });
+    client.on('disconnected', () => {
+      this.#connected = false;
+      client.connectionManager.pendingBuffer = null;
+      events.disconnected();
+    });
+    client.on('expired', () => events.expired());
+    client.connect();
+  }
+
+  get session(): string {
+    return idOf(this.#client.getSessionId());
+  }
+
+  get timeout(): number {
+    return this.#client.getSessionTimeout();
+  }
+
+  create(path: string, data: string, mode: NodeMode): Promise<string> {
+    return this.#ask<string>(path, (done) => this.#client.create(path, Buffer.from(data), modeFlags[mode], done));
+  }
+
+  delete(path: string, version: number): Promise<void> {
+    return this.#ask<void>(path, (done) => this.#client.remove(path, version, (error) => done(error)));
+  }
+
+  async exists(path: string, watch?: Watch): Promise<NodeStat | undefined> {
+    const stat = await this.#ask<RawStat | null>(path, (done) => this.#client.exists(path, rawWatch(watch), done));
+    return stat ? statOf(stat) : undefined;
+  }
+
+  get(path: string, watch?: Watch): Promise<{ data: string; stat: NodeStat }> {
+    return this.#ask(path, (done) =>
+      this.#client.getData(path, rawWatch(watch), (error, data, stat) =>
+        error ? done(error) : done(null, { data: data?.toString('utf8') ?? '', stat: statOf(stat) }),
+      ),
+    );
+  }
+
+  async set(path: string, data: string, version: number): Promise<NodeStat> {
+    return statOf(
+      await this.#ask<RawStat>(path, (done) => this.#client.setData(path, Buffer.from(data), version, done)),
+    );
+  }
+
+  children(path: string, watch?: Watch): Promise<string[]> {
+    return this.#ask<string[]>(path, (done) => this.#client.getChildren(path, rawWatch(watch), done));
+  }
+
+  sync(path: string): Promise<void> {
+    return this.#ask<void>(path, (done) => {
+      if (!path.startsWith('/')) throw new Error(`No path: ${path}`);
+      this.#client.connectionManager.queue(syncRequest(path), (error) => done(error));
+    });
+  }
+
+  reconnect(): void {
+    this.#client.connectionManager.socket?.destroy();
+  }
+
+  async close(limit: number): Promise<void> {
+    const manager = this.#client.connectionManager;
+    for (const event of ['connected', 'disconnected', 'expired'] as const) this.#client.removeAllListeners(event);
+    // The library has no way to stop trying; one try may be under way.
+    manager.connect = () => {};
+    manager.onSocketConnected = () => manager.socket?.destroy();
+    if (this.#connected) {
+      const { promise: ended, resolve } = Promise.withResolvers<void>();
+      this.#client.once('disconnected', resolve);
+      this.#client.close();
+      await within(limit, ended).catch(() => {});
+    }
+    clearTimeout(manager.connectTimeoutHandler);
+    manager.socket?.destroy();
+  }
+
+  #ask<T>(path: string, call: (done: (error: RawError | null, result?: T) => void) => void): Promise<T> {
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    try {
+      call((error, result) => (error ? reject(zooKeeperError(error.code, path)) : resolve(result as T)));
+    } catch {
+      // It looks at paths before it sends anything.
+      reject(new ZooKeeperError('BadArguments', path, false));
+    }
+    return promise;
+  }
+}
+
+/**
+ * The library has no sync, and breaks the connection at the reply to a request whose kind it does not know. So it believes
+ * that this was a delete, the reply to which it does not read either.
+ */
+function syncRequest(path: string): RawRequest {
+  const header = { type: requestTypes.delete, xid: 0 };
+  return {
+    header,
+    toBuffer() {
+      const name = Buffer.from(path);
+      const head = Buffer.alloc(16);
+      head.writeInt32BE(12 + name.length, 0);
+      head.writeInt32BE(header.xid, 4);
+      head.writeInt32BE(requestTypes.sync, 8);
+      head.writeInt32BE(name.length, 12);
+      return Buffer.concat([head, name]);
+    },
+  };
+}
+
+function rawWatch(watch: Watch | undefined): RawWatch | undefined {
+  return watch && (({ type, path }) => notifyWatch(watch, type, path));
+}
+
+function statOf(raw: RawStat): NodeStat {
+  return {
+    czxid: raw.czxid.readBigInt64BE(),
+    mzxid: raw.mzxid.readBigInt64BE(),
+    version: raw.version,
+    ephemeralOwner: idOf(raw.ephemeralOwner),
+    dataLength: raw.dataLength,
+    numChildren: raw.numChildren,
+  };
+}
+
+function idOf(bytes: Buffer): string {
+  return `0x${bytes.readBigUInt64BE().toString(16)}`;
+}

@@ -1,4 +1,0 @@
-/** Words as HTML has them, between tags and in attributes. */
-export function inHtml(words: string): string {
-  return words.replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
-}

@@ -1,0 +1,62 @@
+/** A run as one HTML file that opens anywhere, without a network and without us. */
+
+import { historyElement, jsonInPage } from '../history/html-embedding.ts';
+import { type LabInfo, mine } from '../protocol/catalogue.ts';
+import { codeChoices } from '../protocol/client-choices.ts';
+import type { History } from '../protocol/history.ts';
+import { sharedIds } from '../protocol/shared-run.ts';
+import type { Language } from '../protocol/text.ts';
+import { offlinePage, writePage } from './offline-page.ts';
+import { type MaskableWords, redactRun, type WholeRun } from './redact-run.ts';
+import { filesNamed, readFiles, type SourceLocations } from './source-files.ts';
+
+/** What stands before the `SharedRun` in a page. */
+const beginOfRun = `<script type="application/json" id="${sharedIds.run}">`;
+
+export interface ShareOptions extends SourceLocations {
+  readonly lab: LabInfo;
+  /** The learner's file, where the run was of that. */
+  readonly mine?: string | undefined;
+  /** The folder with the script and the sheet of the page. */
+  readonly assets: string;
+  /** Of the page's title. */
+  readonly language: Language;
+  /** By default, every password is masked. */
+  readonly maskable?: MaskableWords;
+}
+
+/**
+ * Writes a run to a page.
+ * @param page its path; one that is there is replaced
+ * @throws HumanError 'page-unwritable'
+ */
+export async function sharePage(history: History, page: string, sharing: ShareOptions): Promise<void> {
+  await writePage(page, await pageOf(await withFiles(history, sharing), sharing));
+}
+
+/** What others need of a run, and nothing of the folders of this machine. */
+async function withFiles(history: History, sharing: ShareOptions): Promise<WholeRun> {
+  const { scene, client } = history.header;
+  const { folder, card, exercise, ...lab } = sharing.lab;
+  const main = client === mine ? sharing.mine : codeChoices(lab).find(({ id }) => id === client)?.file;
+  // The code that was run comes first.
+  const named = [...new Set([...(main === undefined ? [] : [main]), ...filesNamed(history)])];
+  const files = await readFiles(named, history.header.startedAt, sharing);
+  const scenes = lab.scenes.filter(({ id }) => id === scene);
+  const whole: WholeRun = { history, shared: { lab: { ...lab, scenes, exercise: { ...exercise, hints: [] } }, files } };
+  const own = folder === undefined ? named : [...named, folder];
+  return redactRun(whole, own, sharing.maskable);
+}
+
+function pageOf({ history, shared }: WholeRun, { assets, language }: ShareOptions): Promise<string> {
+  const verdict = history.events.findLast((event) => event.type === 'verdict');
+  const { title } = shared.lab;
+  return offlinePage({
+    assets,
+    bundle: 'shared',
+    language,
+    title: verdict ? `${verdict.sentence[language]} · ${title[language]}` : title[language],
+    fallback: verdict?.sentence ?? title,
+    data: `${beginOfRun}${jsonInPage(shared)}</script>\n${historyElement(history)}`,
+  });
+}

@@ -1,0 +1,76 @@
+/** Scripted scenarios for a lock that ends with its client's session. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Scenario } from '../../engine/search/scenario.ts';
+import type { Stage } from '../../engine/stage/stage.ts';
+import { text } from '../../protocol/text.ts';
+import { type LockSetup, takeTurn } from './lock-scenarios.ts';
+import { runUntilStalled } from './stall-detection.ts';
+
+const sleep = ({ signal }: Stage, ms: number): Promise<void> => delay(ms, undefined, { signal });
+
+/** Resolves when the client is in the lock's queue, or after `ms`, because not every lock has a queue. */
+function queued(stage: Stage, key: string, name: string, ms: number): Promise<unknown> {
+  return Promise.race([stage.queued(key, name).catch(() => {}), sleep(stage, ms)]);
+}
+
+/**
+ * A's session is over by its own clock, and not yet by the server's: it was heard for longer than it was answered. By then its old
+ * node is the first, and C waits behind it.
+ */
+export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
+  const { key, service } = lock;
+  const link = `A>${service}`;
+  return {
+    id: 'session-in-doubt',
+    words: text(
+      'A waits, hears nothing for a whole session, and begins another while the server still keeps the first.',
+      'A 排队时整整一个会话都没收到回复，于是另开了会话，可服务器上的旧会话还没过期。',
+    ),
+    play: (stage) =>
+      runUntilStalled(stage, lock, async () => {
+        await stage.client('B').invoke('acquire', key, 0).done;
+        const first = takeTurn(stage, lock, 'A', 1.6 * timeout);
+        await queued(stage, key, 'A', 0.2 * timeout);
+        const second = takeTurn(stage, lock, 'C', timeout / 10);
+        await queued(stage, key, 'C', 0.2 * timeout);
+        await stage.fault('hold', link);
+        const released = stage.client('B').invoke('release', key).done;
+        // It connects anew at two thirds, which the server hears; that it gives the session up, the server does not.
+        await sleep(stage, 0.75 * timeout);
+        await stage.fault('cut', link);
+        await sleep(stage, 0.3 * timeout);
+        await stage.fault('sever', link);
+        for (const fault of ['cut', 'hold'] as const) await stage.heal(fault, link);
+        await Promise.all([first, second, released]);
+      }),
+  };
+}
+
+/** A gives the lock back, and B waits for it, while neither has a connection; both sessions outlast that. */
+export function briefDisconnect(lock: LockSetup, timeout: number): Scenario {
+  const { key, service } = lock;
+  const links = ['A', 'B'].map((name) => `${name}>${service}`);
+  return {
+    id: 'disconnect-during-release',
+    words: text(
+      'A and B have no connection for a while, just when A gives the lock back. Their sessions outlast that.',
+      'A 正要释放锁时，A 和 B 都掉线了一会儿，但会话都没有过期。',
+    ),
+    play: (stage) =>
+      runUntilStalled(stage, lock, async () => {
+        const a = stage.client('A');
+        await a.invoke('acquire', key, 0).done;
+        const waiting = takeTurn(stage, lock, 'B', 0);
+        await queued(stage, key, 'B', 0.2 * timeout);
+        for (const link of links) for (const fault of ['cut', 'sever'] as const) await stage.fault(fault, link);
+        const leaving = a.invoke('release', key).done;
+        await sleep(stage, 0.2 * timeout);
+        for (const link of links) {
+          // What a client asked for before it had noticed would arrive on its next connection.
+          await stage.fault('sever', link);
+          await stage.heal('cut', link);
+        }
+        await Promise.all([leaving, waiting]);
+      }),
+  };
+}

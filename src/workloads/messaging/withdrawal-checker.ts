@@ -1,0 +1,56 @@
+/** Checks that each committed order, and no other, withdrew exactly one book from the stock. */
+
+import type { CheckResult } from '../../checkers/core/check-result.ts';
+import { checkExactlyOnce, findMiscount, type Miscount } from '../../checkers/messaging/exactly-once.ts';
+import { type ExpectationReader, effectsOf, type ObservedEffect } from '../../checkers/messaging/message-effects.ts';
+import { formatDuration } from '../../protocol/duration.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
+import { type Text, text } from '../../protocol/text.ts';
+import { committedOrders, withdrawalIn } from './stock-withdrawals.ts';
+
+/** Returns the result, and the first miscount so that the lab can explain it. `wanted` lists the orders that must take effect. */
+export function checkWithdrawals(
+  events: readonly HistoryEvent[],
+  wanted: ExpectationReader = committedOrders,
+): { result: CheckResult; miscount: Miscount | undefined } {
+  const result = checkExactlyOnce(events, { effect: withdrawalIn, wanted });
+  const found = effectsOf(events, withdrawalIn);
+  const miscount = findMiscount(found, wanted(events));
+  const sentence = miscount ? describeMiscount(miscount) : found.length > 0 ? describeSuccess(found) : result.sentence;
+  return { result: { ...result, sentence }, miscount };
+}
+
+function describeMiscount(miscount: Miscount): Text {
+  switch (miscount.kind) {
+    case 'twice': {
+      const { first, second } = miscount;
+      const [a, b] = [first, second].map(({ state }) => formatDuration(state.time));
+      return text(
+        `Two books left the stock for ${first.id}: at ${a} and at ${b}.`,
+        `${first.id} 出库了两次：${a} 一次，${b} 又一次。`,
+      );
+    }
+    case 'unwanted': {
+      const { id, state } = miscount.found;
+      const at = formatDuration(state.time);
+      return text(
+        `A book left the stock for ${id} at ${at}, but that order was never committed.`,
+        `${id} 根本没有提交，库存却在 ${at} 为它出了库。`,
+      );
+    }
+    case 'never': {
+      const { id } = miscount.wanted;
+      return text(
+        `${id} was committed, but no book ever left the stock for it.`,
+        `${id} 下单成功了，库存却始终没有出库。`,
+      );
+    }
+  }
+}
+
+function describeSuccess(found: readonly ObservedEffect[]): Text {
+  const [one] = found;
+  return one && found.length === 1
+    ? text(`One book left the stock, for ${one.id}.`, `${one.id} 恰好出库一次。`)
+    : text(`${found.length} books left the stock, one for each order.`, `${found.length} 笔订单，各出库一次。`);
+}

@@ -1,0 +1,49 @@
+/**
+ * What the content of a Postgres ends with where a lab needs each change of its rows and transactions are prepared in it:
+ * a journal, written by triggers on all tables before it that have a primary key, of which the lab's observer tells.
+ * NOTIFY would be prompter, but a transaction that has notified cannot be prepared.
+ * Source: https://www.postgresql.org/docs/current/sql-prepare-transaction.html
+ */
+export const postgresJournal = `
+CREATE SCHEMA distributed_lab;
+CREATE TABLE distributed_lab.journal (
+  seq bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+  made timestamptz NOT NULL DEFAULT clock_timestamp(),
+  xid xid8 NOT NULL DEFAULT pg_current_xact_id(),
+  made_by text NOT NULL DEFAULT current_setting('application_name'),
+  key text NOT NULL,
+  cause text NOT NULL,
+  before jsonb,
+  after jsonb
+);
+CREATE INDEX ON distributed_lab.journal (xid);
+CREATE FUNCTION distributed_lab.write_down() RETURNS trigger LANGUAGE plpgsql AS $$
+DECLARE
+  was jsonb := CASE WHEN TG_OP <> 'INSERT' THEN to_jsonb(OLD) END;
+  is_now jsonb := CASE WHEN TG_OP <> 'DELETE' THEN to_jsonb(NEW) END;
+  id text := (SELECT string_agg(coalesce(is_now, was) ->> name, ',' ORDER BY place)
+    FROM unnest(TG_ARGV) WITH ORDINALITY AS part (name, place));
+BEGIN
+  IF TG_OP = 'UPDATE' THEN
+    INSERT INTO distributed_lab.journal (key, cause, before)
+    SELECT TG_TABLE_NAME || '/' || before, 'delete', was
+    FROM (SELECT string_agg(was ->> name, ',' ORDER BY place) AS before FROM unnest(TG_ARGV) WITH ORDINALITY AS part (name, place)) old
+    WHERE before <> id;
+  END IF;
+  INSERT INTO distributed_lab.journal (key, cause, before, after)
+  VALUES (TG_TABLE_NAME || '/' || id, lower(TG_OP), was, is_now);
+  RETURN NULL;
+END $$;
+DO $$
+DECLARE journalled record;
+BEGIN
+  FOR journalled IN
+    SELECT i.indrelid::regclass AS name, string_agg(quote_literal(a.attname), ', ' ORDER BY a.attnum) AS key
+    FROM pg_index i JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = ANY (i.indkey)
+    JOIN pg_class c ON c.oid = i.indrelid
+    WHERE i.indisprimary AND c.relnamespace = 'public'::regnamespace GROUP BY 1
+  LOOP
+    EXECUTE format('CREATE TRIGGER write_down AFTER INSERT OR UPDATE OR DELETE ON %s FOR EACH ROW
+      EXECUTE FUNCTION distributed_lab.write_down(%s)', journalled.name, journalled.key);
+  END LOOP;
+END $$;`;

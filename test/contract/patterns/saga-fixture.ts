@@ -1,0 +1,166 @@
+/** Three services with databases of their own, for the tests of a saga: an order of one item, which costs 30. */
+import type { Call, Orchestrator, SagaStep } from '../../../src/patterns/saga.ts';
+import type { StepId } from '../../../src/patterns/saga-step.ts';
+import type { Endpoint } from '../../../src/servers/core/admin.ts';
+import { type Around, type Session, TestDatabase } from '../../support/databases.ts';
+
+export interface Modules {
+  readonly saga: typeof import('../../../src/patterns/saga.ts');
+  readonly step: typeof import('../../../src/patterns/saga-step.ts');
+}
+
+/** The databases of the services, in the hands of one process. */
+export type Databases = Readonly<Record<'orders' | 'inventory' | 'accounts', TestDatabase>>;
+
+export type Services = Readonly<Record<string, Readonly<Record<string, (id: StepId) => Promise<unknown>>>>>;
+
+/** Money is taken by the pivot. */
+export const order: readonly SagaStep[] = [
+  { service: 'orders', operation: 'open', compensation: 'reject' },
+  { service: 'inventory', operation: 'reserve', compensation: 'release' },
+  { service: 'accounts', operation: 'charge', compensation: 'prevent' },
+  { service: 'orders', operation: 'approve' },
+];
+
+/** No pivot: all of it can be undone, and the last step is refused. */
+export const refused: readonly SagaStep[] = [
+  ...order.slice(0, 2),
+  { service: 'accounts', operation: 'charge', compensation: 'refund' },
+  { service: 'inventory', operation: 'dispatch', compensation: 'recall' },
+];
+
+/** How things are before a saga, and after one that came to its end. */
+export const untouched = 'orders: none; items: 10; money: 100';
+export const compensated = 'orders: rejected; items: 10; money: 100';
+export const done = 'orders: approved; items: 9; money: 70';
+
+export class World {
+  readonly #endpoint: Endpoint;
+  #opened: TestDatabase[] = [];
+  /** The test's own sessions. */
+  databases: Databases;
+
+  private constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint;
+    this.databases = this.open();
+  }
+
+  static async make(endpoint: Endpoint, { saga, step }: Modules): Promise<World> {
+    const server = new TestDatabase(endpoint);
+    for (const name of ['orders', 'inventory', 'accounts']) await server.query(`CREATE DATABASE ${name}`);
+    await server.close();
+    const world = new World(endpoint);
+    const { orders, inventory, accounts } = world.databases;
+    await orders.query(`${saga.sagaSchema}${step.sagaStepSchema}CREATE TABLE orders (id text, status text)`);
+    await inventory.query(`${step.sagaStepSchema}CREATE TABLE stock (quantity int)`);
+    await accounts.query(`${step.sagaStepSchema}CREATE TABLE account (balance int)`);
+    return world;
+  }
+
+  /** Sessions of another process. */
+  open(around?: Around): Databases {
+    const open = (database: string): TestDatabase => {
+      const opened = new TestDatabase({ ...this.#endpoint, database }, around);
+      this.#opened.push(opened);
+      return opened;
+    };
+    return { orders: open('orders'), inventory: open('inventory'), accounts: open('accounts') };
+  }
+
+  /** Ends all sessions, those of processes that died too, and begins with new ones. */
+  async reopen(): Promise<void> {
+    await this.close();
+    this.databases = this.open();
+  }
+
+  /** What there is at the beginning: 10 items, and 100 in the account. */
+  async fill(): Promise<void> {
+    const { orders, inventory, accounts } = this.databases;
+    const steps = 'DELETE FROM saga_step; DELETE FROM saga_lock';
+    await Promise.all([
+      orders.query(`${steps}; DELETE FROM saga; DELETE FROM orders`),
+      inventory.query(`${steps}; DELETE FROM stock; INSERT INTO stock VALUES (10)`),
+      accounts.query(`${steps}; DELETE FROM account; INSERT INTO account VALUES (100)`),
+    ]);
+  }
+
+  /** What has become of it, in the databases' own words. */
+  async found(): Promise<string> {
+    const { orders, inventory, accounts } = this.databases;
+    const [statuses, quantity, balance] = await Promise.all([
+      orders.query<{ status: string }>('SELECT status FROM orders ORDER BY id'),
+      inventory.query<{ quantity: number }>('SELECT quantity FROM stock'),
+      accounts.query<{ balance: number }>('SELECT balance FROM account'),
+    ]);
+    const words = statuses.rows.map(({ status }) => status).join() || 'none';
+    return `orders: ${words}; items: ${quantity.rows[0]?.quantity}; money: ${balance.rows[0]?.balance}`;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#opened.map((database) => database.close()));
+    this.#opened = [];
+  }
+}
+
+/** The services, as they run in the process that has these sessions. */
+export function servicesOf({ step }: Modules, { orders, inventory, accounts }: Databases) {
+  const { runStep, compensateStep, StepRefused } = step;
+  const become =
+    (status: string, { saga }: StepId) =>
+    async (session: Session): Promise<void> => {
+      await session.query('UPDATE orders SET status = $2 WHERE id = $1', [saga, status]);
+    };
+  return {
+    orders: {
+      open: (id: StepId) =>
+        runStep(orders, id, async (session) => {
+          await session.query(`INSERT INTO orders (id, status) VALUES ($1, 'pending')`, [id.saga]);
+        }),
+      reject: (id: StepId) => compensateStep(orders, id, become('rejected', id)),
+      approve: (id: StepId) => runStep(orders, id, become('approved', id)),
+    },
+    inventory: {
+      reserve: (id: StepId) =>
+        runStep(inventory, id, async (session) => {
+          const { rowCount } = await session.query('UPDATE stock SET quantity = quantity - 1 WHERE quantity > 0');
+          if (rowCount === 0) throw new StepRefused('sold out');
+        }),
+      release: (id: StepId) =>
+        compensateStep(inventory, id, async (session) => {
+          await session.query('UPDATE stock SET quantity = quantity + 1');
+        }),
+      dispatch: (id: StepId) =>
+        runStep(inventory, id, async () => {
+          throw new StepRefused('no lorry');
+        }),
+      recall: (id: StepId) => compensateStep(inventory, id, async () => {}),
+    },
+    accounts: {
+      charge: (id: StepId) =>
+        runStep(accounts, id, async (session) => {
+          const { rowCount } = await session.query('UPDATE account SET balance = balance - 30 WHERE balance >= 30');
+          if (rowCount === 0) throw new StepRefused('not enough money');
+        }),
+      prevent: (id: StepId) => compensateStep(accounts, id),
+      refund: (id: StepId) =>
+        compensateStep(accounts, id, async (session) => {
+          await session.query('UPDATE account SET balance = balance + 30');
+        }),
+    },
+  } satisfies Services;
+}
+
+/** Calls that pass JSON and nothing else. */
+export function callOf(services: Services, around: Around = (_, send) => send()): Call {
+  return (service, operation, request) =>
+    around(`${service} ${operation}`, async () => {
+      const handler = services[service]?.[operation];
+      if (!handler) throw new Error(`${service} has no ${operation}`);
+      return JSON.parse(JSON.stringify(await handler(JSON.parse(JSON.stringify(request)) as StepId)));
+    });
+}
+
+/** An orchestrator that is quick to try again, and whose sagas others take over after 30 ms. */
+export function orchestratorOf({ orders }: Databases, call: Call): Orchestrator {
+  return { log: orders, call, lease: 30, backoff: 1, tries: 2 };
+}

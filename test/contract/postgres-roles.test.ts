@@ -1,0 +1,102 @@
+/** Roles of a lab's own in a Postgres: they may do what they were granted, the server says what they own, and a reset removes them. */
+import assert from 'node:assert/strict';
+import { HumanError } from '../../src/protocol/errors.ts';
+import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import type { Endpoint } from '../../src/servers/core/admin.ts';
+import { adminOf } from '../../src/servers/registry.ts';
+import { Observations } from './support/observations.ts';
+import { externalRuntime, processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
+import { postgres } from './support/server-operations.ts';
+
+const service = adminOf('postgres');
+
+describe('a login of a Postgres', function () {
+  this.timeout(60_000);
+  const place = processesRuntime();
+  let node: ServerNode;
+  let orders: Endpoint;
+
+  before(async () => {
+    node = await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
+  });
+  beforeEach(async () => {
+    await service.createLogin?.(node.endpoint, { user: 'orders', password: "it's a secret" });
+    orders = { ...node.endpoint, user: 'orders', password: "it's a secret" };
+  });
+  afterEach(() => service.reset(node.endpoint));
+  after(() => node.stop());
+
+  it('may read what is its own, and nothing else', async () => {
+    await service.fill?.(
+      node.endpoint,
+      `CREATE SCHEMA orders AUTHORIZATION orders; CREATE TABLE orders.own (id int PRIMARY KEY);
+       ALTER TABLE orders.own OWNER TO orders; CREATE TABLE public.foreign_one (id int PRIMARY KEY);`,
+    );
+    await postgres(orders, async (client) => {
+      assert.equal((await client.query('SELECT * FROM own')).rowCount, 0);
+      const refusal = { code: '42501', message: 'permission denied for table foreign_one' };
+      await assert.rejects(client.query('SELECT * FROM foreign_one'), refusal);
+    });
+  });
+
+  it('is not let in by another password', async () => {
+    const wrong = { ...orders, password: 'another' };
+    await assert.rejects(
+      postgres(wrong, async () => {}),
+      { code: '28P01' },
+    );
+  });
+
+  it('is gone after a reset, and leaves no trace', async () => {
+    await service.reset(node.endpoint);
+    const empty = await service.fingerprint(node.endpoint);
+    await service.createLogin?.(node.endpoint, { user: 'orders', password: 'x' });
+    await service.fill?.(
+      node.endpoint,
+      "CREATE SCHEMA orders AUTHORIZATION orders; ALTER ROLE orders SET work_mem = '1MB';",
+    );
+    assert.notEqual(await service.fingerprint(node.endpoint), empty);
+    await service.reset(node.endpoint);
+    assert.equal(await service.fingerprint(node.endpoint), empty);
+    await assert.rejects(
+      postgres(orders, async () => {}),
+      { code: '28P01' },
+    );
+  });
+
+  it('is named as the owner of its tables, by the server', async () => {
+    await service.fill?.(
+      node.endpoint,
+      'CREATE SCHEMA orders AUTHORIZATION orders; CREATE TABLE public.book (id int PRIMARY KEY);',
+    );
+    const seen = new Observations();
+    const observation = await service.observe(node.endpoint, ['owner/'], seen.saw);
+    try {
+      await seen.next(({ key, value }) => key === 'owner/book' && value === node.endpoint.user);
+      await postgres(node.endpoint, async (client) => {
+        await client.query('ALTER TABLE book SET SCHEMA orders');
+        await client.query('ALTER TABLE orders.book OWNER TO orders');
+      });
+      await observation.look();
+      const { whose } = await seen.next(({ key, value }) => key === 'owner/book' && value === 'orders');
+      assert.equal(whose, 'orders');
+      await postgres(node.endpoint, (client) => client.query('DROP TABLE orders.book'));
+      await observation.look();
+      await seen.next(({ key, value }) => key === 'owner/book' && value === null);
+    } finally {
+      await observation.close();
+    }
+  });
+});
+
+describe('a login of a Postgres that is not ours', () => {
+  it('is not made', async () => {
+    const place = await externalRuntime('postgres');
+    try {
+      const start = place.runtime.start(uniqueId('postgres'), 'postgres', { ...startOptions(), logins: true });
+      await assert.rejects(start, (error) => error instanceof HumanError && error.code === 'no-logins');
+    } finally {
+      await place.close();
+    }
+  });
+});

@@ -1,0 +1,185 @@
+/** The judges of transactions on what real servers tell: rows of a journal, prepared transactions, waits, streams. */
+import assert from 'node:assert/strict';
+import pg from 'pg';
+import { checkExactlyOnce } from '../../src/checkers/messaging/exactly-once.ts';
+import { committed } from '../../src/checkers/messaging/message-effects.ts';
+import { checkMoneyConserved } from '../../src/checkers/transactions/money-conservation.ts';
+import { checkIsolation } from '../../src/checkers/transactions/saga-isolation.ts';
+import { checkUnfinished } from '../../src/checkers/transactions/unfinished-work.ts';
+import { Recorder } from '../../src/engine/recording/recorder.ts';
+import { stateEvent } from '../../src/engine/recording/state-event.ts';
+import { ValueOwners } from '../../src/engine/recording/value-owners.ts';
+import type { HistoryEvent, ServerState } from '../../src/protocol/history.ts';
+import type { ServerNode } from '../../src/runtimes/runtime.ts';
+import type { Observation } from '../../src/servers/core/admin.ts';
+import { adminOf } from '../../src/servers/registry.ts';
+import { postgresJournal } from '../../src/workloads/services/postgres-journal.ts';
+import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
+import { redis } from './support/server-operations.ts';
+
+const place = processesRuntime();
+const nodes: Record<'accounts' | 'broker', ServerNode> = {} as never;
+const content = `
+CREATE TABLE account (owner text PRIMARY KEY, balance bigint NOT NULL);
+CREATE TABLE step (saga text, kind text, amount bigint, PRIMARY KEY (saga, kind));
+CREATE TABLE outbox (id text PRIMARY KEY);
+CREATE TABLE payment (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message text);
+INSERT INTO account VALUES ('ann', 10000), ('shop', 0); ${postgresJournal}`;
+
+let recorder: Recorder;
+let observations: Observation[] = [];
+const sessions: pg.Client[] = [];
+let ops = 0;
+
+/** A session of a process. */
+async function session(process: string): Promise<pg.Client> {
+  const client = new pg.Client({ ...nodes.accounts.endpoint, application_name: process });
+  client.on('error', () => {});
+  await client.connect();
+  sessions.push(client);
+  return client;
+}
+
+/** An operation of a process, as the lab records it, whose statements are told as commands. */
+async function operation(
+  process: string,
+  name: string,
+  statements: readonly string[],
+  value: unknown = {},
+): Promise<number> {
+  const client = await session(process);
+  const op = ops++;
+  const fields = { process, operation: name, op };
+  recorder.record({ type: 'invoke', time: recorder.now(), ...fields, value });
+  for (const statement of statements) {
+    const command = { process, operation: 'postgres.query', op: ops++, parent: op, service: 'accounts' };
+    recorder.record({ type: 'invoke', time: recorder.now(), ...command, value: [statement] });
+    const { rowCount } = await client.query(statement);
+    recorder.record({ type: 'ok', time: recorder.now(), ...command, value: { rowCount } });
+  }
+  recorder.record({ type: 'ok', time: recorder.now(), ...fields });
+  return op;
+}
+
+async function look(): Promise<HistoryEvent[]> {
+  for (const observation of observations) await observation.look();
+  return recorder.sorted();
+}
+
+const add = (owner: string, amount: number): string =>
+  `UPDATE account SET balance = balance + ${amount} WHERE owner = '${owner}'`;
+const set = (owner: string, balance: number): string =>
+  `UPDATE account SET balance = ${balance} WHERE owner = '${owner}'`;
+const log = (kind: 'take' | 'give back', amount: number): string =>
+  `INSERT INTO step VALUES ('s-1', '${kind}', ${amount})`;
+const transaction = (...statements: readonly string[]): string[] => ['BEGIN', ...statements, 'COMMIT'];
+
+const row = ({ value }: ServerState): Record<string, never> => JSON.parse(value ?? '{}');
+const money = {
+  held: (state: ServerState): number | undefined => (state.key.startsWith('account/') ? row(state).balance : undefined),
+};
+const isolation = {
+  value: money.held,
+  step(state: ServerState) {
+    const { saga = '', kind = '', amount = 0 } = state.key.startsWith('step/') ? row(state) : {};
+    return kind === '' ? undefined : { saga, compensation: kind === 'give back', change: amount };
+  },
+};
+
+describe('what real servers tell of transactions, judged', () => {
+  before(async () => {
+    nodes.accounts = await place.runtime.start(uniqueId('postgres'), 'postgres', startOptions());
+    nodes.broker = await place.runtime.start(uniqueId('redis'), 'redis', startOptions());
+  });
+  beforeEach(async () => {
+    recorder = new Recorder(() => {});
+    ops = 0;
+    await adminOf('postgres').fill?.(nodes.accounts.endpoint, content);
+    const owners = new ValueOwners(['payer', 'other']);
+    const watch = ['account', 'step', 'outbox', 'payment', 'prepared/', 'waiting/', 'messages'];
+    const observe = ([id, node]: [string, ServerNode]): Promise<Observation> =>
+      adminOf(node.kind).observe(node.endpoint, watch, (seen) =>
+        recorder.record(stateEvent(id, seen, recorder.now(), owners)),
+      );
+    observations = await Promise.all(Object.entries(nodes).map(observe));
+  });
+  afterEach(async () => {
+    await Promise.all(observations.map((observation) => observation.close()));
+    await Promise.all(sessions.splice(0).map((client) => client.end()));
+    for (const node of Object.values(nodes)) await adminOf(node.kind).reset(node.endpoint);
+  });
+  after(() => place.close());
+
+  it('misses no cent, although looks see the end only', async () => {
+    await operation('payer', 'pay', transaction(add('ann', -2500), add('shop', 2500)));
+    assert.equal(checkMoneyConserved(await look(), { ...money, throughout: true }).name, 'money-conserved');
+    const wrong = await operation('payer', 'pay', transaction(add('ann', -2500), add('shop', 2499)));
+    await operation('payer', 'mend', transaction(add('shop', 1)));
+    assert.equal(checkMoneyConserved(await look(), money).outcome, 'holds');
+    const judgement = checkMoneyConserved(await look(), { ...money, throughout: true });
+    assert.equal(judgement.name, 'money-lost');
+    assert.deepEqual(judgement.operations, [wrong]);
+  });
+
+  it('finds an update that a compensation has overwritten', async () => {
+    await operation('payer', 'take', transaction(add('ann', -2500), log('take', -2500)));
+    const other = await operation('other', 'deposit', [add('ann', 1000)]);
+    const back = await operation('payer', 'give back', transaction(set('ann', 10_000), log('give back', 2500)));
+    const judgement = checkIsolation(await look(), isolation);
+    assert.equal(judgement.name, 'lost-update');
+    assert.deepEqual(judgement.operations, [other, back]);
+  });
+
+  it('finds no fault with a compensation that adds', async () => {
+    await operation('payer', 'take', transaction(add('ann', -2500), log('take', -2500)));
+    await operation('other', 'deposit', [add('ann', 1000)]);
+    await operation('payer', 'give back', transaction(add('ann', 2500), log('give back', 2500)));
+    assert.equal(checkIsolation(await look(), isolation).outcome, 'holds');
+  });
+
+  it('finds what took effect twice', async () => {
+    await operation('payer', 'promise', [`INSERT INTO outbox VALUES ('m-1')`]);
+    const pay = `INSERT INTO payment (message) VALUES ('m-1')`;
+    const both = [await operation('other', 'consume', [pay]), await operation('other', 'consume', [pay])];
+    const judgement = checkExactlyOnce(await look(), {
+      effect: (state) => (state.key.startsWith('payment/') ? { id: row(state).message ?? '' } : undefined),
+      wanted: committed(({ key }) => (key.startsWith('outbox/') ? key.slice('outbox/'.length) : undefined)),
+    });
+    assert.equal(judgement.name, 'duplicate-effect');
+    assert.deepEqual(judgement.operations, both);
+  });
+
+  it('finds a transaction in doubt, and who waits behind it', async () => {
+    const op = await operation('payer', 'pay', ['BEGIN', add('ann', -2500), `PREPARE TRANSACTION 'o-1'`]);
+    const waiting = (await session('other')).query(add('ann', 1));
+    waiting.catch(() => {});
+    await recorder.until((event) => event.type === 'state' && event.key === 'waiting/other', {
+      what: 'other waits',
+      limit: 3000,
+      signal: new AbortController().signal,
+      after: 0,
+    });
+    const judgement = checkUnfinished(await look());
+    assert.equal(judgement.name, 'left-open');
+    // Who waits behind it.
+    assert.match(judgement.cause?.en ?? '', /\bother\b/);
+    assert.deepEqual(judgement.operations, [op]);
+    await (await session('payer')).query(`ROLLBACK PREPARED 'o-1'`);
+    await waiting;
+    assert.equal(checkUnfinished(await look()).outcome, 'holds');
+  });
+
+  it('finds a message that was taken and never acknowledged', async () => {
+    await operation('payer', 'consume', []);
+    await redis(nodes.broker.endpoint, async (client) => {
+      await client.xgroup('CREATE', 'messages', 'payments', '0', 'MKSTREAM');
+      const id = (await client.xadd('messages', '*', 'id', 'm-1')) as string;
+      await client.xreadgroup('GROUP', 'payments', 'one', 'STREAMS', 'messages', '>');
+      const judgement = checkUnfinished(await look());
+      assert.equal(judgement.name, 'left-open');
+      assert.ok(judgement.sentence.en.includes(id));
+      await client.xack('messages', 'payments', id);
+      assert.equal(checkUnfinished(await look()).outcome, 'holds');
+    });
+  });
+});

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { readdir } from 'node:fs/promises';
+import { open, theServer } from '../support/editor.ts';
+import { InspectorEditor } from '../support/inspector-editor.ts';
+import { wrongLock } from '../support/learner-code.ts';
+import { PanelPage } from '../support/panel-page.ts';
+import { runInNewTerminal } from '../support/terminal.ts';
+import type { Window } from '../support/vscode.ts';
+import { orderLab } from './order-lab.ts';
+
+describe('a workspace that is not trusted', function () {
+  this.timeout(300_000);
+  let window: Window;
+  let folder: string;
+
+  before(async () => {
+    const server = await theServer();
+    folder = server.folder('foreign');
+    await server.setSettings({
+      'security.workspace.trust.enabled': true,
+      'terminal.integrated.allowInUntrustedWorkspace': true,
+      'distributedLab.sandbox.servers': ['redis'],
+    });
+    window = await open(folder, {
+      ...(await orderLab()),
+      '.distributed-lab/redis-lock.ts': wrongLock,
+      // It wants the labs to use a server of its choice.
+      '.vscode/settings.json': JSON.stringify({
+        'distributedLab.runtime': 'external',
+        'distributedLab.external.redis': 'redis://127.0.0.1:1',
+        'distributedLab.sandbox.servers': ['postgres'],
+      }),
+    });
+  });
+
+  after(async () => {
+    await window.close();
+    await (await theServer()).setSettings({});
+  });
+
+  it('starts the sandbox with the user settings only, and refuses its terminal', async () => {
+    await window.status('Restricted Mode').waitFor();
+    const inspector = new InspectorEditor(window);
+    const page = await inspector.start();
+    await page.locator('[data-server=redis]').waitFor();
+    assert.equal(await page.locator('[data-server]').count(), 1);
+    await page.locator('[data-action=terminal]').first().click();
+    await window.message('Programs cannot be started in an untrusted workspace').waitFor();
+    await inspector.stop();
+    await window.clear();
+  });
+
+  it('does not add dlab to terminals', async () => {
+    await window.openView();
+    await window.treeRow(/^Redis lock\s*redis$/).waitFor();
+    await runInNewTerminal(window, 'echo "found=$(echo "$PATH" | grep -c bin/terminal)"', /found=0/);
+  });
+
+  it('has our labs run, by the settings of the person alone, and none of its own', async () => {
+    await window.status('Restricted Mode').waitFor();
+    await window.openView();
+    await window.treeRow(/^Redis lock\s*redis$/).waitFor();
+    assert.equal(await window.treeRow('Order lock').count(), 0);
+    const panel = new PanelPage(window);
+    await window.command('Distributed Lab: Start Redis Lock');
+    await panel.run();
+    await panel.verdict('It held');
+    await window.treeRow(/^redis.*127\.0\.0\.1:\d{4,5}/).waitFor();
+  });
+
+  it('has none of its code run: not by a choice, a debugger, a watch or a test', async () => {
+    const panel = new PanelPage(window);
+    const before = await readdir(folder, { recursive: true });
+    const refused = window.message('Code of an untrusted workspace is not run').first();
+    const acts = [
+      () => panel.choose('mine'),
+      () => window.command('Distributed Lab: Debug Scene on My Code'),
+      () => window.command('Distributed Lab: Watch My Code: Run Scene on Save'),
+    ];
+    for (const act of acts) {
+      await act();
+      await refused.waitFor();
+      await window.command('Notifications: Clear All Notifications');
+      await refused.waitFor({ state: 'detached' });
+    }
+    await panel.chosenClient('naive');
+    await window.command('Test: Run All Tests');
+    // VS Code itself asks before it has tests run.
+    await window.page.locator('.monaco-dialog-box').getByRole('button', { name: 'Cancel' }).click();
+    const server = await theServer();
+    assert.deepEqual(server.clients(), []);
+    assert.deepEqual(await readdir(folder, { recursive: true }), before);
+  });
+
+  it('has its labs and its settings used once it is trusted, to which the message leads', async () => {
+    await new PanelPage(window).choose('mine');
+    await window
+      .message('Code of an untrusted workspace is not run')
+      .getByRole('button', { name: 'Manage Trust' })
+      .click();
+    const trust = window.page.getByRole('button', { name: 'Trust', exact: true });
+    // The page is drawn anew while it counts what is restricted: a press meanwhile is lost.
+    const trusted = window.page.getByText('You trust this folder').first();
+    await window.insist(() => trust.click(), trusted, 3_000);
+    // The page lies over all else until it is closed.
+    await window.page
+      .getByRole('button', { name: /^Close/ })
+      .last()
+      .click();
+    await trusted.waitFor({ state: 'hidden' });
+    await window.openView();
+    await window.treeRow('Order lock').waitFor();
+    await window.command('Distributed Lab: Stop Services');
+    await window.lab.waitFor({ state: 'hidden' });
+    await window.command('Distributed Lab: Start Redis Lock');
+    await window.message('No redis answers at 127.0.0.1:1').waitFor();
+    await window.screenshot('external-refused');
+  });
+
+  it('adds dlab to new terminals once it is trusted', async () => {
+    await window.clear();
+    await runInNewTerminal(window, 'command -v dlab', /bin\/terminal\/dlab/);
+  });
+});

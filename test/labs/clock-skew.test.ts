@@ -1,0 +1,101 @@
+/** A client whose clock is wrong: a lock that trusts it is broken by that alone. */
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { scheduledScene } from '../../src/course/lab-plan.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
+import type { PlannedFault } from '../../src/engine/search/fault-schedule.ts';
+import type { Stage } from '../../src/engine/stage/stage.ts';
+import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
+import type { FaultKind } from '../../src/protocol/faults.ts';
+import { testLabSession } from '../support/lab-session.ts';
+import { clockLock } from '../support/learner-code.ts';
+import { redisLockInfo } from '../support/panel-views.ts';
+
+const never = new AbortController().signal;
+const key = 'lock:order-42';
+/** Long enough for a machine that is busy with other things. */
+const ttl = 20_000;
+
+/** B asks for the lock that A has, and A gives it back once B has been told that it is taken, or has got it. */
+async function play(stage: Stage): Promise<void> {
+  const [a, b] = [stage.client('A'), stage.client('B')];
+  await a.invoke('acquire', key, ttl).ok();
+  const { promise: told, resolve } = Promise.withResolvers<void>();
+  stage.listen((event) => {
+    if (event.type === 'ok' && event.process === 'B') resolve();
+  });
+  const asking = b.invoke('acquire', key, ttl);
+  await Promise.race([told, asking.done]);
+  const working = a.invoke('work', key, 300);
+  const late = asking.ok().then(() => b.invoke('work', key, 50).ok());
+  await working.ok();
+  await a.invoke('release', key).ok();
+  await late;
+}
+
+const wrong = (kind: FaultKind, target: string): PlannedFault => ({
+  kind,
+  target,
+  from: { when: 'start', process: target, nth: 1 },
+});
+
+const schedules: Readonly<Record<string, readonly PlannedFault[]>> = {
+  'right-clocks': [],
+  'a-behind': [wrong('clock-behind', 'A')],
+  'b-ahead': [wrong('clock-ahead', 'B')],
+};
+
+describe('a client whose clock is wrong', function () {
+  this.timeout(60_000);
+  let laboratory: LabSession;
+  let folder: string;
+
+  before(async () => {
+    const { search } = redisLock;
+    assert.ok(search);
+    const scenes = Object.entries(schedules).map(([id, faults]) => ({
+      ...scheduledScene({ ...search, play }, { seed: 1, faults }),
+      id,
+    }));
+    folder = await mkdtemp(join(tmpdir(), 'dlab-clocks-'));
+    await writeFile(join(folder, 'clock.ts'), clockLock);
+    const settings = { runtime: 'processes', historyFolder: folder };
+    const info = { ...redisLockInfo, scenes: [] };
+    laboratory = await testLabSession([{ ...redisLock, scenes }], settings, undefined, undefined, [info]);
+    await laboratory.open(redisLock.id, never, () => {});
+  });
+
+  after(async () => {
+    await laboratory.close();
+    await rm(folder, { recursive: true });
+  });
+
+  const outcomes = async (mine: string): Promise<string[]> => {
+    const seen: string[] = [];
+    for (const scene of Object.keys(schedules)) {
+      const { verdict } = await laboratory.run({ scene, client: 'mine', mine }, never);
+      seen.push(`${scene}: ${verdict.name}`);
+    }
+    return seen;
+  };
+
+  it('breaks a lock that keeps its end as a time of day', async () => {
+    assert.deepEqual(await outcomes(join(folder, 'clock.ts')), [
+      'right-clocks: held-by-one',
+      'a-behind: held-by-two',
+      'b-ahead: held-by-two',
+    ]);
+  });
+
+  it('does not break one that leaves the time to Redis', async () => {
+    const solution = join(labsFolder, redisLock.exercise.solution);
+    assert.deepEqual(await outcomes(solution), [
+      'right-clocks: held-by-one',
+      'a-behind: held-by-one',
+      'b-ahead: held-by-one',
+    ]);
+  });
+});

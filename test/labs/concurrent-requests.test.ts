@@ -1,0 +1,35 @@
+/** One process that is asked for several things at once has to keep them apart: the first run of a search asks it so. */
+import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { labs } from '../../src/labs/index.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
+import { mine } from '../../src/protocol/catalogue.ts';
+import { testLabSession } from '../support/lab-session.ts';
+
+const never = new AbortController().signal;
+
+describe('a coordinator that keeps the order which it is at in a variable of its process', function () {
+  this.timeout(180_000);
+
+  it('breaks without any fault, where the solution holds', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'dlab-twice-'));
+    const [solution, mixed] = [join(labsFolder, 'saga', 'solution.ts'), join(folder, 'saga.ts')];
+    const code = (await readFile(solution, 'utf8'))
+      .replace('async order(order: Order) {', '$& current = order;')
+      .replace('>(service, operation, order)', '>(service, operation, current ?? order)');
+    await writeFile(mixed, `let current: unknown;\n${code}`);
+    const laboratory = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
+    try {
+      await laboratory.open('saga', never, () => {});
+      const limits = { seconds: 60, seed: 1, most: 1, extent: 'brief' } as const;
+      const broken = await laboratory.search({ client: mine, mine: mixed }, limits, never, () => {});
+      assert.equal(broken.found && broken.verdict.outcome, 'violated');
+      assert.equal((await laboratory.search({ client: mine, mine: solution }, limits, never, () => {})).found, false);
+    } finally {
+      await laboratory.close();
+      await rm(folder, { recursive: true });
+    }
+  });
+});

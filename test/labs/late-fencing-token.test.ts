@@ -1,0 +1,66 @@
+/** A holder that stands still between its lock and its number: a store has to tell whose lock is the older one all the same. */
+
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Scene } from '../../src/course/lab.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
+import { sourceOf } from '../../src/course/verification/sample-answers.ts';
+import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
+import { mine } from '../../src/protocol/catalogue.ts';
+import { order as key } from '../../src/workloads/locks/protected-store.ts';
+import { testLabSession } from '../support/lab-session.ts';
+import { codesOf } from '../support/recordings.ts';
+
+const never = new AbortController().signal;
+/** Length of the lease, ms. */
+const ttl = 800;
+
+const [first, ...others] = redisFailover.scenes as [Scene, ...Scene[]];
+const lateTurn: Scene = {
+  ...first,
+  async play(stage) {
+    const [a, b] = [stage.client('A'), stage.client('B')];
+    const point = await stage.crashPoint('A', { side: 'after', service: 'primary' });
+    const late = a.invoke('acquire', key, ttl);
+    assert.ok(await point.reached(late));
+    await stage.owned(key, 'A', 'primary');
+    await b.invoke('acquire', key, ttl).ok();
+    await b.invoke('write', key, 'shipped by B').ok();
+    point.release();
+    await b.invoke('release', key).ok();
+    await late.ok();
+    await a.invoke('write', key, 'packed by A').ok();
+    await a.invoke('release', key).ok();
+  },
+};
+
+describe('a holder that gets its number when its lease is over', function () {
+  this.timeout(60_000);
+  let laboratory: LabSession;
+  let folder: string;
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'dlab-late-'));
+    laboratory = await testLabSession([{ ...redisFailover, scenes: [lateTurn, ...others] }], { runtime: 'processes' });
+    await laboratory.open(redisFailover.id, never, () => {});
+  });
+  after(async () => {
+    await laboratory.close();
+    await rm(folder, { recursive: true });
+  });
+
+  it('writes nothing over a later holder’s write, with our solution and each right answer', async () => {
+    const right = codesOf(redisFailover).filter(({ kind }) => kind === 'right');
+    const files = [join(labsFolder, redisFailover.exercise.solution), ...right.map(({ file }) => file)];
+    const runs = files.map(async (file, i) => {
+      const whole = join(folder, `${i}.ts`);
+      await writeFile(whole, sourceOf(redisFailover, file));
+      const { verdict } = await laboratory.runInBackground({ scene: lateTurn.id, client: mine, mine: whole }, never);
+      return verdict.outcome === 'holds' ? [] : [`${file}: ${verdict.sentence.en}`];
+    });
+    assert.deepEqual((await Promise.all(runs)).flat(), []);
+  });
+});

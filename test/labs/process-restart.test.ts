@@ -1,0 +1,139 @@
+/** A process that was killed is started again: under its name, with nothing but what its database has kept. */
+import assert from 'node:assert/strict';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
+import { clientEntry } from '../../src/platform/package-paths.ts';
+import { HumanError } from '../../src/protocol/errors.ts';
+import type { HistoryEvent } from '../../src/protocol/history.ts';
+import { treeOf, untilNone } from '../support/processes.ts';
+import { banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
+
+const transfer = (id: string) => ({ id, from: 'north', to: 'south', amount: 500 });
+const all = [...banks, mover];
+
+const moverAgain = sceneOf(
+  'mover-again',
+  async (stage) => {
+    const point = await stage.crashPoint('mover', { side: 'before', service: 'south' });
+    const moving = stage.client('mover').ask('transfer', transfer('t-1'));
+    assert.ok(await point.reached(moving));
+    await stage.fault('kill', 'mover');
+    assert.equal((await moving.done).type, 'info');
+    await stage.heal('kill', 'mover');
+    await stage.client('mover').ask('transfer', transfer('t-2')).ok();
+  },
+  all,
+);
+
+const bankAgain = sceneOf(
+  'bank-again',
+  async (stage) => {
+    const point = await stage.crashPoint('south', { side: 'before', words: 'commit' });
+    const moving = stage.client('mover').ask('transfer', transfer('t-1'));
+    assert.ok(await point.reached(moving));
+    await stage.fault('kill', 'south');
+    const { error = '' } = await moving.done;
+    assert.match(error, /south did not answer 'change'/);
+    // Where nobody listens, a call is not answered either.
+    assert.match((await stage.client('mover').ask('transfer', transfer('t-2')).done).error ?? '', /did not answer/);
+    await stage.heal('kill', 'south');
+    // At another port, behind the same link.
+    await stage.client('mover').ask('transfer', transfer('t-3')).ok();
+    assert.equal((await stage.client('south').ask('balance', {}).ok()).value, 10_500);
+    // It can die again.
+    await stage.fault('kill', 'south');
+    await stage.heal('kill', 'south');
+    assert.equal((await stage.client('south').ask('balance', {}).ok()).value, 10_500);
+  },
+  all,
+);
+
+/** Resolves when the bank is asked, in the scene that waits for the learner. */
+let asked = Promise.withResolvers<void>();
+
+/** Waits for the learner, who kills the bank and starts it again. */
+const byLearner = sceneOf(
+  'by-learner',
+  async (stage) => {
+    const { promise: back, resolve } = Promise.withResolvers<void>();
+    stage.listen((event) => {
+      if (event.type === 'fault' && event.fault === 'kill' && event.phase === 'end') resolve();
+    });
+    const bank = stage.client('south');
+    const waiting = bank.ask('wait', { ms: 60_000 });
+    asked.resolve();
+    assert.equal((await waiting.done).type, 'info');
+    await back;
+    await bank.ask('balance', {}).ok();
+  },
+  all,
+);
+
+/** What was done to a process and became of it; that a busy machine left it waiting is nobody's doing. */
+function lifeOf(process: string, events: readonly HistoryEvent[]): string[] {
+  return events.flatMap((event) => {
+    if (event.type === 'life' && (event.phase === 'paused' || event.phase === 'resumed')) return [];
+    if (event.type === 'life' && event.of === process) return [event.phase];
+    return event.type === 'fault' && event.target === process ? [`${event.phase} ${event.fault}`] : [];
+  });
+}
+
+describe('a process that was killed', function () {
+  this.timeout(60_000);
+  let laboratory: LabSession;
+  const never = new AbortController().signal;
+
+  before(async () => {
+    laboratory = await openTransfers([moverAgain, bankAgain, byLearner], 'processes');
+  });
+  after(() => laboratory.close());
+  beforeEach(() => {
+    asked = Promise.withResolvers<void>();
+  });
+
+  it('is started again by its scene, and goes on under its name', async () => {
+    const { verdict, events, header } = await played(laboratory, moverAgain);
+    assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
+    assert.deepEqual(header.parts, { north: 'bank', south: 'bank', mover: 'mover' });
+    const life = ['begin stop', 'begin kill', 'exit', 'end stop', 'ready', 'end kill'];
+    assert.deepEqual(lifeOf('mover', events), life);
+    // What it sends has numbers that nothing had before.
+    const begun = events.flatMap((event) => (event.type === 'invoke' ? [event.op] : []));
+    assert.equal(new Set(begun).size, begun.length);
+    const booked = events.filter((event) => event.type === 'state' && event.key.startsWith('change/'));
+    const places = booked.map((event) => (event.type === 'state' ? `${event.service} ${event.key}` : ''));
+    assert.deepEqual([...new Set(places)].sort(), [
+      'north-db change/t-1',
+      'north-db change/t-2',
+      'south-db change/t-2',
+    ]);
+  });
+
+  it('is called at its new place, over the same link', async () => {
+    const { verdict } = await played(laboratory, bankAgain);
+    assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
+  });
+
+  it('is started again by the learner', async () => {
+    const running = laboratory.run({ scene: byLearner.id, client: 'naive' }, never);
+    await asked.promise;
+    await laboratory.fault('kill', 'south', true);
+    await laboratory.fault('kill', 'south', false);
+    const { verdict } = await running;
+    assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
+  });
+
+  it('stays dead when the run ends first', async () => {
+    const running = laboratory.run({ scene: byLearner.id, client: 'naive' }, never);
+    await asked.promise;
+    await laboratory.fault('kill', 'south', true);
+    const back = laboratory.fault('kill', 'south', false);
+    await Promise.all([
+      laboratory.abort(),
+      assert.rejects(back, (error) => error instanceof HumanError && error.code === 'cancelled'),
+    ]);
+    assert.equal((await running).verdict.reason, 'cancelled');
+    await untilNone('clients are left', 3000, () =>
+      treeOf(process.pid).filter(({ command }) => command.includes(clientEntry)),
+    );
+  });
+});

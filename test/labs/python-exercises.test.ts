@@ -1,0 +1,73 @@
+/** Programs in labs of ZooKeeper, of a database and of several services: the exercises in Python, as given and mended. */
+
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { labs } from '../../src/labs/index.ts';
+import { mine } from '../../src/protocol/catalogue.ts';
+import { testLabSession } from '../support/lab-session.ts';
+import { starter, withDebiansPython } from '../support/starters.ts';
+
+const never = new AbortController().signal;
+
+const cases = [
+  {
+    lab: 'zk-sequential-lock',
+    scene: 'middle-waiter',
+    breaks: /A and D both held/,
+    wrong: '    return {"token": mine}',
+    right: `    while f"{key}/{min(zookeeper.get_children(key))}" != mine:
+        time.sleep(0.05)`,
+  },
+  {
+    lab: 'idempotency',
+    scene: 'lost-answer',
+    breaks: /charged twice/,
+    wrong: '        return charge(session, payment)',
+    right: `        key = payment["key"]
+        if session.execute("INSERT INTO idempotency_key VALUES (%s, '') ON CONFLICT DO NOTHING", [key]).rowcount:
+            session.execute("UPDATE idempotency_key SET answer = %s WHERE key = %s", [json.dumps(charge(session, payment)), key])
+        return session.execute("SELECT answer FROM idempotency_key WHERE key = %s", [key]).fetchone()["answer"]`,
+  },
+  {
+    lab: 'saga',
+    scene: 'late-refusal',
+    breaks: /half done/,
+    wrong: '!= "done":',
+    right: `!= "done":
+            call("account-service", "refund", order)
+            call("order-service", "reject", order)`,
+  },
+];
+
+describe('an exercise in Python', function () {
+  this.timeout(180_000);
+  withDebiansPython();
+  let folder: string;
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'dlab-python-'));
+  });
+  after(async () => {
+    await rm(folder, { recursive: true });
+  });
+
+  for (const { lab, scene, breaks, wrong, right } of cases) {
+    it(`of ${lab} breaks as it is given, and holds when it is mended`, async () => {
+      const [given, mended] = [join(folder, 'given.py'), join(folder, `${lab}.py`)];
+      await writeFile(given, starter(lab, '.py'));
+      await writeFile(mended, starter(lab, '.py').replace(wrong, right));
+      const laboratory = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
+      try {
+        await laboratory.open(lab, never, () => {});
+        const broken = await laboratory.runInBackground({ scene, client: mine, mine: given }, never);
+        assert.match(broken.verdict.sentence.en, breaks);
+        const { verdict } = await laboratory.runInBackground({ scene, client: mine, mine: mended }, never);
+        assert.equal(verdict.outcome, 'holds', `${verdict.sentence.en} ${verdict.cause?.en}`);
+      } finally {
+        await laboratory.close();
+      }
+    });
+  }
+});

@@ -1,0 +1,625 @@
+/** Runs individual scripted scenarios, fault cases and interleavings of the search on real servers. */
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Lab } from '../../src/course/lab.ts';
+import { answersOf, searchedAnswersOf, sourceOf } from '../../src/course/verification/sample-answers.ts';
+import type { InjectionPoint } from '../../src/engine/search/injection-points.ts';
+import { labs } from '../../src/labs/index.ts';
+import { mine } from '../../src/protocol/catalogue.ts';
+import type { PublishedCaseName } from '../../src/protocol/published-faults.ts';
+import type { SearchResult } from '../../src/protocol/search-result.ts';
+import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
+import { testLabSession } from '../support/lab-session.ts';
+import { narrowSearch, onlyAt, scenarioOf } from '../support/narrow-search.ts';
+import { staleHolderSearch } from '../support/stale-holder-search.ts';
+
+const never = new AbortController().signal;
+
+/** The part of a lab's search to run, and what the result must report as the cause. */
+type Selection =
+  | { readonly scenarios: readonly string[] }
+  | { readonly trials: readonly PublishedCaseName[]; readonly faults: readonly object[] }
+  /** Matches the process and command names of the failing interleaving. */
+  | { readonly interleaving: RegExp };
+
+type Case = Selection & {
+  readonly id: string;
+  readonly answer: string;
+  /** The accepted verdict names. There are several if the verdict depends on which injection point fails first. */
+  readonly names: readonly string[];
+};
+
+/** The expected fields of a fault at an injection point, as a search result reports them. */
+const at = (kind: string, point: Partial<InjectionPoint> = {}): object => ({ kind, from: { at: point } });
+
+const cases: readonly Case[] = [
+  {
+    id: 'saga',
+    answer: 'searched/recovers-only-one',
+    names: ['left-open'],
+    scenarios: ['crash-during-two-orders'],
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/counts-from-the-last-try',
+    names: ['lease-overstated'],
+    scenarios: ['grant-reply-lost'],
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/goes-on-after-many-errors',
+    trials: ['answers-lost'],
+    names: ['held-by-two', 'never-granted'],
+    faults: [{ kind: 'lose', until: { replies: 9 } }],
+  },
+  {
+    id: 'request-order',
+    answer: 'searched/answers-after-three-tries',
+    trials: ['outage'],
+    names: ['last-change-lost'],
+    faults: [at('drop', { service: 'carts' })],
+  },
+];
+
+/** Further cases for the full test suite. */
+const further: readonly Case[] = [
+  {
+    id: 'redis-lock',
+    answer: 'searched/watchdog-outlives-a-failed-release',
+    names: ['waited-in-vain'],
+    scenarios: ['release-lost'],
+  },
+  {
+    id: 'best-effort-notification',
+    answer: 'searched/ships-afterwards-and-logs',
+    trials: ['outage'],
+    names: ['missing-effect'],
+    faults: [at('drop', { service: 'orders', command: 'INSERT' })],
+  },
+  {
+    id: 'saga',
+    answer: 'searched/marks-what-it-recovers',
+    trials: ['dies'],
+    names: ['left-open', 'half-done'],
+    faults: [at('kill', { during: 'order' }), at('kill', { during: 'recover' })],
+  },
+  {
+    id: 'saga',
+    answer: 'wrong/compensates-what-it-knows',
+    trials: ['answers-lost'],
+    names: ['left-open', 'half-done'],
+    faults: [{ ...at('lose', { process: 'coordinator' }), until: { replies: 9 } }],
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/last-decision-wins',
+    names: ['half-done'],
+    interleaving: /standby INSERT/,
+  },
+  { id: 'two-phase-commit', answer: 'wrong/never-orders', names: ['needless-refusal'], scenarios: ['no-faults'] },
+  {
+    id: 'zk-sequential-lock',
+    answer: 'searched/one-name-for-all-sessions',
+    names: ['held-by-two'],
+    scenarios: ['session-in-doubt'],
+  },
+  {
+    id: 'lease-pause',
+    answer: 'searched/watchdog-ends-quietly',
+    names: ['lost-while-working'],
+    scenarios: ['renewal-reply-lost'],
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/handles-a-batch-at-once',
+    names: ['message-overtaken'],
+    scenarios: ['backlog-with-slow-message', 'consumer-crash-in-batch'],
+  },
+  {
+    id: 'cap',
+    answer: 'searched/answers-before-the-majority',
+    names: ['stale-read'],
+    scenarios: ['idle-follower-partitioned'],
+  },
+  {
+    id: 'cap-consul',
+    answer: 'searched/reads-by-default',
+    names: ['stale-read', 'read-without-majority'],
+    scenarios: ['two-leaders'],
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/group-begins-at-the-end',
+    names: ['missing-effect'],
+    scenarios: ['consumer-crash-in-batch'],
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/counts-from-the-reply',
+    names: ['lease-overstated'],
+    scenarios: ['grant-reply-delayed'],
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/reads-on-after-an-error',
+    names: ['missing-effect'],
+    scenarios: ['delivery-lost'],
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/drops-on-a-broken-connection',
+    trials: ['answer-lost'],
+    names: ['missing-effect'],
+    faults: [at('lose', { process: 'stock-service' })],
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/unheard-decision-is-an-abort',
+    names: ['half-done'],
+    scenarios: ['decision-reply-lost'],
+  },
+  {
+    id: 'best-effort-notification',
+    answer: 'wrong/an-error-is-an-answer',
+    names: ['services-disagree'],
+    scenarios: ['receiver-disconnect'],
+  },
+  {
+    id: 'redis-or-zookeeper',
+    answer: 'wrong/no-timed-retry',
+    trials: ['dies'],
+    names: ['waited-in-vain'],
+    faults: [at('kill')],
+  },
+  {
+    id: 'redis-or-zookeeper',
+    answer: 'searched/subscribes-after-asking',
+    names: ['waited-in-vain'],
+    interleaving: /\b[AB] [A-Z]+/,
+  },
+  {
+    id: 'lease-pause',
+    answer: 'searched/no-watchdog-after-a-loss',
+    names: ['lost-while-working'],
+    scenarios: ['reacquire-after-expiry'],
+  },
+  {
+    id: 'zk-sequential-lock',
+    answer: 'searched/leaves-only-when-connected',
+    names: ['waited-in-vain'],
+    scenarios: ['disconnect-during-release'],
+  },
+  {
+    id: 'request-order',
+    answer: 'searched/removal-always-wins',
+    names: ['last-change-lost'],
+    scenarios: ['duplicate-removal'],
+  },
+  {
+    id: 'tcc',
+    answer: 'searched/refused-counts-as-tried',
+    names: ['reservation-overdrawn'],
+    scenarios: ['refused-while-reserved'],
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/keeps-the-error',
+    trials: ['answer-lost'],
+    names: ['never-succeeded'],
+    faults: [at('lose')],
+  },
+  {
+    id: 'saga',
+    answer: 'searched/logs-only-the-id',
+    trials: ['dies'],
+    names: ['stock-miscounted'],
+    faults: [at('kill')],
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/deletes-when-the-script-fails',
+    trials: ['answer-lost'],
+    names: ['held-by-two'],
+    faults: [at('lose', { command: 'EVAL', during: 'release' })],
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/forgets-the-decision',
+    trials: ['outage'],
+    names: ['half-done'],
+    faults: [at('drop', { command: 'COMMIT PREPARED', during: 'order' })],
+  },
+  {
+    id: 'request-order',
+    answer: 'searched/one-version-for-all-lines',
+    names: ['last-change-lost'],
+    scenarios: ['new-line-after-changes'],
+  },
+  {
+    id: 'tcc',
+    answer: 'searched/gives-back-all-that-is-reserved',
+    names: ['reservation-overdrawn'],
+    scenarios: ['two-reservations-cancel-first'],
+  },
+  {
+    id: 'tcc',
+    answer: 'searched/pays-all-that-is-reserved',
+    names: ['reservation-overdrawn'],
+    scenarios: ['two-reservations-confirm-first'],
+  },
+  {
+    id: 'best-effort-notification',
+    answer: 'searched/stops-at-an-unpaid-order',
+    names: ['services-disagree'],
+    scenarios: ['reconcile-past-unpaid'],
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/inbox-by-the-number',
+    names: ['missing-effect'],
+    scenarios: ['consumer-crash-in-batch'],
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/one-batch-of-what-is-pending',
+    names: ['missing-effect'],
+    scenarios: ['consumer-crash-in-batch'],
+  },
+  {
+    id: 'saga',
+    answer: 'searched/compensates-ten-times',
+    names: ['left-open'],
+    scenarios: ['outage-during-compensation'],
+  },
+  {
+    id: 'reliable-message',
+    answer: 'searched/tidies-up-its-row',
+    names: ['missing-effect'],
+    scenarios: ['commit-lost'],
+  },
+  { id: 'rocketmq', answer: 'searched/tidies-up-its-row', names: ['missing-effect'], scenarios: ['commit-lost'] },
+  {
+    id: 'idempotency',
+    answer: 'searched/a-mismatch-overwrites-the-key',
+    names: ['answer-not-repeated'],
+    scenarios: ['key-reuse', 'concurrent-key-reuse'],
+  },
+  {
+    id: 'cap',
+    answer: 'searched/keeps-a-failure',
+    trials: ['cut-off'],
+    names: ['never-succeeded'],
+    faults: [at('cut')],
+  },
+  {
+    id: 'eureka',
+    answer: 'searched/a-new-id-for-each-try',
+    trials: ['answer-lost'],
+    names: ['duplicate-effect'],
+    faults: [at('lose', { command: 'charge', during: 'pay' })],
+  },
+  {
+    id: 'lease-pause',
+    answer: 'searched/counter-runs-out',
+    names: ['held-and-wrote-nothing'],
+    scenarios: ['idle-lock'],
+  },
+  {
+    id: 'tcc',
+    answer: 'searched/locks-outside-the-transaction',
+    names: ['duplicate-effect'],
+    scenarios: ['concurrent-duplicate-confirm'],
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/decisions-run-out',
+    names: ['half-done'],
+    scenarios: ['commit-lost-late-recovery'],
+  },
+  {
+    id: 'zk-sequential-lock',
+    answer: 'searched/queue-is-tidied-away',
+    names: ['waited-in-vain'],
+    scenarios: ['pause-in-acquire-1'],
+  },
+  {
+    id: 'zk-session-pause',
+    answer: 'searched/writes-under-the-queues-token',
+    names: ['stale-write'],
+    scenarios: ['stale-write-during-next-hold'],
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/compares-only-the-amount',
+    names: ['reused-key-accepted'],
+    scenarios: ['key-reuse'],
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/joins-whatever-is-under-way',
+    names: ['reused-key-accepted', 'never-succeeded'],
+    scenarios: ['concurrent-key-reuse'],
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/refusal-keeps-no-answer',
+    names: ['answer-not-repeated'],
+    scenarios: ['retry-after-decline'],
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/reads-the-balance-first',
+    names: ['money-from-nowhere'],
+    scenarios: ['concurrent-payments'],
+  },
+  {
+    id: 'saga',
+    answer: 'searched/one-flag-for-all-orders',
+    names: ['false-success'],
+    scenarios: ['order-during-compensation'],
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/sweeps-its-inbox',
+    names: ['duplicate-effect'],
+    scenarios: ['late-redelivery'],
+  },
+  {
+    id: 'rocketmq',
+    answer: 'searched/sweeps-its-inbox',
+    names: ['duplicate-effect'],
+    scenarios: ['late-resume-after-check'],
+  },
+  {
+    id: 'reliable-message',
+    answer: 'searched/sweeps-its-denials',
+    names: ['missing-effect'],
+    scenarios: ['check-before-transaction'],
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/remembers-what-it-has-recovered',
+    names: ['half-done'],
+    scenarios: ['recovery-disconnects'],
+  },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/claims-what-it-recovers',
+    names: ['half-done'],
+    scenarios: ['recovery-crashes'],
+  },
+  {
+    id: 'idempotency',
+    answer: 'searched/remembers-as-it-commits',
+    trials: ['outage'],
+    names: ['answer-not-repeated', 'false-success'],
+    faults: [at('drop', { command: 'COMMIT' })],
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/acknowledges-what-it-could-not-park',
+    trials: ['outage'],
+    names: ['missing-effect'],
+    faults: [at('drop', { service: 'inventory' })],
+  },
+  {
+    id: 'local-message-table',
+    answer: 'searched/keeps-only-the-last',
+    names: ['duplicate-effect'],
+    scenarios: ['late-redelivery'],
+  },
+  {
+    id: 'best-effort-notification',
+    answer: 'searched/remembers-as-it-commits',
+    names: ['services-disagree'],
+    scenarios: ['receiver-commit-lost'],
+  },
+  {
+    id: 'lease-pause',
+    answer: 'searched/renews-ten-times',
+    names: ['lost-while-working'],
+    scenarios: ['work-outlasts-lease'],
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/breaks-the-lock-after-five-seconds',
+    names: ['held-by-two'],
+    scenarios: ['long-wait'],
+  },
+  {
+    id: 'redis-lock',
+    answer: 'searched/lease-ends-by-its-own-clock',
+    names: ['waited-in-vain'],
+    scenarios: ['crash-with-clock-ahead'],
+  },
+  { id: 'redlock', answer: 'searched/an-error-is-a-vote', names: ['without-majority'], scenarios: ['majority-down'] },
+  {
+    id: 'saga',
+    answer: 'searched/approves-twenty-times',
+    names: ['half-done'],
+    scenarios: ['outage-before-last-step'],
+  },
+  {
+    id: 'saga',
+    answer: 'searched/rejects-what-it-could-not-log',
+    trials: ['answer-lost'],
+    names: ['false-refusal'],
+    faults: [at('lose', { command: 'INSERT', during: 'order' })],
+  },
+  { id: 'tcc', answer: 'searched/reserves-at-each-try', names: ['left-open'], scenarios: ['duplicate-requests'] },
+  {
+    id: 'two-phase-commit',
+    answer: 'searched/commits-when-it-cannot-write',
+    names: ['half-done'],
+    scenarios: ['decision-write-fails'],
+  },
+  {
+    id: 'zk-sequential-lock',
+    answer: 'searched/sorts-numbers-as-text',
+    names: ['held-by-two', 'never-granted'],
+    scenarios: ['many-handovers'],
+  },
+];
+
+function restrict(lab: Lab, selection: Selection): Lab {
+  if ('trials' in selection) return narrowSearch(lab, ...selection.trials);
+  const { search } = narrowSearch(lab);
+  assert.ok(search);
+  const idle = { ...search, play: async () => {} };
+  if ('scenarios' in selection) {
+    return { ...lab, search: { ...idle, situations: selection.scenarios.map((id) => scenarioOf(lab, id)) } };
+  }
+  assert.ok(lab.search?.race);
+  return { ...lab, search: { ...idle, race: lab.search.race } };
+}
+
+function assertCause(lab: Lab, selection: Selection, { faults, shrunk }: SearchResult & { found: true }): void {
+  if ('trials' in selection) {
+    assert.partialDeepStrictEqual(faults, selection.faults);
+    assert.equal(shrunk.length, faults.length);
+    return;
+  }
+  assert.deepEqual(faults, []);
+  const cause = shrunk.map(({ en }) => en).join(' ');
+  if ('interleaving' in selection) assert.match(cause, selection.interleaving);
+  else
+    assert.ok(
+      selection.scenarios.some((id) => scenarioOf(lab, id).words.en === cause),
+      cause,
+    );
+}
+
+function labOf(id: string): Lab {
+  const lab = labs.find((known) => known.id === id);
+  assert.ok(lab);
+  return lab;
+}
+
+async function searched(lab: Lab, answer: string): Promise<SearchResult> {
+  const code = [...answersOf(lab), ...searchedAnswersOf(lab)].find((known) => known.id === answer);
+  assert.ok(code);
+  const folder = await mkdtemp(join(tmpdir(), 'dlab-situations-'));
+  const file = join(folder, `${lab.id}.ts`);
+  await writeFile(file, sourceOf(lab, code.file));
+  const laboratory = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
+  try {
+    await laboratory.open(lab.id, never, () => {});
+    const limits = { seconds: 200, seed: 1, extent: 'brief' } as const;
+    return await laboratory.search({ client: mine, mine: file }, limits, never, () => {});
+  } finally {
+    await laboratory.close();
+    await rm(folder, { recursive: true });
+  }
+}
+
+describe('a targeted search', function () {
+  this.timeout(400_000);
+
+  it('selects only scenarios that exist, including those of the full test suite', () => {
+    for (const one of [...cases, ...further]) restrict(labOf(one.id), one);
+    assert.throws(() => restrict(labOf('saga'), { scenarios: ['no-such-id'] }), /no scenario 'no-such-id'/);
+  });
+
+  for (const one of isFullSuite ? [...cases, ...further] : cases) {
+    const { id, answer, names } = one;
+    it(`detects ${answer} of ${id} and reports the cause`, async () => {
+      const result = await searched(restrict(labOf(id), one), answer);
+      assert.ok(result.found);
+      assert.ok(names.includes(result.verdict.name ?? ''), result.verdict.name);
+      assertCause(labOf(id), one, result);
+    });
+  }
+
+  it('best-effort-notification: reports a query that throws without a fault', async () => {
+    const result = await searched(narrowSearch(labOf('best-effort-notification')), 'searched/a-duplicate-is-an-error');
+    assert.equal(result.found && result.verdict.name, 'never-succeeded');
+  });
+
+  itInFullSuite('local-message-table: runs the backlog scenario when handled messages are deleted', async () => {
+    const lab = restrict(labOf('local-message-table'), { scenarios: ['backlog-with-slow-message'] });
+    const result = await searched(lab, 'right/deletes-what-it-has-handled');
+    assert.ok(!result.found);
+    assert.equal(result.untriedSituations, undefined);
+  });
+
+  itInFullSuite('redis-lock: reaches the injection point inside a lease renewal', async () => {
+    const lab = narrowSearch(labOf('redis-lock'), 'stands-still');
+    assert.ok(lab.search?.trials);
+    const each = lab.search.trials.each.map((trial) => ({
+      ...trial,
+      tells: ({ line }: InjectionPoint) => line?.line === 12,
+    }));
+    const search = { ...lab.search, trials: { visited: [{ process: 'A' }], each } };
+    const { places = [] } = await searched({ ...lab, search }, 'searched/renews-in-two-steps');
+    // With the lab's own workload, detection depends on machine load. The next test requires it.
+    const afterGet = places.find(({ command }) => command === 'GET')?.trials[0]?.outcome;
+    assert.ok(afterGet === 'broke' || afterGet === 'holds', afterGet);
+  });
+
+  itInFullSuite('redis-lock: detects a non-atomic lease renewal', async () => {
+    const result = await searched(staleHolderSearch({ renews: true }), 'searched/renews-in-two-steps');
+    assert.ok(result.found);
+    assert.equal(result.verdict.name, 'held-by-two');
+    assert.partialDeepStrictEqual(result.faults, [at('freeze', { command: 'GET', background: true })]);
+  });
+
+  it('redis-lock: detects a non-atomic release when the script cache is empty', async () => {
+    const result = await searched(staleHolderSearch({ renews: false }), 'searched/does-without-its-script');
+    assert.ok(result.found);
+    assert.equal(result.verdict.name, 'held-by-two');
+    assert.partialDeepStrictEqual(result.faults, [
+      { kind: 'restart', target: 'redis' },
+      at('freeze', { command: 'GET' }),
+    ]);
+    assert.deepEqual(result.places?.find(({ command }) => command === 'GET')?.behind, result.shrunk[0]);
+  });
+
+  itInFullSuite('reliable-message: injects a fault into the check of an open transaction', async () => {
+    const lab = narrowSearch(labOf('reliable-message'), 'dies');
+    assert.ok(lab.search?.trials);
+    const isBack = ({ command }: Pick<InjectionPoint, 'command'>): boolean => command === 'ROLLBACK';
+    const each = lab.search.trials.each.map((trial) => ({ ...trial, tells: isBack }));
+    const search = { ...lab.search, trials: { visited: [{ process: 'order-service', during: ['check'] }], each } };
+    const { places = [] } = await searched({ ...lab, search }, 'right/denies-and-reads-at-once');
+    assert.deepEqual(places.find(isBack)?.trials, [{ name: 'dies', outcome: 'holds' }]);
+  });
+
+  itInFullSuite('best-effort-notification: injects a fault where the sender gives up', async () => {
+    const lab = narrowSearch(labOf('best-effort-notification'), 'requests-lost', 'dies');
+    const sending = onlyAt(lab, { process: 'account-service', during: ['run'] });
+    const { places = [] } = await searched(sending, 'right/by-the-states-alone');
+    assert.deepEqual(places.find(({ line }) => line?.line === 33)?.trials, [{ name: 'dies', outcome: 'holds' }]);
+  });
+
+  itInFullSuite('best-effort-notification: accepts a sender that waits for an outage to end', async () => {
+    const lab = narrowSearch(labOf('best-effort-notification'), 'outage');
+    const sending = onlyAt(lab, { process: 'account-service', during: ['run'] });
+    const { places = [] } = await searched(sending, 'right/sits-an-outage-out');
+    assert.deepEqual(new Set(places.flatMap(({ trials }) => trials.map(({ outcome }) => outcome))), new Set(['holds']));
+  });
+
+  itInFullSuite('best-effort-notification: accepts a query that leaves failed work to the next query', async () => {
+    const lab = onlyAt(
+      narrowSearch(labOf('best-effort-notification'), 'requests-lost', 'answer-lost'),
+      { process: 'account-service', services: ['order-service'] },
+      { process: 'order-service', during: ['reconcile'] },
+    );
+    const { found, places = [] } = await searched(lab, 'right/sits-an-outage-out');
+    assert.equal(found, false);
+    assert.ok(places.some(({ behind }) => behind));
+  });
+
+  itInFullSuite('local-message-table: restarts a consumer that crashes on a broken connection', async () => {
+    const lab = narrowSearch(labOf('local-message-table'), 'answer-lost');
+    const atBroker = onlyAt(lab, { process: 'stock-service', services: ['broker'] });
+    const { found, places = [] } = await searched(atBroker, 'right/keys-side-by-side');
+    assert.equal(found, false);
+    // Nothing catches what its XACK throws.
+    const outcomes = places
+      .flatMap(({ command, trials }) => (command === 'XACK' ? trials : []))
+      .map(({ outcome }) => outcome);
+    assert.deepEqual(outcomes, ['holds']);
+  });
+});

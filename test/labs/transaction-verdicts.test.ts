@@ -1,0 +1,74 @@
+/** Transactions of real processes over real servers, judged by what the servers tell of them. */
+import assert from 'node:assert/strict';
+import { allOf } from '../../src/checkers/core/combine-checks.ts';
+import type { Transactions } from '../../src/checkers/transactions/atomicity.ts';
+import { checkAtomicity } from '../../src/checkers/transactions/atomicity.ts';
+import { checkMoneyConserved } from '../../src/checkers/transactions/money-conservation.ts';
+import { checkUnfinished } from '../../src/checkers/transactions/unfinished-work.ts';
+import type { LabSession } from '../../src/course/session/lab-session.ts';
+import type { HistoryEvent, ServerState } from '../../src/protocol/history.ts';
+import { banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
+
+const transfers: Transactions = {
+  branches: ['north-db', 'south-db'],
+  branch: ({ key, service }) =>
+    key.startsWith('change/') ? { transaction: key.slice('change/'.length), branch: service, done: true } : undefined,
+  asked: ({ operation, value }) => (operation === 'transfer' ? (value as { id: string }).id : undefined),
+  said: (reply) => ((reply as { moved?: number } | null)?.moved ? 'done' : undefined),
+};
+const held = ({ key, value }: ServerState): number | undefined =>
+  key.startsWith('account/') ? JSON.parse(value ?? '{}').balance : undefined;
+
+const judge = (events: readonly HistoryEvent[]) =>
+  allOf(checkAtomicity(events, transfers), checkMoneyConserved(events, { held }), checkUnfinished(events));
+
+const transfer = { id: 't-1', from: 'north', to: 'south', amount: 500 };
+
+const whole = {
+  ...sceneOf('whole', async (stage) => void (await stage.client('mover').ask('transfer', transfer).ok()), [
+    ...banks,
+    mover,
+  ]),
+  judge,
+};
+
+const killed = {
+  ...sceneOf(
+    'killed',
+    async (stage) => {
+      const point = await stage.crashPoint('mover', { side: 'after', operation: 'call change', service: 'north' });
+      assert.ok(await point.reached(stage.client('mover').ask('transfer', transfer)));
+      await stage.waitForState('north has changed', ({ key, cause }) => key === 'change/t-1' && cause === 'insert');
+      await stage.fault('kill', 'mover');
+    },
+    [...banks, mover],
+  ),
+  judge,
+};
+
+describe('a transfer between two banks, judged', function () {
+  this.timeout(60_000);
+  let laboratory: LabSession;
+  before(async () => {
+    laboratory = await openTransfers([whole, killed], 'processes');
+  });
+  after(() => laboratory.close());
+
+  it('is whole where nothing happens to it', async () => {
+    const { verdict, events } = await played(laboratory, whole);
+    assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
+    assert.equal(verdict.name, 'all-or-nothing');
+    const makers = events.flatMap((event) =>
+      event.type === 'state' && event.cause === 'insert' ? (event.by ?? '?') : [],
+    );
+    // Each bank has an observer of its own, and either may be heard first.
+    assert.deepEqual(makers.sort(), ['north', 'south']);
+  });
+
+  it('is half done when the one who moves it dies in the middle', async () => {
+    const { verdict } = await played(laboratory, killed);
+    assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
+    assert.equal(verdict.name, 'half-done');
+    assert.match(verdict.line?.file ?? '', /transfer\/parts\.ts$/);
+  });
+});

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { findingsOf } from '../support/axe.ts';
+import { viewOf } from '../support/panel-views.ts';
+import { recorded } from '../support/read-recording.ts';
+import { lostReply, wrongRelease } from '../support/redis-lock-histories.ts';
+import { onePanel } from './panel-fixture.ts';
+
+describe('axe', () => {
+  const open = onePanel();
+
+  for (const [name, view] of Object.entries({
+    'a run that broke': viewOf(wrongRelease('naive')),
+    'a run that held': viewOf(lostReply()),
+    'a run of services': viewOf(recorded('saga/naive/late-refusal')),
+    'a lab that has not been run': viewOf(undefined),
+  })) {
+    it(`finds nothing wrong with ${name}`, async () => {
+      const panel = await open();
+      await panel.snapshot(view);
+      assert.deepEqual(await findingsOf(panel.page), []);
+    });
+  }
+
+  it('is heard where something is wrong', async () => {
+    const { page } = await open();
+    await page.evaluate(`document.querySelector('main').append(document.createElement('button'))`);
+    assert.match((await findingsOf(page)).join(), /^button-name/);
+  });
+});

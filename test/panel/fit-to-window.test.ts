@@ -1,0 +1,106 @@
+/** What a run needs is on the screen without scrolling: its verdict, its story, what its scene asks to look at, and the playhead. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { describeLab } from '../../src/course/catalogue.ts';
+import type { Lab } from '../../src/course/lab.ts';
+import { labs } from '../../src/labs/index.ts';
+import type { History } from '../../src/protocol/history.ts';
+import type { Language } from '../../src/protocol/text.ts';
+import { isFullSuite } from '../support/full-suite.ts';
+import { viewOf } from '../support/panel-views.ts';
+import { recorded, recordedNames } from '../support/read-recording.ts';
+import { onePanel } from './panel-fixture.ts';
+
+/** Of the panel beside the code, in a window of 1400 × 900. */
+const size = { width: 521, height: 798 } as const;
+const zoomed = { width: Math.floor(size.width / 1.5), height: size.height / 1.5 } as const;
+
+/** Runs in the page: the words of the timeline that the label of a violation lies on. */
+const covered = `[...document.querySelectorAll('.violation-label rect')].flatMap((rect) => {
+  const label = rect.getBoundingClientRect();
+  const meets = (box) => box.left < label.right && box.right > label.left && box.top < label.bottom && box.bottom > label.top;
+  const others = [...document.querySelectorAll('.timeline text')].filter((one) => !one.closest('.violation-label'));
+  return others.filter((one) => meets(one.getBoundingClientRect())).map((one) => one.textContent);
+})`;
+
+function isGreenReference({ header, events }: History): boolean {
+  return (
+    header.client === 'reference' &&
+    events.some((event) => event.type === 'verdict' && event.outcome === 'holds' && !event.cause)
+  );
+}
+
+/** How much a run has to say above its picture. */
+function wordinessOf(name: string): number {
+  const verdict = recorded(name).events.find((event) => event.type === 'verdict');
+  return (verdict?.sentence.en.length ?? 0) + (verdict?.cause?.en.length ?? 0);
+}
+
+/** The run with the longest verdict, and one that says why it holds; in the long proof all. */
+function namesOf({ id }: Lab): string[] {
+  const all = recordedNames().filter((name) => name.startsWith(`${id}/`));
+  if (isFullSuite) return all;
+  const wordiest = all.toSorted((a, b) => wordinessOf(b) - wordinessOf(a));
+  const chosen = [wordiest[0], wordiest.find((name) => isGreenReference(recorded(name)))];
+  return all.filter((name) => chosen.includes(name));
+}
+
+describe('a run that has ended', function () {
+  this.timeout(60_000);
+  const open = onePanel();
+
+  for (const lab of labs) {
+    it(`fits the panel, at each end of its story: ${lab.id}`, async () => {
+      const info = await describeLab(lab);
+      const names = namesOf(lab);
+      assert.ok(names.length > 0);
+      const below: string[] = [];
+      const panel = await open({ ...size, reducedMotion: true });
+      const look = async (what: string): Promise<void> => {
+        const bottom = await panel.page.evaluate<number>(
+          `document.querySelector('.picture').getBoundingClientRect().bottom + scrollY`,
+        );
+        if (bottom > size.height) below.push(`${what}: ${Math.ceil(bottom - size.height)} px`);
+      };
+      for (const name of names) {
+        await panel.snapshot(viewOf(recorded(name), { lab: info }));
+        for (const language of ['en', 'zh-cn'] satisfies Language[]) {
+          // The snapshot is drawn in English.
+          if (language !== 'en') await panel.send({ type: 'hello', language });
+          await look(`${name}, ${language}`);
+          assert.deepEqual(await panel.page.evaluate(covered), [], `${name}, ${language}`);
+          const why = info.why?.[language].replaceAll('`', '');
+          const isSaid = why !== undefined && (await panel.page.locator('.verdict').innerText()).includes(why);
+          assert.equal(isSaid, isGreenReference(recorded(name)), `${name} says why it holds`);
+        }
+        await panel.page.evaluate(`[...document.querySelectorAll('.story button')].at(-1)?.click()`);
+        await panel.send({ type: 'hello', language: 'en' });
+        await look(`${name}, last moment`);
+      }
+      assert.deepEqual(below, []);
+    });
+
+    it(`has its verdict, its moment and what it asks to look at in sight at 150 %, on mine: ${lab.id}`, async () => {
+      const info = await describeLab(lab);
+      const panel = await open({ ...zoomed, reducedMotion: true });
+      const hidden: string[] = [];
+      const nameOf = (scene: string): string => `${lab.id}/${lab.clients[0]?.id}/${scene}`;
+      const wordiest = info.scenes.toSorted((a, b) => wordinessOf(nameOf(b.id)) - wordinessOf(nameOf(a.id)));
+      for (const { id, look } of wordiest.slice(0, isFullSuite ? undefined : 1)) {
+        const { header, events } = recorded(nameOf(id));
+        await panel.snapshot(viewOf({ header: { ...header, client: 'mine' }, events }, { lab: info }));
+        const [verdict, asked] = await Promise.all(
+          ['.verdict', look ? '.picture .lanes' : '.card:not(.picture, .exercise, .is-folded)'].map((part) =>
+            panel.page.locator(part).boundingBox(),
+          ),
+        );
+        assert.ok(verdict && asked);
+        const out = Math.floor(Math.max(-verdict.y, asked.y + asked.height - zoomed.height));
+        if (out > 0) hidden.push(`${id}: ${out} px`);
+        const processes = look?.filter((name) => header.processes.includes(name)) ?? [];
+        assert.ok((await panel.page.locator('.picture .chip').count()) >= processes.length, id);
+      }
+      assert.deepEqual(hidden, []);
+    });
+  }
+});

@@ -1,0 +1,192 @@
+/** A run that was given away: one file, opened as a colleague opens it. */
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { homedir, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { after, afterEach, before, describe, it } from 'mocha';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { describeLab } from '../../src/course/catalogue.ts';
+import { readHistory } from '../../src/history/read.ts';
+import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { labsFolder } from '../../src/platform/package-paths.ts';
+import { mine } from '../../src/protocol/catalogue.ts';
+import type { History } from '../../src/protocol/history.ts';
+import { readShared } from '../../src/sharing/read-run-page.ts';
+import { sharePage } from '../../src/sharing/run-page.ts';
+import { findingsOf } from '../support/axe.ts';
+import { bundled, startBrowser } from '../support/panel-browser.ts';
+import { recorded } from '../support/read-recording.ts';
+
+/** Text that would be more than text in a page that is put together carelessly. */
+const hostile = `</script><img src=x onerror="document.title='broken'"><!--\u2028&lt;\${1}`;
+
+describe('the page of a shared run', () => {
+  let browser: Browser;
+  let folder: string;
+  let context: BrowserContext | undefined;
+  const faults: string[] = [];
+
+  before(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'shared-'));
+    await mkdir(join(folder, 'assets'));
+    const files = await bundled({ shared: 'webview/shared-page/main.ts' });
+    await Promise.all([...files].map(([name, content]) => writeFile(join(folder, 'assets', name), content)));
+    browser = await startBrowser();
+  });
+
+  after(async () => {
+    await browser.close();
+    await rm(folder, { recursive: true });
+  });
+
+  afterEach(async () => {
+    await context?.close();
+    context = undefined;
+    assert.deepEqual(faults.splice(0), []);
+  });
+
+  /** Shares a run. @param own the learner's file */
+  async function share(history: History, own?: string): Promise<string> {
+    const page = join(folder, 'run.html');
+    await sharePage(history, page, {
+      lab: await describeLab(redisLock),
+      mine: own,
+      isOwn: (path) => path === own,
+      package: join(labsFolder, '..'),
+      assets: join(folder, 'assets'),
+      language: 'en',
+    });
+    return page;
+  }
+
+  /** Opens a page from the disk; whatever it asks for besides itself is a fault, and so is what its console says. */
+  async function open(path: string, locale = 'en-GB', width = 1400): Promise<Page> {
+    context = await browser.newContext({ locale, viewport: { width, height: 900 } });
+    const page = await context.newPage();
+    const { href } = pathToFileURL(path);
+    page.on('request', (request) => {
+      if (request.url() !== href) faults.push(request.url());
+    });
+    page.on('console', (line) => faults.push(line.text()));
+    page.on('pageerror', (error) => faults.push(String(error)));
+    await page.goto(href);
+    await page.locator('h2').waitFor();
+    return page;
+  }
+
+  const run = recorded('redis-lock/naive/wrong-release');
+  const guilty = '.lines .guilty code';
+
+  it('tells the run from a file alone: verdict, story, picture and code', async () => {
+    const page = await open(await share(run));
+    await page.screenshot({ path: 'out/screenshots/shared.png' });
+    assert.match(await page.title(), /^B and C both held .* · Redis lock$/);
+    assert.equal(await page.locator('.verdict.violated h3').count(), 1);
+    assert.equal((await page.locator('.timeline .lane').count()) > 0, true);
+    assert.equal(await page.locator(guilty).innerText(), '    await redis.del(key);');
+    // The code follows the story, which the arrow keys step through.
+    const now = page.locator('.story [aria-current=step] span');
+    const before = await now.innerText();
+    await page.keyboard.press('ArrowDown');
+    await page.keyboard.press('ArrowDown');
+    await now.filter({ hasNotText: before }).waitFor();
+    await page.locator('.lines .now code', { hasText: 'redis.set' }).waitFor();
+  });
+
+  it('speaks the language of its reader, and the other at a click', async () => {
+    const page = await open(await share(run), 'zh-CN');
+    assert.equal(await page.locator('h2').innerText(), '误删别人的锁 · 朴素写法');
+    assert.match(await page.locator('.lines').innerText(), /常见的写法/);
+    await page.getByRole('button', { name: 'English' }).click();
+    await page.locator('h2', { hasText: /^The wrong release · naive$/ }).waitFor();
+  });
+
+  it('can be read by everybody, as far as axe can tell, in light and in dark', async () => {
+    const page = await open(await share(run));
+    for (const colorScheme of ['light', 'dark'] as const) {
+      await page.emulateMedia({ colorScheme });
+      await page.locator(`body.vscode-${colorScheme}`).waitFor();
+      assert.deepEqual(await findingsOf(page), [], colorScheme);
+    }
+  });
+
+  it('moves to what a line did, and to the line that the verdict names', async () => {
+    const page = await open(await share(run));
+    await page.locator('.lines button').first().click();
+    await page.locator('.lines .now code', { hasText: 'redis.set' }).waitFor();
+    await page.locator('.verdict vscode-link').click();
+    await page.locator('.lines .now.guilty code').waitFor();
+  });
+
+  it('fits wide and narrow windows', async () => {
+    const path = await share(run);
+    for (const width of [1400, 900, 360]) {
+      const page = await open(path, 'en-GB', width);
+      const excess = await page.evaluate('document.documentElement.scrollWidth - innerWidth');
+      assert.ok(Number(excess) <= 0, `${excess} px too wide at ${width}`);
+      await context?.close();
+    }
+  });
+
+  it('leaves text what a learner wrote, and tells no folder of the machine', async () => {
+    const own = join(folder, 'my-lock.ts');
+    const code = `// ${hostile.replace('\u2028', '')}\nexport default "${homedir()}/secret";\n`;
+    await writeFile(own, code);
+    const inJson = (text: string): string => JSON.stringify(text).slice(1, -1);
+    const changed = JSON.stringify(run)
+      .replaceAll('order-42', inJson(hostile))
+      .replaceAll('redis-lock/naive.ts', inJson(own))
+      .replaceAll('"client":"naive"', `"client":"${mine}"`);
+    const path = await share(JSON.parse(changed) as History, own);
+    const html = await readFile(path, 'utf8');
+    assert.ok(!html.includes(folder) && !html.includes(`${homedir()}/`), 'it names a folder');
+
+    const page = await open(path);
+    assert.ok((await page.locator('.verdict h3').textContent())?.includes(hostile));
+    assert.equal(await page.locator('.lines code').first().textContent(), code.split('\n')[0]);
+    assert.equal(await page.locator('img').count(), 0);
+    assert.ok((await page.title()).startsWith('B and C both held'));
+  });
+
+  it('gives code in another language no colours of TypeScript', async () => {
+    const own = join(folder, 'lock.py');
+    await writeFile(own, "half = ttl // 2  # it's the lease\n");
+    const changed = JSON.stringify(run).replaceAll('redis-lock/naive.ts', JSON.stringify(own).slice(1, -1));
+    const page = await open(await share(JSON.parse(changed) as History, own));
+    await page.getByRole('tab', { name: 'lock.py' }).click();
+    assert.equal(
+      await page
+        .locator('.lines')
+        .innerHTML()
+        .then((html) => /code-(?:comment|string)/.test(html)),
+      false,
+    );
+    assert.match(await page.locator('.lines code').innerText(), /^half = ttl \/\/ 2/);
+  });
+
+  it('does not show files that only a history names, nor any that are no code', async () => {
+    for (const [name, isOwn] of [
+      ['secret.ts', false],
+      ['.env', true],
+    ] as const) {
+      const secret = join(folder, name);
+      await writeFile(secret, 'not for others');
+      const changed = JSON.stringify(run).replaceAll('redis-lock/naive.ts', JSON.stringify(secret).slice(1, -1));
+      const html = await readFile(await share(JSON.parse(changed) as History, isOwn ? secret : undefined), 'utf8');
+      assert.ok(html.includes(name) && !html.includes('not for others') && !html.includes(folder), name);
+    }
+  });
+
+  it('is read again as the history that it was made of', async () => {
+    const { history } = await readHistory(await share(run));
+    const { digest, ...header } = run.header as History['header'] & { digest: string };
+    assert.ok(digest, 'which only recordings have');
+    assert.deepEqual(history, { ...run, header });
+    const shared = await readShared(join(folder, 'run.html'));
+    assert.deepEqual(
+      shared?.files.map(({ file }) => file),
+      ['redis-lock/naive.ts'],
+    );
+  });
+});

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'mocha';
+import { describeLab } from '../../src/course/catalogue.ts';
+import { parseHistory } from '../../src/history/read.ts';
+import { zkLock } from '../../src/labs/zk-lock/lab.ts';
+import { zkSequentialLock } from '../../src/labs/zk-sequential-lock/lab.ts';
+import type { View } from '../../src/protocol/panel-state.ts';
+import { viewOf } from '../support/panel-views.ts';
+import { herd } from '../support/thundering-herd-history.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
+
+const middleWaiter = 'test/fixtures/zk-sequential-lock-middle-waiter-naive.jsonl';
+
+describe('the queue of znodes in the panel', () => {
+  const open = onePanel();
+
+  async function viewOfQueue(): Promise<View> {
+    const { history } = parseHistory(readFileSync(middleWaiter));
+    return viewOf(history, { lab: await describeLab(zkSequentialLock) });
+  }
+
+  /** The herd while all twenty wait for A. */
+  async function viewOfHerd(): Promise<View> {
+    const { header, events } = herd();
+    const waiting = { header, events: events.filter(({ time }) => time < 200e6) };
+    return viewOf(waiting, { lab: await describeLab(zkLock) });
+  }
+
+  for (const [name, view] of Object.entries({ queue: viewOfQueue, herd: viewOfHerd })) {
+    it(`fits its width, and can be read in every theme: the ${name}`, async () => {
+      const panel = await open();
+      await panel.snapshot(await view());
+      await assertFits(panel, name);
+      await assertReadable(panel);
+    });
+  }
+
+  it('shows the arrows of a herd without scrolling, as its scene says to look at them', async () => {
+    const panel = await open({ width: 508, height: 850 });
+    await panel.snapshot(await viewOfHerd());
+    const box = await panel.page.locator('.queue').boundingBox();
+    assert.ok(box && box.y + box.height < 850, JSON.stringify(box));
+  });
+
+  it('draws twenty arrows to one node for a herd, and none of them leaves the picture', async () => {
+    const panel = await open({ width: 360 });
+    await panel.snapshot(await viewOfHerd());
+    const [arrows, nodes, outside] = await panel.page.evaluate<number[]>(`(() => {
+      const picture = document.querySelector('.queue-picture');
+      const { left, right } = picture.getBoundingClientRect();
+      const boxes = [...picture.querySelectorAll('.watch')].map((arrow) => arrow.getBoundingClientRect());
+      return [boxes.length, picture.querySelectorAll('.znode').length, boxes.filter((b) => b.left < left - 1 || b.right > right + 1).length];
+    })()`);
+    assert.deepEqual([arrows, nodes, outside], [20, 1, 0]);
+  });
+});

@@ -1,0 +1,26 @@
+/** A laboratory for tests, on a runtime by name. */
+import { catalogueOf } from '../../src/course/catalogue.ts';
+import type { Lab } from '../../src/course/lab.ts';
+import { LabSession, type LabSessionOptions } from '../../src/course/session/lab-session.ts';
+import type { ViewMessage } from '../../src/protocol/panel-state.ts';
+import { chooseRuntime } from '../../src/runtimes/choose-runtime.ts';
+import { adminOf as ours } from '../../src/servers/registry.ts';
+import { standInImages } from './images.ts';
+
+export async function testLabSession(
+  labs: readonly Lab[],
+  settings: object,
+  onView: (message: ViewMessage) => void = () => {},
+  serviceOf: typeof ours = ours,
+  catalogue?: LabSessionOptions['catalogue'],
+): Promise<LabSession> {
+  const laboratory = new LabSession({
+    labs,
+    catalogue: catalogue ?? (await catalogueOf(labs)),
+    chooseRuntime: (chosen) => chooseRuntime(chosen, { window: `test-${process.pid}` }),
+    serviceOf,
+    onView,
+  });
+  laboratory.configure({ images: standInImages, ...settings });
+  return laboratory;
+}

@@ -1,0 +1,27 @@
+/** Reads the recorded histories in test/fixtures/labs/. */
+
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { brotliDecompressSync } from 'node:zlib';
+import { labFixturesFolder } from '../../src/platform/package-paths.ts';
+import type { History, HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
+
+/** Names of all runs of the labs' own clients: 'saga/naive/late-refusal'. */
+export function recordedNames(): string[] {
+  const files = globSync('*/recorded/*/*.jsonl.br', { cwd: labFixturesFolder }).map((file) =>
+    file.replaceAll('\\', '/'),
+  );
+  return files.map((file) => file.replace('/recorded/', '/').replace('.jsonl.br', '')).sort();
+}
+
+export function recorded(name: string): History {
+  // They were checked when they were kept.
+  const lines = brotliDecompressSync(
+    readFileSync(join(labFixturesFolder, `${name.replace('/', '/recorded/')}.jsonl.br`)),
+  )
+    .toString()
+    .trimEnd()
+    .split('\n');
+  const [header, ...events] = lines.map((line) => JSON.parse(line)) as [RunHeader, ...HistoryEvent[]];
+  return { header, events: events.sort((a, b) => a.time - b.time || a.index - b.index) };
+}

@@ -1,0 +1,42 @@
+/** A server as a program reaches it, and what the history is told meanwhile. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { loadWireProtocol } from '../../src/clients/load-connector.ts';
+import { Tracer } from '../../src/instrumentation/tracer.ts';
+import { openTracingRelay } from '../../src/instrumentation/wire/tracing-relay.ts';
+import type { ClientLink } from '../../src/protocol/client-messages.ts';
+
+/** What `use` does within one operation, a line for each event: 'invoke redis.get ["k"]'. @throws what `use` throws */
+export async function traced(use: (tracer: Tracer) => Promise<unknown>): Promise<string[]> {
+  const lines: string[] = [];
+  const tracer = new Tracer({ name: 'A', labs: '/', ordinal: 0 }, (message) => {
+    if (message.type !== 'event') return;
+    const { event } = message;
+    if (event.type === 'watch') lines.push(`watch ${event.key} ${event.event}`);
+    else lines.push(`${event.type} ${event.operation} ${'error' in event ? event.error : JSON.stringify(event.value)}`);
+  });
+  let used: Promise<unknown> | undefined;
+  await tracer.operation({ op: 0, operation: 'acquire' }, async () => {
+    used = use(tracer);
+    await used;
+    return { type: 'ok' };
+  });
+  await used;
+  return lines;
+}
+
+/** As {@link traced}, of what is sent to the link that `use` is handed. */
+export function relayed(link: ClientLink, use: (link: ClientLink) => Promise<unknown>): Promise<string[]> {
+  return traced(async (tracer) => {
+    const [wire, within] = [await loadWireProtocol(link.kind), AsyncLocalStorage.snapshot()];
+    if (!wire) throw new Error(`Nobody reads ${link.kind}.`);
+    const port = await openTracingRelay({
+      link,
+      wire,
+      tracer,
+      service: link.kind,
+      within: (_, act) => within(act),
+      tell: console.error,
+    });
+    await use({ ...link, port });
+  });
+}

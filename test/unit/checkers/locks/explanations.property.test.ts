@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import type { CheckResult } from '../../../../src/checkers/core/check-result.ts';
+import { checkExclusion } from '../../../../src/checkers/locks/exclusion/mutual-exclusion.ts';
+import { findUnknownGrants } from '../../../../src/checkers/locks/waiting/waiting-for-own-lock.ts';
+import type { Change, Simulation } from '../support/simulated-redis.ts';
+import { key, simulation } from '../support/simulated-redis.ts';
+
+const runs = { numRuns: 1_000, seed: 42 };
+
+/** How the first of the two holders that the server granted the lock lost it, in truth. */
+function trueLoss(truth: readonly Change[], { operations }: CheckResult): Change | undefined {
+  const grants = operations.map((op) =>
+    truth.findLastIndex((change) => change.what === 'set' && change.operation === op),
+  );
+  assert.ok(!grants.includes(-1));
+  return truth[Math.min(...grants) + 1];
+}
+
+describe('what is said of a history, against the truth', () => {
+  for (const withServer of [true, false]) {
+    it(`blames nobody wrongly, and mostly somebody, ${withServer ? 'with the server heard late' : 'without a server'}`, () => {
+      let violations = 0;
+      let blamed = 0;
+      fc.assert(
+        fc.property(simulation, ({ events, truth }) => {
+          const known = withServer ? events : events.filter(({ type }) => type !== 'state');
+          const judgement = checkExclusion(known, key);
+          if (judgement.outcome !== 'violated') return;
+          violations++;
+          if (judgement.guilty === undefined) return;
+          blamed++;
+          const loss = trueLoss(truth, judgement);
+          assert.equal(judgement.guilty, loss?.what === 'expired' ? loss.operation : loss?.command);
+          assert.ok(judgement.cause);
+        }),
+        runs,
+      );
+      assert.ok(violations > runs.numRuns / 5, `${violations} violations`);
+      assert.ok(blamed > violations * (withServer ? 0.8 : 0.1), `${blamed} of ${violations} explained`);
+    });
+  }
+
+  it('finds every client that waits for itself, and no other', () => {
+    let [waiting, finding] = [0, 0];
+    fc.assert(
+      fc.property(simulation, (run) => {
+        const lost = findUnknownGrants(run.events, key).filter((grant) => grant.completion?.type === 'ok');
+        for (const grant of lost) {
+          const waited = trueGrants(run, grant.op) > 1;
+          assert.equal(grant.lost !== undefined, waited, `operation ${grant.op}`);
+          if (waited) waiting++;
+          else finding++;
+        }
+      }),
+      runs,
+    );
+    assert.ok(waiting > 20 && finding > 20, `${waiting} waited, ${finding} found themselves`);
+  });
+});
+
+/** How often the server granted the lock to one acquire. */
+function trueGrants({ truth }: Simulation, acquire: number): number {
+  return truth.filter(({ what, operation }) => what === 'set' && operation === acquire).length;
+}

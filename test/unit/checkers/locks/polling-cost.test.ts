@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { checkPollingCost, lockCost } from '../../../../src/checkers/locks/waiting/polling-cost.ts';
+import { verdictName } from '../support/golden-messages.ts';
+import { key, Script } from '../support/lock-history-builder.ts';
+
+/** A holds; B waits with so many tries, and then holds; what happened before B came does not count. */
+function handedOver(tries: number, order: readonly string[] = ['A', 'B']): Script {
+  const script = new Script();
+  const early = script.invoke(0, 'A', 'acquire');
+  for (let i = 0; i < 50; i++) script.did(i, 'A', 'redis.evalsha', null, { parent: early });
+  script.end(60, early, 'ok');
+  script.end(62, script.invoke(61, 'A', 'release'), 'ok');
+
+  const own = script.invoke(100, order[0] ?? '', 'acquire');
+  const waiting = script.invoke(101, order[1] ?? '', 'acquire');
+  script.did(102, order[0] ?? '', 'redis.set', 'OK', { parent: own });
+  script.end(104, own, 'ok');
+  for (let i = 0; i < tries; i++) {
+    script.did(110 + i, order[1] ?? '', 'redis.set', null, { parent: waiting, line: 8 });
+  }
+  const release = script.invoke(200, order[0] ?? '', 'release');
+  script.did(201, order[0] ?? '', 'redis.eval', 1, { parent: release });
+  script.end(203, release, 'ok');
+  script.end(240, waiting, 'ok');
+  const last = script.invoke(300, order[1] ?? '', 'release');
+  script.did(301, order[1] ?? '', 'redis.eval', 1, { parent: last });
+  script.end(303, last, 'ok');
+  return script;
+}
+
+describe('what a lock costs', () => {
+  it('is counted from when a second process comes', () => {
+    const { acquisitions, commands, handovers, dearest } = lockCost(handedOver(9).events, key, 2);
+    assert.equal(acquisitions, 2);
+    // Two releases, the one try that was granted, and nine.
+    assert.equal(commands, 6);
+    assert.deepEqual(handovers, [40e6]);
+    assert.deepEqual([dearest?.acquire.invoke.process, dearest?.commands], ['B', 9]);
+  });
+
+  it('is fair when all get the lock equally often, as far as they compete', () => {
+    const script = new Script();
+    const waiting = ['A', 'B', 'C'].map((process, i) => script.invoke(i, process, 'acquire'));
+    script.end(10, waiting[0] ?? -1, 'ok');
+    script.end(20, script.invoke(19, 'A', 'release'), 'ok');
+    const again = script.invoke(21, 'A', 'acquire');
+    script.end(30, again, 'ok');
+    script.end(41, waiting[1] ?? -1, 'ok');
+    script.end(50, waiting[2] ?? -1, 'ok');
+    assert.equal(lockCost(script.events, key, 2).fairness, 1 / 3);
+    assert.equal(lockCost(script.events, key, 1).fairness, 1 / 3);
+    assert.equal(Number(lockCost(script.events, key, 4).fairness.toFixed(3)), Number((16 / (3 * 6)).toFixed(3)));
+  });
+
+  it('is judged by its commands, and names who asked most and where', () => {
+    const judgement = checkPollingCost(handedOver(20).events, key, { most: 6, contended: 2 });
+    assert.equal(judgement.outcome, 'violated');
+    assert.equal(verdictName(judgement), 'polling');
+    assert.equal(judgement.operations.length, 1);
+    assert.deepEqual(judgement.line, { file: 'redis-lock/naive.ts', line: 8 });
+    assert.deepEqual(judgement.figures, { commands: 11.5, handoverP50: 40e6, handoverP99: 40e6, fairness: 1 });
+  });
+
+  it('holds where waiters wait, and gives the same figures', () => {
+    const judgement = checkPollingCost(handedOver(1).events, key, { most: 6, contended: 2 });
+    assert.equal(judgement.outcome, 'holds');
+    assert.equal(verdictName(judgement), 'no-polling');
+    assert.equal(judgement.figures?.['commands'], 2);
+  });
+
+  it('is not known where nobody waited', () => {
+    const script = new Script();
+    script.acquire(0, 'A');
+    assert.equal(checkPollingCost(script.events, key, { most: 6, contended: 2 }).outcome, 'unknown');
+  });
+});

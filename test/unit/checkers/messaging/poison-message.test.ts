@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { checkKeyOrder } from '../../../../src/checkers/messaging/per-key-order.ts';
+import { checkPoisonMessage, type PoisonOptions } from '../../../../src/checkers/messaging/poison-message.ts';
+import { verdictName } from '../support/golden-messages.ts';
+import { ServicesScript } from '../support/service-history-builder.ts';
+
+const options: PoisonOptions = {
+  poison: 'o-1',
+  behind: ['o-2'],
+  others: ['o-3', 'o-4'],
+  effect({ key, value }) {
+    return key.startsWith('withdrawal/') && value !== null ? { id: JSON.parse(value).order } : undefined;
+  },
+  parked({ key, value }) {
+    return key.startsWith('trouble/') && value !== null ? JSON.parse(value) : undefined;
+  },
+};
+
+/** A consumer tries the poison so often; each of these orders has an effect afterwards. */
+function tried(times: number, ...effects: readonly string[]): ServicesScript {
+  const script = new ServicesScript();
+  const run = script.operation([100], 'stock-service', 'run', {});
+  const target = { process: 'stock-service', service: 'inventory', line: 33 };
+  for (let i = 0; i < times; i += 1) {
+    const at = 110 + 10 * i;
+    script.command([at, at + 2], run, target, ['INSERT INTO withdrawal VALUES ($1)', 'o-1'], { type: 'fail' });
+  }
+  effects.forEach((order, i) => {
+    const at = 310 + 10 * i;
+    script.command([at, at + 2], run, { ...target, line: 44 }, ['INSERT INTO withdrawal VALUES ($1)', order]);
+    script.state(at + 5, 'inventory', `withdrawal/${i}`, { order }, { by: 'stock-service', cause: 'insert' });
+  });
+  return script;
+}
+
+describe('messages of one key', () => {
+  it('take effect in their order, whatever those of other keys do', () => {
+    assert.equal(checkKeyOrder(tried(0, 'o-4', 'o-1', 'o-2').events, options.effect, ['o-1', 'o-2', 'o-3']), undefined);
+    const judgement = checkKeyOrder(tried(0, 'o-1', 'o-3', 'o-2').events, options.effect, ['o-1', 'o-2', 'o-3']);
+    assert.ok(judgement);
+    assert.deepEqual([verdictName(judgement), judgement.line?.line], ['message-overtaken', 44]);
+  });
+});
+
+describe('what becomes of a poison message', () => {
+  it('is that others wait behind it', () => {
+    const judgement = checkPoisonMessage(tried(11, 'o-4').events, options);
+    assert.equal(judgement.outcome, 'violated');
+    assert.equal(verdictName(judgement), 'poison-blocks-others');
+    assert.deepEqual([judgement.guilty, judgement.line?.line, judgement.operations], [11, 33, [0]]);
+  });
+
+  it('is that a later one of its key overtakes it', () => {
+    const script = tried(5, 'o-3', 'o-2', 'o-4');
+    script.state(340, 'inventory', 'trouble/o-1', { id: 'o-1', tries: 5 }, { cause: 'insert' });
+    const judgement = checkPoisonMessage(script.events, options);
+    assert.equal(judgement.outcome, 'violated');
+    assert.equal(verdictName(judgement), 'poison-overtaken');
+    assert.equal(judgement.line?.line, 44);
+  });
+
+  it('is that it is dropped', () => {
+    const judgement = checkPoisonMessage(tried(1, 'o-3', 'o-4').events, options);
+    assert.equal(judgement.outcome, 'violated');
+    assert.equal(verdictName(judgement), 'poison-dropped');
+    assert.equal(judgement.line?.line, 33);
+  });
+
+  it('is that it is parked, and its key waits', () => {
+    const script = tried(5, 'o-3', 'o-4');
+    script.state(340, 'inventory', 'trouble/o-1', { id: 'o-1', tries: 5 }, { cause: 'insert' });
+    const judgement = checkPoisonMessage(script.events, options);
+    assert.equal(judgement.outcome, 'holds');
+    assert.equal(verdictName(judgement), 'poison-parked');
+  });
+
+  it('is not known where nothing has failed', () => {
+    assert.equal(checkPoisonMessage(tried(0, 'o-3', 'o-4').events, options).outcome, 'unknown');
+  });
+});

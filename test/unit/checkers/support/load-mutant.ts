@@ -1,0 +1,32 @@
+/** A mutant is a copy of a module with a deliberate bug. A test proves its worth by failing on the mutant. */
+import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+/**
+ * Loads a copy of a module in which `bug` replaces `original`, which must occur exactly once.
+ * @param url the result of `import.meta.resolve`
+ */
+export async function loadMutant<M>(url: string, original: string, bug: string): Promise<M> {
+  const source = await readFile(new URL(url), 'utf8');
+  const parts = source.split(original);
+  if (parts.length !== 2) throw new Error(`${url} has ${parts.length - 1} occurrences of: ${original}`);
+  const absolute = (_: string, path: string) => `from '${new URL(path, url)}'`;
+  const mutant = parts.join(bug).replace(/from '(\.[^']*)'/g, absolute);
+  const folder = await mkdtemp(join(tmpdir(), 'distributed-lab-mutant-'));
+  try {
+    const copy = join(folder, 'mutant.mts');
+    await writeFile(copy, mutant);
+    return (await import(pathToFileURL(copy).href)) as M;
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+
+/** A mutant that crashes on an outdated identifier also fails the property, but proves nothing. */
+export function assertDetected({ failed, errorInstance }: { failed: boolean; errorInstance: unknown }): void {
+  assert.ok(failed, 'no input distinguished the mutant from the original');
+  if (errorInstance instanceof TypeError || errorInstance instanceof ReferenceError) throw errorInstance;
+}

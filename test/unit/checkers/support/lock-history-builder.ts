@@ -1,0 +1,103 @@
+/** Writes a history by hand: times in ms, the rest of an event filled in. */
+
+import type { FaultKind } from '../../../../src/protocol/faults.ts';
+import type { Completion, HistoryEvent, ServerState, Unrecorded } from '../../../../src/protocol/history.ts';
+
+export const key = 'lock:order-42';
+
+export class Script {
+  readonly events: HistoryEvent[] = [];
+  #ops = 0;
+
+  /** Begins an operation, or a command of `parent`. */
+  invoke(
+    ms: number,
+    process: string,
+    operation: string,
+    more: { parent?: number; line?: number; key?: string } = {},
+  ): number {
+    const op = this.#ops++;
+    const line = more.line === undefined ? {} : { line: { file: 'redis-lock/naive.ts', line: more.line } };
+    const parent = more.parent === undefined ? {} : { parent: more.parent };
+    this.#add({ type: 'invoke', time: ms * 1e6, process, operation, op, key: more.key ?? key, ...parent, ...line });
+    return op;
+  }
+
+  /** Ends an operation; `more` says what else is known: the reply, the lease. */
+  end(ms: number, op: number, type: Completion['type'], more: Partial<Completion> = {}): void {
+    const began = this.events.find((event) => event.type === 'invoke' && event.op === op);
+    if (began?.type !== 'invoke') throw new Error(`no operation ${op}`);
+    this.#add({ ...began, ...more, type, time: ms * 1e6 });
+  }
+
+  /** A whole operation, or command, in one go. */
+  did(
+    ms: number,
+    process: string,
+    operation: string,
+    value: unknown,
+    more: { parent?: number; line?: number } = {},
+  ): number {
+    const op = this.invoke(ms, process, operation, more);
+    this.end(ms + 1, op, 'ok', { value });
+    return op;
+  }
+
+  /** An acquire that is won at once; with `lease` in ms. */
+  acquire(ms: number, process: string, lease?: number): number {
+    const op = this.invoke(ms, process, 'acquire');
+    const asked = this.did(ms, process, 'redis.set', 'OK', { parent: op, line: 9 });
+    this.state(ms + 1, process, lease === undefined ? null : lease);
+    this.end(ms + 1, op, 'ok', lease === undefined ? {} : { lease: { from: ms * 1e6, length: lease * 1e6 } });
+    return asked;
+  }
+
+  state(ms: number, owner: string | null, left: number | null, cause = owner === null ? 'del' : 'set'): void {
+    const seen: Unrecorded<ServerState> = {
+      type: 'state',
+      time: ms * 1e6,
+      service: 'redis',
+      key,
+      value: owner,
+      owner,
+      left: left === null ? null : left * 1e6,
+      cause,
+    };
+    this.#add(seen);
+  }
+
+  /** A znode in the queue for the key came, or went (`owner` null); and whose turn it is now. */
+  znode(
+    ms: number,
+    name: string,
+    owner: string | null,
+    first: string | null,
+    cause = owner ? 'create' : 'delete',
+  ): void {
+    const path = `${key}/${name}`;
+    const was = this.events.findLast((event) => event.type === 'state' && event.key === path && event.owner !== null);
+    const of = (process: string | null): Pick<ServerState, 'owner' | 'session'> => ({
+      owner: process,
+      session: process && `0x${process}`,
+    });
+    const session = `0x${owner ?? (was?.type === 'state' ? was.owner : '')}`;
+    const seen = { type: 'state', time: ms * 1e6, service: 'zookeeper', left: null, cause } as const;
+    this.#add({ ...seen, key: path, value: owner && '', owner, session, queue: key });
+    const ahead = this.events.findLast((event) => event.type === 'state' && event.key === key);
+    if (ahead?.type === 'state' && ahead.owner === first) return;
+    this.#add({ ...seen, key, value: first && `${key}/${first}-node`, ...of(first) });
+  }
+
+  fault(ms: number, fault: FaultKind, target: string, phase: 'begin' | 'end' = 'begin'): void {
+    this.#add({ type: 'fault', time: ms * 1e6, fault, phase, target, id: 0, by: 'scene' });
+  }
+
+  /** Something that only says that the run went on until then. */
+  log(ms: number): void {
+    this.#add({ type: 'log', time: ms * 1e6, of: 'redis', text: 'ready' });
+  }
+
+  #add(event: Unrecorded): void {
+    this.events.push({ ...event, index: this.events.length });
+  }
+}

@@ -1,0 +1,131 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { trackTotals } from '../../../../src/checkers/transactions/money-conservation.ts';
+import type { HistoryEvent } from '../../../../src/protocol/history.ts';
+import { assertDetected, loadMutant } from '../support/load-mutant.ts';
+import { ServicesScript } from '../support/service-history-builder.ts';
+
+type Checker = typeof import('../../../../src/checkers/transactions/money-conservation.ts');
+
+const file = import.meta.resolve('../../../../src/checkers/transactions/money-conservation.ts');
+const runs = { numRuns: 2_000, seed: 42 };
+const held = ({ value }: { value: string | null }) => (value === 'no money' ? undefined : Number(value));
+
+const write = fc.record({
+  service: fc.constantFrom('north', 'south'),
+  row: fc.constantFrom('accounts/a', 'accounts/b'),
+  value: fc.constantFrom(0, 1, 2, 3, null),
+});
+/** What each transaction wrote, one after the other; numbers of transactions may be the same at two servers. */
+const plan = fc.record({
+  start: fc.array(write, { maxLength: 4 }),
+  transactions: fc.array(
+    fc.record({
+      number: fc.constantFrom('7', '8', undefined),
+      writes: fc.array(write, { minLength: 1, maxLength: 3 }),
+    }),
+    {
+      maxLength: 5,
+    },
+  ),
+  throughout: fc.boolean(),
+});
+type Plan = typeof plan extends fc.Arbitrary<infer P> ? P : never;
+
+function scriptOf({ start, transactions }: Plan): ServicesScript {
+  const script = new ServicesScript();
+  for (const { service, row, value } of start)
+    script.state(1, service, row, value === null ? null : `${value}`, { cause: 'seen' });
+  script.state(1.5, 'north', 'notes/1', 'no money', { cause: 'seen' });
+  script.operation([2], 'A', 'transfer', {});
+  for (const [i, { number, writes }] of transactions.entries()) {
+    const transaction = number === undefined ? {} : { transaction: number };
+    for (const { row, value } of writes)
+      script.state(10 + i, writes[0]?.service ?? '', row, value === null ? null : `${value}`, transaction);
+  }
+  return script;
+}
+
+interface Totals {
+  readonly start: number | undefined;
+  readonly totals: readonly number[];
+}
+
+/** Straight from the words: at each moment the sum of what every row said last, looked at where a transaction ends. */
+function totalsOf(events: readonly HistoryEvent[]): Totals {
+  const begun = events.findIndex(({ type }) => type === 'invoke');
+  const words = events.map((event) => (event.type === 'state' ? event : undefined));
+  const isSameRow = (a: number, b: number): boolean =>
+    words[a] !== undefined && words[a]?.service === words[b]?.service && words[a]?.key === words[b]?.key;
+  const totalAt = (moment: number): number =>
+    words.slice(0, moment + 1).reduce((sum, word, i) => {
+      const isLast = !words.slice(i + 1, moment + 1).some((_, j) => isSameRow(i, i + 1 + j));
+      return sum + (word && isLast && word.value !== null ? (held(word) ?? 0) : 0);
+    }, 0);
+  const changed = words.flatMap((word, i) => {
+    if (!word || i < begun) return [];
+    const before = words.slice(0, i).findLast((_, j) => isSameRow(i, j));
+    return (before?.value ?? null) === word.value ? [] : i;
+  });
+  const ends = changed.filter((i, n) => {
+    const [word, next] = [words[i], words[changed[n + 1] ?? -1]];
+    return word?.transaction === undefined || word.service !== next?.service || word.transaction !== next.transaction;
+  });
+  const isMoney = words.some((word) => word && word.value !== null && held(word) !== undefined);
+  return { start: isMoney ? totalAt(begun) : undefined, totals: ends.map(totalAt) };
+}
+
+/** Which point is to blame; -1: none. */
+function wrongIn({ start, totals }: Totals, throughout: boolean): number {
+  if (throughout) return totals.findIndex((total) => total !== start);
+  if (totals.length === 0 || totals.at(-1) === start) return -1;
+  let point = totals.length - 1;
+  for (let i = point; i >= 0 && totals[i] !== start; i--) if (totals[i] === totals.at(-1)) point = i;
+  return point;
+}
+
+function agrees({ trackTotals: check }: Pick<Checker, 'trackTotals'>, one: Plan): boolean {
+  const { events } = scriptOf(one);
+  const { throughout } = one;
+  const truth = totalsOf(events);
+  const found = check(events, { held, throughout });
+  const wrong = found.wrong ? found.points.indexOf(found.wrong) : -1;
+  const totals = found.points.map(({ total }) => total);
+  return found.start === truth.start && totals.join() === truth.totals.join() && wrong === wrongIn(truth, throughout);
+}
+
+describe('the conservation of money, against the oracle', () => {
+  it(`is judged alike in ${runs.numRuns} random histories`, () => {
+    let wrong = 0;
+    fc.assert(
+      fc.property(plan, (one) => {
+        if (wrongIn(totalsOf(scriptOf(one).events), one.throughout) !== -1) wrong++;
+        return agrees({ trackTotals }, one);
+      }),
+      runs,
+    );
+    assert.ok(wrong > runs.numRuns / 10 && wrong < (runs.numRuns * 9) / 10, `${wrong} were wrong`);
+  });
+
+  const bugs: [string, string, string][] = [
+    ['keeps the money of a row that is gone', '(state.value === null && before === undefined)', 'state.value === null'],
+    ['mixes up services in a transaction', 'last?.service === service', 'last'],
+    ['looks into the middle of a transaction', 'groups.at(-1)?.push(change)', 'groups.push([change])'],
+    ['takes changes without a number for one transaction', 'transaction !== undefined && ', ''],
+    ['blames the last change', '.find(({ total }) => total === points', '.findLast(({ total }) => total === points'],
+    ['blames what was on its way', '.find(({ total }) => total === points.at(-1)?.total)', '[0]'],
+    ['forgets that it was right again', 'points.slice(lastRight + 1)', 'points'],
+    ['looks at the end only', 'wrong = money.throughout', 'wrong = false'],
+  ];
+  for (const [name, original, bug] of bugs) {
+    it(`would notice a checker that ${name}`, async () => {
+      const mutant = await loadMutant<Checker>(file, original, bug);
+      assertDetected(
+        fc.check(
+          fc.property(plan, (one) => agrees(mutant, one)),
+          runs,
+        ),
+      );
+    });
+  }
+});

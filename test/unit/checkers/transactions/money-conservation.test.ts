@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import type { Money } from '../../../../src/checkers/transactions/money-conservation.ts';
+import { checkMoneyConserved } from '../../../../src/checkers/transactions/money-conservation.ts';
+import { formatMoney } from '../../../../src/protocol/money.ts';
+import { verdictName } from '../support/golden-messages.ts';
+import { ServicesScript } from '../support/service-history-builder.ts';
+
+const money: Money = {
+  held: ({ key, value }) => (key.startsWith('accounts/') ? JSON.parse(value ?? '{}').balance : undefined),
+};
+
+/** Alice has 100.00 at one bank, Bob 50.00 at another; then `balances` are told one after the other, each of a transaction of its own. */
+function script(...balances: readonly [service: string, id: string, balance: number][]): ServicesScript {
+  const written = new ServicesScript();
+  written.state(1, 'north', 'accounts/alice', { balance: 10_000 }, { cause: 'seen' });
+  written.state(1, 'south', 'accounts/bob', { balance: 5_000 }, { cause: 'seen' });
+  const op = written.operation([100, 900], 'bank', 'transfer', { id: 't-1' });
+  for (const [i, [service, id, balance]] of balances.entries()) {
+    const at = 200 + 100 * i;
+    const target = { process: 'bank', service, line: 10 + i };
+    written.command([at, at + 2], op, target, ['UPDATE accounts SET balance = $2 WHERE id = $1', id, balance], {
+      reply: { rowCount: 1 },
+    });
+    written.state(
+      at + 50,
+      service,
+      `accounts/${id}`,
+      { balance },
+      { by: 'bank', since: at + 1, transaction: `${700 + i}` },
+    );
+  }
+  written.state(950, 'south', 'stock/pen', { balance: 7 }, { cause: 'insert' });
+  written.log(1000);
+  return written;
+}
+
+describe('money', () => {
+  it('is neither made nor lost, although it is on its way meanwhile', () => {
+    const judgement = checkMoneyConserved(script(['north', 'alice', 7_000], ['south', 'bob', 8_000]).events, money);
+    assert.equal(judgement.outcome, 'holds');
+    assert.equal(verdictName(judgement), 'money-conserved');
+  });
+
+  it('is lost to the cent, with a change that is named', () => {
+    const { events } = script(['north', 'alice', 7_000], ['south', 'bob', 7_999]);
+    const judgement = checkMoneyConserved(events, money);
+    assert.equal(judgement.outcome, 'violated');
+    assert.equal(verdictName(judgement), 'money-lost');
+    assert.deepEqual([judgement.operations, judgement.line?.line], [[0], 11]);
+    assert.deepEqual(judgement.interval, { from: 350e6, to: 1000e6 });
+    const never = checkMoneyConserved(
+      script(['north', 'alice', 7_000], ['north', 'alice', 5_000], ['south', 'bob', 7_000]).events,
+      money,
+    );
+    assert.equal(verdictName(never), 'money-lost');
+  });
+
+  it('is made by a second credit, since that', () => {
+    const { events } = script(['north', 'alice', 7_000], ['south', 'bob', 8_000], ['south', 'bob', 11_000]);
+    const judgement = checkMoneyConserved(events, money);
+    assert.equal(verdictName(judgement), 'money-from-nowhere');
+    assert.equal(judgement.line?.line, 12);
+  });
+
+  it('has to be all there after each transaction where the lab says so', () => {
+    const written = script(['north', 'alice', 7_000], ['south', 'bob', 8_000]);
+    const judgement = checkMoneyConserved(written.events, { ...money, throughout: true });
+    assert.equal(verdictName(judgement), 'money-lost');
+    // Both sides in one transaction of one server.
+    const together = script();
+    together.state(500, 'north', 'accounts/alice', { balance: 7_000 }, { transaction: '7' });
+    together.state(500, 'north', 'accounts/carol', { balance: 3_000 }, { transaction: '7', cause: 'insert' });
+    assert.equal(checkMoneyConserved(together.events, { ...money, throughout: true }).outcome, 'holds');
+    const apart = script();
+    apart.state(500, 'north', 'accounts/alice', { balance: 7_000 }, { transaction: '7' });
+    apart.state(500, 'north', 'accounts/carol', { balance: 3_000 }, { transaction: '8', cause: 'insert' });
+    assert.equal(checkMoneyConserved(apart.events, { ...money, throughout: true }).outcome, 'violated');
+  });
+
+  it('goes with a row that is deleted', () => {
+    const written = script();
+    written.state(500, 'south', 'accounts/bob', null, { cause: 'delete' });
+    const judgement = checkMoneyConserved(written.events, money);
+    assert.equal(verdictName(judgement), 'money-lost');
+  });
+
+  it('is not judged where there is none', () => {
+    assert.equal(checkMoneyConserved(script().events, { held: () => undefined }).outcome, 'unknown');
+  });
+
+  it('is written as people write it', () => {
+    assert.deepEqual([0, 5, -5, 123_456_789, 100_000].map(formatMoney), [
+      '0.00',
+      '0.05',
+      '-0.05',
+      '1,234,567.89',
+      '1,000.00',
+    ]);
+  });
+});

@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import type { IsolationOptions } from '../../../../src/checkers/transactions/saga-isolation.ts';
+import { checkIsolation } from '../../../../src/checkers/transactions/saga-isolation.ts';
+import { formatMoney } from '../../../../src/protocol/money.ts';
+import { verdictName } from '../support/golden-messages.ts';
+import { ServicesScript } from '../support/service-history-builder.ts';
+
+const isolation: IsolationOptions = {
+  value: ({ key, value }) => (key.startsWith('accounts/') ? JSON.parse(value ?? '{}').balance : undefined),
+  step: ({ key, value }) => (key.startsWith('steps/') ? JSON.parse(value ?? '{}') : undefined),
+  read: ({ invoke, completion }) =>
+    invoke.operation === 'read'
+      ? { service: 'accounts', key: 'accounts/alice', value: completion?.value as number }
+      : undefined,
+  say: formatMoney,
+};
+
+class Account extends ServicesScript {
+  #transactions = 700;
+  constructor() {
+    super();
+    this.state(1, 'accounts', 'accounts/alice', { balance: 10_000 }, { cause: 'seen' });
+  }
+
+  /** A transaction makes the balance this, in the name of a saga's step or compensation, or of nobody's. */
+  write(at: number, balance: number, step?: { saga: string; compensation: boolean; change?: number }): number {
+    const transaction = `${this.#transactions++}`;
+    const op = this.operation([at - 5, at + 5], 'accounts', step?.compensation ? 'give back' : 'take', {});
+    this.command([at - 2, at], op, { process: 'accounts', service: 'accounts', line: at }, [
+      'UPDATE accounts SET balance = $2 WHERE id = $1',
+      'alice',
+      balance,
+    ]);
+    this.state(at, 'accounts', 'accounts/alice', { balance }, { by: 'accounts', transaction });
+    if (step)
+      this.state(at, 'accounts', `steps/${transaction}`, step, { cause: 'insert', by: 'accounts', transaction });
+    return op;
+  }
+
+  read(at: number, balance: number): number {
+    return this.operation([at, at + 2], 'audit', 'read', {}, { reply: balance });
+  }
+}
+
+const take = { saga: 's-1', compensation: false, change: -3_000 };
+const giveBack = { saga: 's-1', compensation: true, change: 3_000 };
+const judge = (account: Account) => checkIsolation(account.events, isolation);
+
+describe('a saga without isolation', () => {
+  it('shows a value that it takes back: a dirty read', () => {
+    const account = new Account();
+    const taken = account.write(1000, 7_000, take);
+    const read = account.read(1400, 7_000);
+    account.write(2000, 10_000, giveBack);
+    const judgement = judge(account);
+    assert.equal(judgement.outcome, 'violated');
+    assert.equal(verdictName(judgement), 'dirty-read');
+    assert.deepEqual([judgement.operations, judgement.line?.line], [[taken, read], 1000]);
+    assert.deepEqual(judgement.interval, { from: 1000e6, to: 2000e6 });
+  });
+
+  it('shows it also with what others have put on top', () => {
+    const account = new Account();
+    account.write(1000, 7_000, take);
+    account.write(1200, 12_000);
+    account.read(1500, 12_000);
+    account.write(2000, 15_000, giveBack);
+    assert.equal(verdictName(judge(account)), 'dirty-read');
+  });
+
+  it('has shown nothing when it goes through, or when nobody looked in between', () => {
+    const through = new Account();
+    through.write(1000, 7_000, take);
+    through.read(1400, 7_000);
+    const unseen = new Account();
+    unseen.read(500, 10_000);
+    unseen.write(1000, 7_000, take);
+    unseen.write(2000, 10_000, giveBack);
+    unseen.read(2500, 10_000);
+    for (const account of [through, unseen]) assert.equal(judge(account).outcome, 'holds');
+    assert.equal(verdictName(judge(through)), 'isolated');
+  });
+
+  it('is not accused by a value that the row had before, too', () => {
+    const account = new Account();
+    account.write(900, 7_000);
+    account.write(950, 10_000);
+    account.write(1000, 7_000, take);
+    // The server's word may be late: it cannot be told which of the two was read.
+    account.read(940, 7_000);
+    account.write(2000, 10_000, giveBack);
+    assert.equal(judge(account).outcome, 'holds');
+    account.read(960, 7_000);
+    assert.equal(judge(account).outcome, 'violated');
+  });
+
+  it('overwrites with its compensation what it has not read: a lost update', () => {
+    const account = new Account();
+    account.write(1000, 7_000, take);
+    const other = account.write(1500, 12_000);
+    const compensation = account.write(2000, 10_000, giveBack);
+    const judgement = judge(account);
+    assert.equal(judgement.outcome, 'violated');
+    assert.equal(verdictName(judgement), 'lost-update');
+    assert.deepEqual([judgement.operations, judgement.line?.line], [[other, compensation], 2000]);
+    assert.deepEqual(judgement.interval, { from: 1500e6, to: 2000e6 });
+  });
+
+  it('overwrites with a step what it has not read', () => {
+    const account = new Account();
+    account.write(1000, 12_000);
+    account.write(1500, 7_000, take);
+    assert.equal(verdictName(judge(account)), 'lost-update');
+    const fine = new Account();
+    fine.write(1000, 12_000);
+    fine.write(1500, 9_000, take);
+    assert.equal(judge(fine).outcome, 'holds');
+  });
+
+  it('is not judged where it wrote nothing', () => {
+    const account = new Account();
+    account.write(1000, 12_000);
+    assert.equal(judge(account).outcome, 'unknown');
+  });
+});

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { mayNeedCompiling } from '../../../src/clients/typescript/loader.ts';
+
+describe('syntax that is more than types', () => {
+  for (const source of [
+    'export enum Word { Ok }',
+    'const enum Word {\n  Ok,\n}',
+    'namespace Words.Long {\n}',
+    'module Words { export const ok = 1; }',
+    "import fs = require('fs');",
+    'enum 状态 /* comment */ { 成功 }',
+    'class A { constructor(private 锁: Lock) {} }',
+    'export = lock;',
+    'class A { constructor(private redis: Redis) {} }',
+    'class A {\n  constructor(\n    name: string, // its own\n    /* kept */ protected readonly ms = 10,\n  ) {}\n}',
+    'class A { constructor(public readonly a?) {} }',
+  ]) {
+    it(`is noticed in ${JSON.stringify(source)}`, () => assert.ok(mayNeedCompiling(source)));
+  }
+
+  it('is in none of our clients and patterns: the compiler would double their time to start', () => {
+    const files = globSync(['src/patterns/*.ts', 'src/labs/*/**/*.ts', 'src/clients/**/*.ts']);
+    assert.ok(files.length > 100);
+    assert.deepEqual(
+      files.filter((file) => mayNeedCompiling(readFileSync(file, 'utf8'))),
+      [],
+    );
+  });
+
+  it('is looked for in no time, whatever the comments', () => {
+    const comments = `(${'/'.repeat(50_000)}\n${'/* a */ '.repeat(10_000)}${'/* '.repeat(10_000)}`;
+    assert.equal(mayNeedCompiling(comments), false);
+  });
+});

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { takesPrograms } from '../../../../scripts/generate/operations-table.ts';
+import { starterLanguages } from '../../../../src/course/exercises/starter-code.ts';
+import { labs } from '../../../../src/labs/index.ts';
+import { starter } from '../../../support/starters.ts';
+
+const comments = /(?:^[ \t]*(?:\/\/|#).*\n)+/gm;
+
+describe('the exercise in Go, Java and Python', () => {
+  for (const { id, scenes } of labs.filter(takesPrograms)) {
+    it(`of ${id} has the task in either language, and all that the lab asks for`, () => {
+      const parts = scenes.flatMap(({ processes }) =>
+        processes.flatMap(({ file, runs }) => (!file && 'part' in runs ? runs : [])),
+      );
+      for (const extension of Object.values(starterLanguages)) {
+        const [english, chinese] = [starter(id, extension), starter(id, extension, 'zh-cn')];
+        assert.match(english, /^(\/\/|#) [A-Z]/);
+        assert.doesNotMatch(english, /zh-cn|\p{Script=Han}|(\/\/|#)use |ioredis|resolves/u);
+        for (const block of chinese.match(comments) ?? []) assert.match(block, /\p{Script=Han}/u);
+        const code = english.replace(comments, '');
+        assert.equal(chinese.replace(comments, ''), code);
+        for (const { part, operations } of parts)
+          for (const operation of operations) assert.match(code, new RegExp(`${part}.*"${operation}"`));
+      }
+    });
+  }
+});

@@ -1,0 +1,125 @@
+/** Faults on servers of a group: one is cut off from the others, and several come back together. */
+import assert from 'node:assert/strict';
+import { ActiveFaults } from '../../../../src/engine/faults/active-faults.ts';
+import type { ClientGroup } from '../../../../src/engine/processes/client-group.ts';
+import { Recorder } from '../../../../src/engine/recording/recorder.ts';
+import { Stage } from '../../../../src/engine/stage/stage.ts';
+import { HumanError } from '../../../../src/protocol/errors.ts';
+import type { HistoryEvent } from '../../../../src/protocol/history.ts';
+import type { ServerNode } from '../../../../src/runtimes/runtime.ts';
+
+const nothing = (): Promise<void> => Promise.resolve();
+const unobserved = (_id: string, action: () => Promise<void>): Promise<void> => action();
+
+/** A server that does nothing but what it is given. */
+function server(id: string, more: Partial<ServerNode>): ServerNode {
+  return {
+    ...{ id, kind: 'zookeeper', version: '1', endpoint: { host: '127.0.0.1', port: 1 }, peers: undefined },
+    ...{ kill: nothing, restart: nothing, pause: nothing, resume: nothing, stop: nothing, onDown: () => {} },
+    ...more,
+  };
+}
+
+function faultsOn(nodes: readonly ServerNode[]): { faults: ActiveFaults; recorder: Recorder } {
+  const recorder = new Recorder(() => {});
+  const targets = {
+    clients: new Map(),
+    links: new Map(),
+    promotions: new Map(),
+    revivals: new Map(),
+    observers: { duringKill: unobserved, duringRestart: unobserved },
+    catchUp: async () => {},
+  };
+  return {
+    faults: new ActiveFaults({ ...targets, nodes: new Map(nodes.map((node) => [node.id, node])) }, recorder),
+    recorder,
+  };
+}
+
+const isRefused = (error: unknown): boolean => error instanceof HumanError && error.code === 'no-such-fault';
+
+describe('faults on a group of servers', () => {
+  it('cut one off from the others, on record, until the scene is over', async () => {
+    const done: string[] = [];
+    const peers = {
+      cut: async () => void done.push('cut'),
+      heal: async () => void done.push('heal'),
+    };
+    const { faults, recorder } = faultsOn([server('zookeeper-1', { peers })]);
+    await faults.begin('cut', 'zookeeper-1', 'scene');
+    await faults.begin('cut', 'zookeeper-1', 'learner');
+    assert.deepEqual(done, ['cut']);
+    await faults.endAll();
+    assert.deepEqual(done, ['cut', 'heal']);
+    const told = recorder.sorted().filter((event: HistoryEvent) => event.type === 'fault');
+    assert.deepEqual(
+      told.map(({ fault, phase, target }) => `${fault} ${target} ${phase}`),
+      ['cut zookeeper-1 begin', 'cut zookeeper-1 end'],
+    );
+  });
+
+  it('are not placed by a scene that plays on after its end', async () => {
+    const peers = { cut: async () => assert.fail('nobody would heal it'), heal: nothing };
+    const { faults, recorder } = faultsOn([server('consul-1', { peers })]);
+    await faults.endAll();
+    await faults.begin('cut', 'consul-1', 'scene');
+    assert.deepEqual(recorder.sorted(), []);
+  });
+
+  it('do not count the time that a server takes to come back against whoever is waited for', async () => {
+    const { promise: back, resolve: comeBack } = Promise.withResolvers<void>();
+    const { faults, recorder } = faultsOn([server('accounts', { restart: () => back })]);
+    await faults.begin('kill', 'accounts', 'scene');
+    const healed = faults.end('kill', 'accounts');
+    const wait = { what: 'it', limit: 1, signal: new AbortController().signal };
+    const met = recorder.until(({ type }) => type === 'fault', wait);
+    const unmet = assert.rejects(
+      recorder.until(() => false, wait),
+      { code: 'scene-stuck' },
+    );
+    const cast = { clients: new Map([['A', {}]]), connects: () => healed } as unknown as ClientGroup;
+    const stage = new Stage({ cast, faults, recorder, signal: wait.signal, look: nothing, patient: false });
+    Object.defineProperty(stage, 'bounds', { value: wait });
+    const connected = stage.client('A').connects('accounts');
+    // The same wait, begun last and with no excuse, has run out: so would the others have.
+    await assert.rejects(
+      new Recorder(() => {}).until(() => false, wait),
+      { code: 'scene-stuck' },
+    );
+    comeBack();
+    await Promise.all([healed, met, connected, unmet]);
+  });
+
+  it('do not cut what stands alone', async () => {
+    const { faults } = faultsOn([server('redis', {})]);
+    await assert.rejects(faults.begin('cut', 'redis', 'scene'), isRefused);
+  });
+
+  it('end together, since none is back before most are', async () => {
+    const back = Promise.withResolvers<void>();
+    let asked = 0;
+    const restart = (): Promise<void> => {
+      asked += 1;
+      if (asked === 2) back.resolve();
+      return back.promise;
+    };
+    const { faults } = faultsOn([server('zookeeper-1', { restart }), server('zookeeper-2', { restart })]);
+    await faults.begin('kill', 'zookeeper-1', 'scene');
+    await faults.begin('kill', 'zookeeper-2', 'scene');
+    await faults.endAll();
+    assert.equal(asked, 2);
+  });
+
+  it('are all undone, also when one cannot be', async () => {
+    const healed: string[] = [];
+    const broken = new Error('broken');
+    const { faults } = faultsOn([
+      server('zookeeper-1', { restart: () => Promise.reject(broken) }),
+      server('zookeeper-2', { peers: { cut: nothing, heal: async () => void healed.push('zookeeper-2') } }),
+    ]);
+    await faults.begin('kill', 'zookeeper-1', 'scene');
+    await faults.begin('cut', 'zookeeper-2', 'scene');
+    await assert.rejects(faults.endAll(), broken);
+    assert.deepEqual(healed, ['zookeeper-2']);
+  });
+});

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { isReloadable, isReloadableFile } from '../../../../src/engine/processes/reloadable-code.ts';
+import { labs } from '../../../../src/labs/index.ts';
+import { labsFolder } from '../../../../src/platform/package-paths.ts';
+
+describe('a file that keeps to itself', () => {
+  it('may have variables, timers, types from anywhere, and modules of Node that remember nothing', () => {
+    const source = `import type { Lock,
+        Tools } from './types.ts';
+      import { randomUUID } from "node:crypto";
+      let count = process.pid; // One for each process. A global one would not do.
+      setInterval(() => redis.eval('return 1', 0), 100);`;
+    assert.equal(isReloadable(source), true);
+  });
+
+  for (const source of [
+    "import { next } from './counter.ts'",
+    "import './counter.ts'",
+    "import type { A } from './a.ts'\nimport Redlock from 'redlock'",
+    "export { lock as default } from '../lock.ts'",
+    "import { spawn } from 'node:child_process'",
+    "await import('./counter.ts')",
+    "require ('./counter.ts')",
+    '(globalThis as any).count++',
+    "global['count'] = 1",
+    "process.on('unhandledRejection', ignore)",
+    'Promise.prototype.quietly = quietly',
+    'setTimeout(renew, 100).unref()',
+    'await setTimeout(100, undefined, { ref: false })',
+    'AbortSignal.timeout(100)',
+  ]) {
+    it(`is not one with ${JSON.stringify(source)}`, () => assert.equal(isReloadable(source), false));
+  }
+
+  it('is what each exercise is as it is given', async () => {
+    for (const { exercise } of labs) assert.ok(await isReloadableFile(join(labsFolder, exercise.file)), exercise.file);
+  });
+
+  it('is neither a program nor a file that is not there', async () => {
+    for (const file of ['cap/guide.md', 'cap/nothing.ts'])
+      assert.equal(await isReloadableFile(join(labsFolder, file)), false);
+  });
+});

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { Recorder } from '../../../../src/engine/recording/recorder.ts';
+import type { HumanError } from '../../../../src/protocol/errors.ts';
+import type { HistoryEvent, Unrecorded } from '../../../../src/protocol/history.ts';
+
+const never = new AbortController().signal;
+
+function line(time: number, text: string): Unrecorded {
+  return { type: 'log', time, of: 'A', text };
+}
+
+function said(text: string): (event: Unrecorded) => boolean {
+  return (event) => event.type === 'log' && event.text === text;
+}
+
+describe('the recorder', () => {
+  it('numbers events in the order in which they happened, not in which they came', () => {
+    const settled: HistoryEvent[] = [];
+    const recorder = new Recorder((events) => settled.push(...events));
+    recorder.record(line(30, 'third'));
+    recorder.record(line(10, 'first'));
+    recorder.record(line(20, 'second'));
+    recorder.settle();
+    assert.deepEqual(
+      settled.map((event) => [event.index, (event as { text: string }).text]),
+      [
+        [0, 'first'],
+        [1, 'second'],
+        [2, 'third'],
+      ],
+    );
+  });
+
+  it('sorts by time what came too late to be in order', () => {
+    const recorder = new Recorder(() => {});
+    recorder.record(line(30, 'early'));
+    recorder.settle();
+    recorder.record(line(10, 'late'));
+    assert.deepEqual(
+      recorder.sorted().map((event) => [event.index, event.time]),
+      [
+        [1, 10],
+        [0, 30],
+      ],
+    );
+  });
+
+  it('wakes a wait at once, and finds what came after a mark', async () => {
+    const recorder = new Recorder(() => {});
+    const coming = recorder.until(said('x'), { what: 'x', limit: 1000, signal: never });
+    recorder.record(line(1, 'x'));
+    await coming;
+    const mark = recorder.mark();
+    await assert.rejects(
+      recorder.until(said('x'), { what: 'x again', limit: 1, signal: never, after: mark }),
+      (error: HumanError) => error.code === 'scene-stuck' && error.message.includes('x again'),
+    );
+    await recorder.until(said('x'), { what: 'x', limit: 1, signal: never, after: 0 });
+  });
+
+  it('ends a wait with the reason of the signal', async () => {
+    const recorder = new Recorder(() => {});
+    const controller = new AbortController();
+    const wait = recorder.until(said('x'), { what: 'x', limit: 1000, signal: controller.signal });
+    controller.abort(new Error('stopped'));
+    await assert.rejects(wait, /stopped/);
+    await assert.rejects(recorder.until(said('x'), { what: 'x', limit: 1000, signal: controller.signal }), /stopped/);
+  });
+});

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { ValueOwners } from '../../../../src/engine/recording/value-owners.ts';
+
+describe('the owner of a value', () => {
+  it('is the process that it names, or the only one that sent it', () => {
+    const owners = new ValueOwners(['A', 'B']);
+    owners.note('A', ['lock:x', '9f3a', 'PX', 1500, 'NX']);
+    owners.note('B', ['lock:x', '77b0', 'PX', 1500, 'NX']);
+    assert.equal(owners.of('B'), 'B');
+    assert.equal(owners.of('9f3a'), 'A');
+    assert.equal(owners.of('lock:x'), null);
+    assert.equal(owners.of('unheard'), null);
+    assert.equal(owners.of(null), null);
+  });
+
+  it('is named by a part of what a script has put together', () => {
+    const owners = new ValueOwners(['A', 'B']);
+    owners.note('A', ['script', '2', 'lock:x', 'count', '9f3a-11']);
+    owners.note('B', ['script', '2', 'lock:x', 'count', '77b0-25', '1500']);
+    assert.equal(owners.of('9f3a-11:7'), 'A');
+    assert.equal(owners.of('B/7'), 'B');
+    assert.equal(owners.of('9f3a-11:77b0-25'), null, 'two are named');
+    assert.equal(owners.of('12:1500'), null, 'a number names nobody');
+  });
+});
+
+describe('the owner of a hash that counts how often it is held', () => {
+  it('is not whoever has sent that number', () => {
+    const owners = new ValueOwners(['A', 'B']);
+    owners.note('A', ['UPDATE orders SET fence = $1', '1']);
+    owners.note('B', ['b7334d81:1']);
+    assert.equal(owners.of('{"b7334d81:1":"1"}'), 'B');
+  });
+});

@@ -1,0 +1,291 @@
+import assert from 'node:assert/strict';
+import type { Schedule } from '../../../../src/engine/search/fault-schedule.ts';
+import { isFailure } from '../../../../src/engine/search/schedule-runner.ts';
+import { reproduceAttempts, type SearchOptions, search } from '../../../../src/engine/search/search-loop.ts';
+import { HumanError } from '../../../../src/protocol/errors.ts';
+import type { Verdict } from '../../../../src/protocol/history.ts';
+import { text } from '../../../../src/protocol/text.ts';
+import { lockSearch } from '../../../../src/workloads/locks/lock-search.ts';
+
+const { faults } = lockSearch({ key: 'k', services: ['store'], survivesRestart: true });
+const never = new AbortController().signal;
+
+function verdict(outcome: Verdict['outcome'], reason?: string): Verdict {
+  return {
+    type: 'verdict',
+    index: 0,
+    time: 0,
+    outcome,
+    ...(reason ? { reason } : {}),
+    expected: false,
+    sentence: text('A and B both held it.', 'A 和 B 同时持有它。'),
+    operations: [],
+  };
+}
+
+/** A search of runs that take no time. */
+function options(tryOut: (schedule: Schedule) => Verdict, more: Partial<SearchOptions> = {}): SearchOptions {
+  return {
+    faults,
+    seed: 1,
+    budget: 60_000,
+    signal: never,
+    progress: () => {},
+    room: { width: 1, widened: () => new Promise(() => {}) },
+    tryOut: async (s) => tryOut(s),
+    ...more,
+  };
+}
+
+const freezes = ({ faults: all }: Schedule): boolean => all.some(({ kind }) => kind === 'freeze');
+
+describe('a search', () => {
+  it('plays orders beside the run without faults, and every place even where one of these has broken the code', async () => {
+    const order: Schedule = { seed: 1, faults: [], order: [0, 1] };
+    const from = { when: 'start', process: 'A', nth: 1 } as const;
+    const places = ['A', 'B', 'C'].map((target): Schedule => ({ seed: 1, faults: [{ kind: 'kill', target, from }] }));
+    const calm = Promise.withResolvers<Verdict>();
+    const tried: Schedule[] = [];
+    const found = await search(
+      options(() => verdict('holds'), {
+        room: { width: 2, widened: () => new Promise(() => {}) },
+        rounds: [() => places],
+        orders: () => [order],
+        async tryOut(schedule) {
+          if (tried.push(schedule) === 1) return calm.promise;
+          setImmediate(() => calm.resolve(verdict('holds')));
+          return verdict(schedule.order || schedule.faults[0]?.target === 'C' ? 'violated' : 'holds');
+        },
+      }),
+    );
+    assert.deepEqual(tried.slice(1, 5), [order, ...places]);
+    assert.equal(found.found && found.schedule, places[2]);
+  });
+
+  it('runs every interleaving after the time limit only if it has to be complete', async () => {
+    const orders = (): Schedule[] => [
+      { seed: 1, faults: [], order: [0, 1] },
+      { seed: 1, faults: [], order: [1, 0] },
+    ];
+    for (const [extent, tries] of [
+      ['whole', 1],
+      ['complete', 3],
+    ] as const) {
+      assert.equal((await search(options(() => verdict('holds'), { budget: 0, orders, extent }))).tries, tries);
+    }
+  });
+
+  describe('in rounds', () => {
+    const from = { when: 'start', process: 'A', nth: 1 } as const;
+    const round = (...targets: string[]): Schedule[] =>
+      targets.map((target) => ({ seed: 1, faults: [{ kind: 'kill', target, from }] }));
+    const [first, second] = [round('A', 'B', 'C'), round('D', 'E')];
+
+    /** Whom the runs struck, as they ended; and when the second round was asked for. */
+    async function played(more: Partial<SearchOptions>, breaks = ''): Promise<string> {
+      const log: string[] = [];
+      const outcome = await search(
+        options(() => verdict('holds'), {
+          room: { width: 2, widened: () => new Promise(() => {}) },
+          rounds: [() => first, () => (log.push('|') ? second : [])],
+          async tryOut({ faults: [fault] }) {
+            await new Promise(setImmediate);
+            log.push(fault?.target ?? '-');
+            return verdict(fault?.target === breaks ? 'violated' : 'holds');
+          },
+          ...more,
+        }),
+      );
+      return `${log.join('')} ${outcome.found}`;
+    }
+
+    it('asks for the next when the one before is over, and leaves nothing to chance where it is brief', async () => {
+      assert.equal(await played({ extent: 'brief' }), '-ABC|DE false');
+    });
+
+    it('ends with the first break where it is brief, and plays that no more', async () => {
+      assert.match(await played({ extent: 'brief' }, 'A'), /^-AB? true$/);
+    });
+
+    it('goes on past its time only if its extent is whole or complete', async () => {
+      assert.equal(await played({ budget: 0 }), '-| false');
+      assert.equal(await played({ budget: 0, extent: 'whole' }), '-ABC|DE false');
+      assert.equal(await played({ budget: 0, extent: 'complete' }), '-ABC|DE false');
+    });
+  });
+
+  it('ends with the first schedule that breaks the code, shrunk to what breaks it', async () => {
+    for (let seed = 0; seed < 50; seed++) {
+      let before = 0;
+      const found = await search(
+        options(
+          (schedule) => {
+            if (freezes(schedule)) return verdict('violated');
+            before++;
+            return verdict('holds');
+          },
+          { seed },
+        ),
+      );
+      assert.ok(found.found && freezes(found.schedule));
+      assert.deepEqual(
+        found.shrunk.faults.map(({ kind }) => kind),
+        ['freeze'],
+      );
+      assert.equal(found.shrunk.seed, found.schedule.seed);
+      assert.ok(found.tries <= before + 1);
+    }
+  });
+
+  it('tries nothing but the code at first, and has nothing to shrink when that breaks', async () => {
+    const found = await search(options(() => verdict('violated')));
+    assert.ok(found.found);
+    assert.deepEqual([found.tries, found.schedule.faults, found.shrunk.faults], [1, [], []]);
+  });
+
+  it('tries a smaller schedule again, since real runs have their timing', async () => {
+    const asked = new Map<string, number>();
+    let shrinks = false;
+    const found = await search(
+      options((schedule) => {
+        const name = JSON.stringify(schedule.faults);
+        asked.set(name, (asked.get(name) ?? 0) + 1);
+        if (!freezes(schedule)) return verdict('holds');
+        shrinks ||= schedule.faults.length > 2;
+        // The whole breaks at once, a smaller one only from its last try on.
+        const again = shrinks && (asked.get(name) ?? 0) >= reproduceAttempts;
+        return verdict(schedule.faults.length > 2 || again ? 'violated' : 'holds');
+      }),
+    );
+    assert.ok(found.found);
+    assert.equal(found.shrunk.faults.length, 1);
+    assert.equal(asked.get(JSON.stringify(found.shrunk.faults)), reproduceAttempts + 2);
+  });
+
+  it('passes over what broke the code by chance, for what does so again', async () => {
+    let chance: string | undefined;
+    const found = await search(
+      options((schedule) => {
+        const name = JSON.stringify(schedule.faults);
+        if (freezes(schedule)) return verdict('violated');
+        if (schedule.faults.length === 0 || chance !== undefined) return verdict('holds');
+        chance = name;
+        return verdict('violated');
+      }),
+    );
+    assert.ok(found.found && chance !== undefined);
+    assert.ok(freezes(found.shrunk));
+  });
+
+  it('answers with what broke the code by chance when there is nothing else', async () => {
+    let broke = false;
+    const found = await search(
+      options(
+        () => {
+          if (broke) return verdict('holds');
+          broke = true;
+          return verdict('violated');
+        },
+        { budget: 20 },
+      ),
+    );
+    assert.ok(found.found);
+    assert.equal(found.tries, 1);
+  });
+
+  it('tries all of what is to be tried first, whatever breaks, and only then goes by chance', async () => {
+    const strike = (target: string): Schedule => ({
+      seed: 1,
+      faults: [{ kind: 'kill', target, from: { when: 'begins', process: target, operation: 'acquire', nth: 1 } }],
+    });
+    const first = ['A', 'B', 'C'].map(strike);
+    for (const breaking of [first[1], undefined]) {
+      const tried: Schedule[] = [];
+      const result = await search(
+        options(
+          (schedule) => {
+            tried.push(schedule);
+            return verdict(schedule.faults === breaking?.faults ? 'violated' : 'holds');
+          },
+          { rounds: [() => first], most: 6 },
+        ),
+      );
+      assert.deepEqual(tried[0]?.faults, []);
+      assert.deepEqual(tried.slice(1, 4), first);
+      assert.equal(result.found, breaking !== undefined);
+      if (result.found) assert.deepEqual([result.tries, result.schedule], [3, breaking]);
+      else assert.ok(tried.length === 6 && !first.includes(tried[4] as Schedule));
+    }
+  });
+
+  it('gives up when the time is over, and says how much it tried', async () => {
+    let tried = 0;
+    const result = await search(
+      options(
+        () => {
+          tried++;
+          return verdict('holds');
+        },
+        { budget: 20 },
+      ),
+    );
+    assert.ok(!result.found && result.ms >= 20);
+    assert.equal(result.tries, tried);
+  });
+
+  it('is content with so many schedules, and tells of what broke the code by chance', async () => {
+    for (const breaksAt of [3, undefined]) {
+      let tried = 0;
+      const result = await search(options(() => verdict(++tried === breaksAt ? 'violated' : 'holds'), { most: 7 }));
+      assert.equal(result.found, breaksAt !== undefined);
+      assert.equal(result.tries, breaksAt ?? 7);
+      if (!result.found) assert.equal(tried, 7);
+    }
+  });
+
+  it('tells before each try how many were tried, and what comes', async () => {
+    const told: string[] = [];
+    await search(
+      options(() => verdict(told.length > 3 ? 'violated' : 'holds'), { progress: ({ en }) => told.push(en) }),
+    );
+    assert.equal(told[0], '0 schedules tried, none broke it. Now: No fault at all.');
+    assert.match(told[1] ?? '', /^1 schedule tried, none broke it\. Now: [A-Z].+\.$/);
+    assert.match(told[3] ?? '', /^3 schedules tried/);
+  });
+
+  it('ends with the reason of its signal', async () => {
+    const abort = new AbortController();
+    const reason = new Error('enough');
+    let tried = 0;
+    const searching = search(
+      options(
+        () => {
+          if (++tried === 3) abort.abort(reason);
+          return verdict('holds');
+        },
+        { signal: abort.signal },
+      ),
+    );
+    await assert.rejects(searching, (error) => error === reason);
+    assert.equal(tried, 3);
+  });
+
+  it('does not go on with code that cannot be run, nor without servers', async () => {
+    for (const reason of ['does-not-compile', 'does-not-fit', 'service-down', 'bug']) {
+      await assert.rejects(
+        search(options(() => verdict('aborted', reason))),
+        (error) => error instanceof HumanError && error.code === reason,
+      );
+    }
+  });
+
+  it('takes code that ends its own process for broken, and a run without a verdict for nothing', () => {
+    for (const reason of ['threw', 'hung', 'ended-early', 'flooded', 'out-of-memory']) {
+      assert.ok(isFailure(verdict('aborted', reason)), reason);
+    }
+    for (const reason of ['timeout', 'cancelled', 'scene-stuck', 'service-down']) {
+      assert.ok(!isFailure(verdict('aborted', reason)), reason);
+    }
+    assert.ok(!isFailure(verdict('holds')) && !isFailure(verdict('unknown')));
+  });
+});

@@ -1,0 +1,93 @@
+/** Crash points between commands: what fits is counted, one boundary at a time, and nothing else waits. */
+import assert from 'node:assert/strict';
+import { CrashPoints, commandText } from '../../../src/instrumentation/crash-points.ts';
+import type { CommandBoundary } from '../../../src/protocol/history.ts';
+
+const at = (side: CommandBoundary['side'], args: unknown, service = 'orders-db'): Parameters<CrashPoints['at']>[0] => ({
+  side,
+  operation: 'postgres.query',
+  service,
+  words: commandText(args),
+  parent: 0,
+  args,
+  during: 'order',
+  line: { file: 'saga/naive.ts', line: 7 },
+});
+
+function armed(boundary: Parameters<CrashPoints['arm']>[1]): { points: CrashPoints; reached: CommandBoundary[] } {
+  const reached: CommandBoundary[] = [];
+  const points = new CrashPoints((id, passed) => {
+    assert.equal(id, 1);
+    reached.push(passed);
+  });
+  points.arm(1, boundary);
+  return { points, reached };
+}
+
+describe('a stop between commands', () => {
+  it('is of one operation and one line, where it is said', () => {
+    const line = { file: 'saga/naive.ts', line: 7 };
+    const { points, reached } = armed({ during: 'order', line, nth: 1 });
+    const other = [{ during: 'recover' }, { line: { ...line, line: 8 } }, { line: undefined }];
+    for (const one of other) assert.equal(points.at({ ...at('before', ['SELECT 1']), ...one }), undefined);
+    assert.ok(points.at(at('before', ['SELECT 1'])));
+    assert.equal(reached.length, 1);
+  });
+
+  it('is at the n-th boundary that fits, before or after, and no boundary waits that does not fit', async () => {
+    const { points, reached } = armed({ words: 'commit prepared', service: 'accounts-db', side: 'before', nth: 2 });
+    const commit = "COMMIT  PREPARED\n 'tx-1'";
+    assert.equal(points.at(at('before', ['SELECT 1'], 'accounts-db')), undefined);
+    assert.equal(points.at(at('before', [commit])), undefined);
+    assert.equal(points.at(at('before', [commit], 'accounts-db')), undefined);
+    assert.equal(points.at(at('after', [commit], 'accounts-db')), undefined);
+    const standing = points.at(at('before', [commit], 'accounts-db'));
+    assert.ok(standing);
+    assert.deepEqual(
+      reached.map(({ side, words }) => [side, words]),
+      [['before', "COMMIT PREPARED 'tx-1'"]],
+    );
+    // It was for one time.
+    assert.equal(points.at(at('before', [commit], 'accounts-db')), undefined);
+    points.release(1);
+    await standing;
+  });
+
+  it('at any boundary counts both sides of each command', () => {
+    const { points, reached } = armed({ nth: 3 });
+    const passed = (['before', 'after', 'before'] as const).map((side, i) => points.at(at(side, [`SELECT ${i}`])));
+    assert.deepEqual(
+      passed.map((held) => held !== undefined),
+      [false, false, true],
+    );
+    assert.deepEqual(
+      reached.map(({ words }) => words),
+      ['SELECT 2'],
+    );
+  });
+
+  it('can be taken away before it is reached', () => {
+    const { points, reached } = armed({ nth: 1 });
+    points.release(1);
+    assert.equal(points.isArmed, false);
+    assert.equal(points.at(at('before', ['SELECT 1'])), undefined);
+    assert.deepEqual(reached, []);
+  });
+
+  it('leaves another that fits there for the next time', () => {
+    const ids: number[] = [];
+    const points = new CrashPoints((id) => ids.push(id));
+    points.arm(1, { nth: 1 });
+    points.arm(2, { nth: 1 });
+    assert.ok(points.at(at('before', [])));
+    assert.deepEqual(ids, [1]);
+    assert.ok(points.at(at('after', [])));
+    assert.deepEqual(ids, [1, 2]);
+  });
+
+  it('finds words in a request as well', () => {
+    const { points } = armed({ words: '"id":"t-1"', nth: 1 });
+    assert.equal(points.at(at('before', { id: 't-2' })), undefined);
+    assert.ok(points.at(at('before', { id: 't-1' })));
+  });
+});

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'mocha';
+import { parseHistory } from '../../../src/history/read.ts';
+import { checkNotifications } from '../../../src/labs/best-effort-notification/checker.ts';
+
+/** A refund that was committed; its service was killed before it could say so. */
+const { history } = parseHistory(readFileSync('test/fixtures/best-effort-notification-refund-unanswered.jsonl'));
+const told = history.events.filter(({ type }) => type !== 'verdict');
+
+describe('the verdict on notifications', () => {
+  it('does not hold a service to what it said before something was asked for that it never answered', () => {
+    assert.equal(checkNotifications(told).outcome, 'holds');
+  });
+
+  it('holds it to what it said last', () => {
+    const refund = told.find((event) => event.type === 'invoke' && event.operation === 'refund');
+    const unasked = told.filter((event) => !('op' in event) || !refund || !('op' in refund) || event.op !== refund.op);
+    const { outcome, name } = checkNotifications(unasked);
+    assert.deepEqual([outcome, name], ['violated', 'false-success']);
+  });
+});

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { checkReports } from '../../../src/labs/split-system/checker.ts';
+import { isCall, reportsOf } from '../../../src/labs/split-system/report-history.ts';
+import type { HistoryEvent } from '../../../src/protocol/history.ts';
+import { recorded, recordedNames } from '../../support/read-recording.ts';
+
+/** A run of the reference whose report leaves the customers open; `target` is frozen for so many s after all have answered. */
+function withoutCustomers(target: string, seconds: number): HistoryEvent[] {
+  const runs = recordedNames().filter((name) => name.startsWith('split-system/reference/'));
+  const { events } =
+    runs.map(recorded).find((run) => reportsOf(run.events).some(({ commands }) => commands.some(isCall))) ??
+    assert.fail();
+  const end = reportsOf(events).find(({ commands }) => commands.some(isCall))?.operation.completion ?? assert.fail();
+  const value = (end.value as object[]).map((line) => ({ ...line, customer: null }));
+  const length = seconds * 1e9;
+  const freeze = { type: 'fault', fault: 'freeze', target, id: 99, by: 'scene', index: end.index } as const;
+  return events.flatMap((event): HistoryEvent[] => {
+    if (event.time < end.time) return [event];
+    if (event !== end) return [{ ...event, time: event.time + length }];
+    return [
+      { ...freeze, phase: 'begin', time: end.time - 1 },
+      { ...freeze, phase: 'end', time: end.time + length - 1 },
+      { ...end, value, time: end.time + length },
+    ];
+  });
+}
+
+describe('a report that leaves open what was answered', () => {
+  it('is not blamed when it was frozen for longer than anybody waits', () => {
+    assert.equal(checkReports(withoutCustomers('orders', 2.5)).outcome, 'holds');
+  });
+
+  it('is blamed after a short pause, or the pause of another', () => {
+    assert.equal(checkReports(withoutCustomers('orders', 0.4)).name, 'wrong-line');
+    assert.equal(checkReports(withoutCustomers('dba', 2.5)).name, 'wrong-line');
+  });
+});

@@ -1,0 +1,69 @@
+/** A process that stops between two commands, dies there and is started again, as the panel tells of it. */
+import assert from 'node:assert/strict';
+import type { HistoryEvent, RunHeader, Unrecorded } from '../../../src/protocol/history.ts';
+import { eventText } from '../../../webview/descriptions/event-text.ts';
+import { RunModel } from '../../../webview/model/run-model.ts';
+import { clientAt } from '../../../webview/model/state-at-time.ts';
+import { stringsOf } from '../../../webview/strings/strings.ts';
+
+const ms = 1e6;
+const header: RunHeader = {
+  type: 'run',
+  format: 1,
+  run: 'r',
+  lab: 'l',
+  scene: 's',
+  client: 'naive',
+  runtime: 'processes',
+  startedAt: '2026-11-26T10:00:00.000Z',
+  processes: ['coordinator'],
+  links: ['coordinator>accounts'],
+  parts: { coordinator: 'coordinator' },
+  services: ['orders', 'accounts'].map((id) => ({ id, kind: 'postgres', version: '17' })),
+};
+const at = {
+  side: 'before',
+  operation: 'postgres.query',
+  service: 'accounts',
+  words: "COMMIT PREPARED 'tx-1'",
+  parent: 0,
+} as const;
+const target = 'coordinator';
+
+const told: Unrecorded[] = [
+  { type: 'life', time: 10 * ms, of: target, phase: 'ready' },
+  { type: 'fault', time: 20 * ms, fault: 'stop', phase: 'begin', target, id: 0, by: 'scene', at },
+  { type: 'fault', time: 30 * ms, fault: 'kill', phase: 'begin', target, id: 1, by: 'scene' },
+  { type: 'life', time: 31 * ms, of: target, phase: 'exit', reason: 'SIGKILL' },
+  { type: 'fault', time: 32 * ms, fault: 'stop', phase: 'end', target, id: 0, by: 'scene', at },
+  { type: 'life', time: 90 * ms, of: target, phase: 'ready' },
+  { type: 'fault', time: 91 * ms, fault: 'kill', phase: 'end', target, id: 1, by: 'scene' },
+];
+const events = told.map((event, index) => ({ ...event, index })) as HistoryEvent[];
+
+describe('a process that stops, dies and comes back', () => {
+  const model = new RunModel(header, events);
+  const [lane] = model.clients;
+  assert.ok(lane);
+  const beliefAt = (time: number): string => clientAt(model, lane, time * ms).belief;
+
+  it('is dead for as long as it was, and alive before and after', () => {
+    assert.deepEqual([15, 40, 95].map(beliefAt), ['idle', 'killed', 'idle']);
+    assert.equal(lane.exit, undefined);
+  });
+
+  it('is seen to stand where it stood, until it died', () => {
+    assert.deepEqual(clientAt(model, lane, 25 * ms).frozen?.at, at);
+    assert.equal(clientAt(model, lane, 95 * ms).frozen, undefined);
+  });
+
+  it('is told of in words', () => {
+    const stop = events[1] as HistoryEvent;
+    assert.match(eventText(model, stringsOf('en'), stop), /stopped before COMMIT PREPARED 'tx-1' on accounts/);
+    assert.match(eventText(model, stringsOf('zh-cn'), stop), /停在 accounts 的 COMMIT PREPARED 'tx-1' 之前/);
+  });
+
+  it('has the links that its scene gives it, and no others', () => {
+    assert.deepEqual(model.linksOf(target), ['coordinator>accounts']);
+  });
+});

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { isFailure } from '../../../src/engine/search/schedule-runner.ts';
+import { labs } from '../../../src/labs/index.ts';
+import { sceneOnlyMistakes } from '../../fixtures/scene-only-mistakes.ts';
+import { codesOf, runsOf } from '../../support/recordings.ts';
+
+describe('mistakes that the search does not detect', () => {
+  for (const { lab: labId, scene, answers } of sceneOnlyMistakes) {
+    it(`fail in the recorded scene ${scene} of ${labId}`, () => {
+      const lab = labs.find(({ id }) => id === labId);
+      assert.ok(lab);
+      const codes = codesOf(lab);
+      for (const answer of answers) {
+        const code = codes.find(({ id }) => id === `wrong/${answer}`);
+        assert.ok(code, answer);
+        assert.ok(
+          runsOf(lab, code).some((run) => run.scene.id === scene && run.judgement && isFailure(run.judgement)),
+          answer,
+        );
+      }
+    });
+  }
+});

@@ -1,0 +1,82 @@
+/** One thing has one name: in the palette, the tree, the panel, the guides, the README and what the terminal says. */
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { labs } from '../../src/labs/index.ts';
+
+/** What we say, and what it is not called. */
+const names: readonly (readonly [ours: string, others: RegExp])[] = [
+  ['开始实验', /启动实验/],
+  ['环境诊断', /环境检查|检查本机/],
+  ['没守住', /被?打破了?/],
+  ['隔离令牌（fencing token），之后“令牌”', /栅栏令牌|(?<!隔离令牌(\*\*)?（)fencing token/i],
+  ['死信；半消息：挂起', /停放|搁置/],
+  ['关键性事务（pivot transaction）', /枢轴/],
+  ['消息表、防重表', /发件表|收件表/],
+  ['准备阶段、提交阶段', /承诺途中|提交途中/],
+  ['宕机', /死掉的(服务|协调者|进程|持有者)/],
+  ['复制给其他节点', /抄送/],
+  ['参考答案', /查看答案|对比答案/],
+];
+
+const json = (file: string): Record<string, string> => JSON.parse(readFileSync(file, 'utf8')) as Record<string, string>;
+const titles = { en: json('package.nls.json'), 'zh-cn': json('package.nls.zh-cn.json') };
+
+/** Whatever a person reads, but for the verdicts: their sentences are held by each lab's `verdicts.txt`. */
+const read = globSync([
+  'README*.md',
+  'docs/labs*.md',
+  '{sample,media/walkthrough}/*.md',
+  'package.nls*.json',
+  'l10n/*.json',
+  'src/{cli,host,runtimes,workspace-labs,engine,course,protocol}/**/*.ts',
+  'src/labs/*/{guide,guide.zh-cn}.md',
+  'src/labs/*/{lab,exercise}.ts',
+  'scripts/*.ts',
+  'scripts/{generate,libraries}/*.ts',
+  'webview/strings/*.ts',
+]);
+
+describe('our words', () => {
+  it('are looked for in what is there', () => {
+    assert.ok(read.length > 150, `${read.length} files`);
+  });
+
+  for (const [ours, others] of names) {
+    it(`are ${ours}, and no others`, () => {
+      const lines = read.flatMap((file) =>
+        readFileSync(file, 'utf8')
+          .split('\n')
+          .filter((line) => /\p{Script=Han}/u.test(line) && others.test(line))
+          .map((line) => `${file}: ${line.trim().slice(0, 80)}`),
+      );
+      assert.deepEqual(lines, []);
+    });
+  }
+
+  it('for a command are those of the palette, wherever it is named', () => {
+    const known = new Set(
+      Object.values(titles).flatMap((all) => Object.values<string>(all).map((title) => title.trim())),
+    );
+    const pages = read.filter((file) => !file.startsWith('l10n'));
+    const named = pages.flatMap((file) =>
+      [...readFileSync(file, 'utf8').matchAll(/(?:["“`]|\*\*)Distributed Lab[:：] ?([^"”`*]+)/g)].map(
+        (match) => match[1],
+      ),
+    );
+    assert.ok(named.length > 15, `${named.length} commands are named`);
+    assert.deepEqual(
+      [...new Set(named)].filter((title) => title !== undefined && !known.has(title)),
+      [],
+    );
+  });
+
+  it('for a lab are its title in the guides, and not the name of its folder', () => {
+    const folders = new RegExp(`\`(${labs.map(({ id }) => id).join('|')})\``, 'g');
+    const guides = read.filter((file) => /guide(\.zh-cn)?\.md$/.test(file));
+    assert.equal(guides.length, 2 * labs.length);
+    assert.deepEqual(
+      guides.flatMap((file) => [...readFileSync(file, 'utf8').matchAll(folders)].map(([name]) => `${file}: ${name}`)),
+      [],
+    );
+  });
+});

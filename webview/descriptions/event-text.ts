@@ -1,0 +1,85 @@
+/** One event in a line of words: for the read-out under the timeline, and for those who listen instead of look. */
+import { formatDuration } from '../../src/protocol/duration.ts';
+import type { HistoryEvent } from '../../src/protocol/history.ts';
+import { replyText, rowText, shorten } from '../model/format.ts';
+import type { RunModel } from '../model/run-model.ts';
+import { pauseLabel, type Strings, stopLabel } from '../strings/strings.ts';
+import { operationTitle } from './tooltip-content.ts';
+
+/** The client or server that an event is about. */
+export function subjectOf(event: HistoryEvent): string {
+  switch (event.type) {
+    case 'fault':
+      return event.target.split('>')[0] ?? event.target;
+    case 'state':
+      return event.service;
+    case 'life':
+    case 'log':
+      return event.of;
+    case 'verdict':
+      return '';
+    default:
+      return event.process;
+  }
+}
+
+/** What happened, without who: 'SET lock:order-42 9f3a…e1 NX PX 2000 → OK'. */
+export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): string {
+  switch (event.type) {
+    case 'invoke':
+    case 'ok':
+    case 'fail':
+    case 'info': {
+      const operation = model.operations.get(event.op);
+      if (!operation) return event.operation;
+      const { name } = operation;
+      if (
+        (name === 'acquire' || name === 'release' || name === 'work') &&
+        (event.type === 'invoke' || event.type === 'ok')
+      ) {
+        const words = event.value === false ? t.releasedFalse : '';
+        return `${t.does[name][event.type]} ${operation.key ?? ''} ${words && `(${words})`}`.trim();
+      }
+      const title = operationTitle(operation, t);
+      if (event.type === 'invoke') return `${title} …`;
+      if (event.type === 'info') return `${title} → ${t.noReply}`;
+      const reply = replyText(operation);
+      return reply === undefined ? `${title} ✓` : `${title} → ${reply}`;
+    }
+    case 'watch':
+      return t.watchTold(event.event, event.key);
+    case 'fault': {
+      const words = event.target.includes('>') || model.client(event.target) ? t.linkFaults : t.serverFaults;
+      const word = event.at ? stopLabel(t, event.at) : words[event.fault];
+      return event.phase === 'begin' ? word : t.over(word);
+    }
+    case 'state':
+      if (event.value === null) return `${event.key}: ${t.ends[event.cause] ?? t.free}`;
+      if (model.holdsRows(event.service)) return `${event.key}: ${rowText(event.key, event.value)}`;
+      return `${event.key} = ${event.owner ?? shorten(event.value, 24)}${event.left === null ? '' : ` · ${formatDuration(event.left)}`}`;
+    case 'life':
+      return event.phase === 'exit'
+        ? ended(t, event.reason)
+        : lifeWords(t, event.phase, pauseLabel(t, event.of, model.header.debugged));
+    case 'log':
+      return event.text;
+    case 'verdict':
+      return t.outcomes[event.outcome];
+  }
+}
+
+/** The whole line. */
+export function eventText(model: RunModel, t: Strings, event: HistoryEvent): string {
+  return t.speaksOf(subjectOf(event), whatHappened(model, t, event));
+}
+
+function ended(t: Strings, reason: string | undefined): string {
+  if (reason === undefined || reason === 'code 0') return t.beliefs.done;
+  return `${reason.startsWith('SIG') ? t.beliefs.killed : t.beliefs.done} (${reason})`;
+}
+
+function lifeWords(t: Strings, phase: 'start' | 'ready' | 'paused' | 'resumed', pause: string): string {
+  if (phase === 'paused') return pause;
+  if (phase === 'resumed') return t.goesOn;
+  return phase === 'ready' ? t.beliefs.idle : t.serviceStates.starting;
+}

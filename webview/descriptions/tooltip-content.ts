@@ -1,0 +1,160 @@
+/** What a tooltip says: the facts of whatever the pointer rests on or the keyboard has stepped to. Things are named by short strings. */
+
+import { formatDuration } from '../../src/protocol/duration.ts';
+import type { SourceLine } from '../../src/protocol/history.ts';
+import { commandText, formatTime, replyText, rowText, shorten, sourceLineText } from '../model/format.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { FaultSpan, Operation } from '../model/run-types.ts';
+import { pauseLabel, type Strings, stopLabel } from '../strings/strings.ts';
+import { violationText } from './violation-label.ts';
+
+export interface TooltipContent {
+  readonly title: string;
+  /** Whose colour it has. */
+  readonly process: string | undefined;
+  readonly rows: readonly (readonly [name: string, value: string])[];
+  readonly line: SourceLine | undefined;
+}
+
+/** Names of things, as the drawing carries them and {@link tooltipContent} reads them. */
+export const refs = {
+  operation: (op: number): string => `op|${op}`,
+  hold: (process: string, index: number): string => `hold|${process}|${index}`,
+  span: (service: string, row: number, index: number): string => `span|${service}|${row}|${index}`,
+  frozen: (process: string, index: number): string => `frozen|${process}|${index}`,
+  link: (process: string, index: number): string => `link|${process}|${index}`,
+  down: (service: string, index: number): string => `down|${service}|${index}`,
+  violation: 'violation',
+} as const;
+
+/** The facts of a thing; nothing when it is not in the run (any more). */
+export function tooltipContent(model: RunModel, t: Strings, ref: string): TooltipContent | undefined {
+  const [kind, first = '', second = '', third = ''] = ref.split('|');
+  switch (kind) {
+    case 'op':
+      return operationFacts(model.operations.get(Number(first)), t);
+    case 'hold':
+      return holdFacts(model, t, first, Number(second));
+    case 'span':
+      return spanFacts(model, t, first, Number(second), Number(third));
+    case 'frozen': {
+      const stretch = model.client(first)?.frozen[Number(second)];
+      const frozen = stretch?.at ? stopLabel(t, stretch.at) : t.frozen;
+      return stretchFacts(stretch, t, first, () => frozen, pauseLabel(t, first, model.header.debugged));
+    }
+    case 'link':
+      return stretchFacts(model.client(first)?.links[Number(second)], t, first, (fault) => t.linkFaults[fault]);
+    case 'down':
+      return stretchFacts(model.service(first)?.down[Number(second)], t, undefined, (fault) => t.serverFaults[fault]);
+    case 'violation': {
+      const interval = model.verdict?.interval;
+      if (!interval) return undefined;
+      return {
+        title: violationText(model, t),
+        process: undefined,
+        rows: [
+          [t.facts.from, formatTime(interval.from)],
+          [t.facts.until, formatTime(interval.to)],
+        ],
+        line: model.verdict?.line,
+      };
+    }
+  }
+  return undefined;
+}
+
+/** How an operation is called: a command as typed, or the lab's own word for it. */
+export function operationTitle(operation: Operation, t: Strings): string {
+  const { name } = operation;
+  if (name === 'acquire' || name === 'release' || name === 'work') {
+    return operation.key ? `${t.operations[name]} ${operation.key}` : t.operations[name];
+  }
+  return commandText(operation);
+}
+
+function operationFacts(operation: Operation | undefined, t: Strings): TooltipContent | undefined {
+  if (!operation) return undefined;
+  const { from, to, outcome, process, line, token, fence } = operation;
+  const reply =
+    outcome === 'info' ? t.unknownOutcome : (replyText(operation) ?? (to === undefined ? t.stillOpen : undefined));
+  const rows: [string, string][] = [[t.facts.from, formatTime(from)]];
+  if (to !== undefined) rows.push([t.facts.took, formatDuration(to - from)]);
+  if (reply !== undefined)
+    rows.push([t.facts.reply, operation.name === 'release' && operation.reply === false ? t.releasedFalse : reply]);
+  if (token !== undefined) rows.push([t.facts.token, shorten(token)]);
+  if (fence !== undefined) rows.push([t.facts.fence, fence]);
+  if (line) rows.push([t.facts.line, sourceLineText(line)]);
+  return { title: operationTitle(operation, t), process, rows, line };
+}
+
+function holdFacts(model: RunModel, t: Strings, process: string, index: number): TooltipContent | undefined {
+  const hold = model.client(process)?.holds[index];
+  if (!hold) return undefined;
+  const { from, until, leaseEnd, token, key } = hold;
+  const end = until ?? model.end;
+  const rows: [string, string][] = [];
+  if (key) rows.push([t.facts.key, key]);
+  rows.push([t.facts.from, formatTime(from)], [t.facts.heldFor, formatDuration(end - from)]);
+  rows.push([t.facts.lease, leaseEnd === undefined ? t.noLease : `${t.facts.until} ${formatTime(leaseEnd)}`]);
+  if (leaseEnd !== undefined && end > leaseEnd) rows.push([t.facts.beyond, formatDuration(end - leaseEnd)]);
+  if (token !== undefined) rows.push([t.facts.token, shorten(token)]);
+  const line = lineOfAcquire(model, hold.acquire);
+  if (line) rows.push([t.facts.line, sourceLineText(line)]);
+  return { title: t.speaksOf(process, t.holdsBar), process, rows, line };
+}
+
+function spanFacts(
+  model: RunModel,
+  t: Strings,
+  service: string,
+  row: number,
+  index: number,
+): TooltipContent | undefined {
+  const lane = model.service(service)?.keys[row];
+  const span = lane?.spans[index];
+  if (!lane || !span) return undefined;
+  const { by } = span.end ?? {};
+  const isRow = model.holdsRows(service);
+  const rows: [string, string][] = [
+    [t.facts.value, isRow ? rowText(lane.key, span.value) : shorten(span.value)],
+    ...ownerRow(t, span.owner, isRow),
+    [t.facts.from, formatTime(span.from)],
+    [t.facts.heldFor, formatDuration((span.to ?? model.end) - span.from)],
+  ];
+  const lease = span.leases[0];
+  if (!isRow) rows.push([t.facts.lease, lease ? formatDuration(lease.left) : t.noLease]);
+  if (span.end) {
+    const cause = t.ends[span.end.cause] ?? span.end.cause.toUpperCase();
+    rows.push([t.facts.cause, by ? t.speaksOf(by.process, commandText(by)) : cause]);
+  }
+  if (by?.line) rows.push([t.facts.line, sourceLineText(by.line)]);
+  return { title: t.speaksOf(service, lane.key), process: span.owner ?? undefined, rows, line: by?.line };
+}
+
+/** Whose the value is; of a row, who wrote it. */
+function ownerRow(t: Strings, owner: string | null, isRow: boolean): [string, string][] {
+  if (!isRow) return [[t.facts.owner, owner ?? t.ownerUnknown]];
+  return owner === null ? [] : [[t.facts.by, owner]];
+}
+
+function stretchFacts(
+  stretch: FaultSpan | undefined,
+  t: Strings,
+  process: string | undefined,
+  describe: (fault: Exclude<FaultSpan['kind'], 'pause'>) => string,
+  pause = t.paused,
+): TooltipContent | undefined {
+  if (!stretch) return undefined;
+  const { from, to, by, target, kind } = stretch;
+  const rows: [string, string][] = [[t.facts.from, formatTime(from)]];
+  rows.push([t.facts.heldFor, to === undefined ? t.stillOpen : formatDuration(to - from)]);
+  if (by) rows.push([t.facts.by, by === 'scene' ? t.byScene : t.byLearner]);
+  return { title: t.speaksOf(target, kind === 'pause' ? pause : describe(kind)), process, rows, line: undefined };
+}
+
+/** Where in the code a lock was won: the line of the command that won it. */
+function lineOfAcquire(model: RunModel, acquire: Operation): SourceLine | undefined {
+  return (
+    acquire.line ?? model.client(acquire.process)?.commands.findLast((command) => command.parent === acquire.op)?.line
+  );
+}

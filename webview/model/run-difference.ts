@@ -1,0 +1,66 @@
+/** Where two runs of a scene part: the first thing that one of them did and the other did not. */
+import type { HistoryEvent } from '../../src/protocol/history.ts';
+import { replyState } from './format.ts';
+import type { RunModel } from './run-model.ts';
+import type { Operation } from './run-types.ts';
+
+/** What each of the two did then; undefined: nothing more. */
+export interface Difference {
+  readonly here: HistoryEvent | undefined;
+  readonly there: HistoryEvent | undefined;
+}
+
+/**
+ * Compares what each process was asked for, what it asked others for and what came of it: in its own order, since that of
+ * several is never twice the same. Commands to servers do not count: other code sends others.
+ */
+export function firstDifference(here: RunModel, there: RunModel): Difference | undefined {
+  const before = known.get(here);
+  if (before?.there === there) return before.difference;
+  const difference = compare(here, there);
+  known.set(here, { there, difference });
+  return difference;
+}
+
+/** It is asked for with each drawing, and both runs have ended. */
+const known = new WeakMap<RunModel, { readonly there: RunModel; readonly difference: Difference | undefined }>();
+
+function compare(here: RunModel, there: RunModel): Difference | undefined {
+  const [ours, theirs] = [stepsOf(here), stepsOf(there)];
+  const differences = here.header.processes.flatMap((process): Difference[] => {
+    const [own, other] = [ours.get(process) ?? [], theirs.get(process) ?? []];
+    const at = Array.from({ length: Math.max(own.length, other.length) }).findIndex(
+      (_, i) => own[i]?.name !== other[i]?.name,
+    );
+    return at < 0 ? [] : [{ here: own[at]?.event, there: other[at]?.event }];
+  });
+  return differences.sort((a, b) => timeOf(a) - timeOf(b))[0];
+}
+
+interface Step {
+  readonly name: string;
+  readonly event: HistoryEvent;
+}
+
+function stepsOf(model: RunModel): Map<string, Step[]> {
+  const steps = model.events.flatMap((event): (Step & { process: string })[] => {
+    if (event.type !== 'ok' && event.type !== 'fail' && event.type !== 'info') return [];
+    const isCall = event.operation.startsWith('call ');
+    if (event.parent !== undefined && !isCall) return [];
+    const result = resultOf(model.operations.get(event.op));
+    return [{ process: event.process, name: `${event.type} ${event.operation} ${result}`, event }];
+  });
+  return Map.groupBy(steps, ({ process }) => process);
+}
+
+/** What a reply says, without the ids and times that each run has of its own. */
+function resultOf(operation: Operation | undefined): string {
+  const reply = operation?.reply;
+  if (!operation || typeof reply === 'boolean') return String(reply);
+  const { status } = (reply ?? {}) as { readonly status?: unknown };
+  return replyState(operation) ?? String(status ?? '');
+}
+
+function timeOf({ here, there }: Difference): number {
+  return Math.min(here?.time ?? Number.POSITIVE_INFINITY, there?.time ?? Number.POSITIVE_INFINITY);
+}

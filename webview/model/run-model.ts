@@ -1,0 +1,271 @@
+/**
+ * A run as the panel draws it: a fold over its history, event by event. The same fold serves a run under way, a run that has
+ * ended and a history file. It knows nothing of the screen.
+ */
+
+import { faults } from '../../src/protocol/faults.ts';
+import type {
+  Completion,
+  Fault,
+  HistoryEvent,
+  Invoke,
+  Life,
+  RunHeader,
+  ServerState,
+  Verdict,
+} from '../../src/protocol/history.ts';
+import { isDatabase } from '../../src/protocol/server-kinds.ts';
+import { ChangeAttribution } from './change-attribution.ts';
+import type { Change, ClientLane, FaultSpan, Operation, ServiceLane, Span } from './run-types.ts';
+import { insertSorted } from './sorted-lists.ts';
+
+/** A lease counts as set anew, and not merely read again, when it differs from the one that ran by more than this, ns. */
+const leaseSlack = 5e6;
+
+export class RunModel {
+  readonly header: RunHeader;
+  readonly clients: readonly ClientLane[];
+  readonly services: readonly ServiceLane[];
+  readonly operations = new Map<number, Operation>();
+  readonly faults: FaultSpan[] = [];
+  /** All that happened, sorted by time: what a step goes along. */
+  readonly events: HistoryEvent[] = [];
+  verdict: Verdict | undefined;
+  /** Time of the last event, ns. */
+  end = 0;
+  /** Number of events folded. */
+  size = 0;
+  readonly #effects = new ChangeAttribution();
+
+  constructor(header: RunHeader, events: readonly HistoryEvent[] = []) {
+    this.header = header;
+    this.clients = header.processes.map((process, ordinal) => ({
+      process,
+      ordinal,
+      ready: undefined,
+      exit: undefined,
+      deaths: [],
+      acquires: [],
+      holds: [],
+      works: [],
+      releases: [],
+      commands: [],
+      frozen: [],
+      links: [],
+    }));
+    this.services = header.services.map(({ id, kind, group }) => {
+      return { service: id, kind, grouped: group !== undefined, keys: [], down: [] };
+    });
+    for (const event of events) this.add(event);
+  }
+
+  client(process: string): ClientLane | undefined {
+    return this.clients.find((lane) => lane.process === process);
+  }
+
+  service(id: string): ServiceLane | undefined {
+    return this.services.find((lane) => lane.service === id);
+  }
+
+  /** Whether what a server holds is told by its content, as rows are, and not by whose it is, as locks are. */
+  holdsRows(service: string): boolean {
+    return this.header.parts !== undefined || isDatabase(this.service(service)?.kind);
+  }
+
+  /** Names of a client's links; of a history that does not tell of them, one to each service. */
+  linksOf(process: string): string[] {
+    const links = this.header.links ?? this.services.map(({ service }) => `${process}>${service}`);
+    return links.filter((name) => name.startsWith(`${process}>`));
+  }
+
+  /** Folds one more event in. Events come nearly in order of time; small steps back are put in their place. */
+  add(event: HistoryEvent): void {
+    this.size++;
+    if (event.time > this.end) this.end = event.time;
+    if (event.type === 'verdict') this.verdict = event;
+    else insertSorted(this.events, event, (e) => e.time);
+    switch (event.type) {
+      case 'invoke':
+        return this.#invoke(event);
+      case 'ok':
+      case 'fail':
+      case 'info':
+        return this.#complete(event);
+      case 'fault':
+        return this.#fault(event);
+      case 'state':
+        return this.#state(event);
+      case 'life':
+        return this.#life(event);
+    }
+  }
+
+  #invoke(event: Invoke): void {
+    const operation: Operation = {
+      op: event.op,
+      parent: event.parent,
+      process: event.process,
+      name: event.operation,
+      service: event.service,
+      key: event.key,
+      args: event.value,
+      line: event.line,
+      from: event.time,
+      to: undefined,
+      outcome: 'pending',
+      reply: undefined,
+      token: undefined,
+      fence: undefined,
+      error: undefined,
+    };
+    this.operations.set(event.op, operation);
+    const lane = this.client(event.process);
+    if (!lane) return;
+    lane.ready ??= event.time;
+    insertSorted(listFor(lane, operation.name), operation, (o) => o.from);
+    if (operation.name !== 'release') return;
+    const hold = lane.holds.findLast((h) => h.until === undefined && h.key === operation.key);
+    if (!hold) return;
+    hold.until = event.time;
+    hold.release = operation;
+  }
+
+  #complete(event: Completion): void {
+    const operation = this.operations.get(event.op);
+    if (!operation) return;
+    operation.to = event.time;
+    operation.outcome = event.type;
+    operation.reply = event.value;
+    operation.token = event.token;
+    operation.fence = event.fence;
+    operation.error = event.error;
+    const lane = this.client(event.process);
+    if (lane && event.operation === 'acquire' && event.type === 'ok') {
+      lane.holds.push({
+        process: event.process,
+        key: event.key ?? operation.key,
+        token: event.token,
+        from: event.time,
+        leaseEnd: event.lease ? event.lease.from + event.lease.length : undefined,
+        sessionEnded: false,
+        acquire: operation,
+        until: lane.exit?.time,
+        release: undefined,
+      });
+    }
+    if (operation.parent !== undefined) this.#effects.completed(operation);
+  }
+
+  #fault(event: Fault): void {
+    const [process] = event.target.split('>');
+    const client = this.client(process ?? '');
+    const service = this.service(event.target);
+    if (event.phase === 'end') {
+      for (const list of [this.faults, client?.frozen, client?.links, service?.down]) {
+        const stretch = list?.findLast((s) => s.id === event.id && s.kind === event.fault);
+        if (stretch && stretch.to === undefined) stretch.to = event.time;
+      }
+      return;
+    }
+    const { id, fault: kind, target, by, at, time: from } = event;
+    const stretch: FaultSpan = { id, kind, target, by, at, from, to: undefined };
+    this.faults.push(stretch);
+    if (service && faults[kind].server?.silences) service.down.push(stretch);
+    else if (client && event.target.includes('>')) client.links.push(stretch);
+    else if (client && faults[kind].client?.silences) client.frozen.push(stretch);
+  }
+
+  #life(event: Life): void {
+    const { of, phase, time } = event;
+    const lane = this.client(of);
+    if (!lane) return;
+    if (phase === 'ready') {
+      if (lane.exit) lane.deaths.push({ time: lane.exit.time, back: time });
+      else lane.ready = time;
+      lane.exit = undefined;
+    }
+    if (phase === 'exit') {
+      lane.exit = { time, reason: event.reason, killed: event.reason?.startsWith('SIG') ?? false };
+      for (const hold of lane.holds) hold.until ??= time;
+      for (const stretch of lane.frozen) stretch.to ??= time;
+    }
+    // A freeze that we placed is drawn from its own fault; a pause that has no fault is the client's own.
+    if (phase === 'paused' && !lane.frozen.some((s) => s.kind === 'freeze' && s.to === undefined)) {
+      lane.frozen.push({ id: -1, kind: 'pause', target: of, by: undefined, from: time, to: undefined });
+    }
+    if (phase === 'resumed') {
+      const pause = lane.frozen.findLast((s) => s.kind === 'pause' && s.to === undefined);
+      if (pause) pause.to = time;
+    }
+  }
+
+  /** What a client still believes to hold went with its session. */
+  #sessionEnded(process: string | null, key: string, time: number): void {
+    const hold = this.client(process ?? '')?.holds.findLast((h) => h.key === key);
+    if (!hold || hold.from > time || (hold.until !== undefined && hold.until <= time)) return;
+    hold.leaseEnd = time;
+    hold.sessionEnded = true;
+  }
+
+  #state(event: ServerState): void {
+    const lane = this.service(event.service);
+    // A znode in a queue is no key of its own: the queue is, and has the one who is first.
+    // What a server says of its place in its group is of no key, and has a picture of its own.
+    if (!lane || event.queue !== undefined || event.key === 'replication' || event.key === 'standing') return;
+    let row = lane.keys.find((k) => k.key === event.key);
+    if (!row) {
+      row = { service: event.service, key: event.key, spans: [] };
+      lane.keys.push(row);
+    }
+    const last = row.spans.at(-1);
+    const open = last?.to === undefined ? last : undefined;
+    if (open?.value === event.value) {
+      open.owner ??= ownerOf(event);
+      addLease(open, event);
+      return;
+    }
+    if (!open && event.value === null) return;
+    const { time, service, key, value, cause } = event;
+    const before = open?.value ?? null;
+    const left = before?.startsWith(`${key}/`) ? before : undefined;
+    const change: Change = { time, service, key, value, before, cause, left, by: undefined };
+    if (open) {
+      open.to = time;
+      open.end = change;
+      if (cause === 'closeSession') this.#sessionEnded(open.owner, key, time);
+    }
+    if (value !== null) {
+      const span: Span = {
+        value,
+        owner: ownerOf(event),
+        from: time,
+        to: undefined,
+        begin: change,
+        end: undefined,
+        leases: [],
+      };
+      addLease(span, event);
+      row.spans.push(span);
+    }
+    this.#effects.changed(change);
+  }
+}
+
+function listFor(lane: ClientLane, name: string): Operation[] {
+  if (name === 'acquire') return lane.acquires;
+  if (name === 'release') return lane.releases;
+  if (name === 'work') return lane.works;
+  return lane.commands;
+}
+
+/** Whom a value belongs to; of a row, the process that wrote it. */
+function ownerOf({ owner, by }: ServerState): string | null {
+  return owner ?? by ?? null;
+}
+
+function addLease(span: Span, event: ServerState): void {
+  if (event.left === null) return;
+  const last = span.leases.at(-1);
+  const predicted = last ? last.from + last.left - event.time : Number.NEGATIVE_INFINITY;
+  if (Math.abs(event.left - predicted) > leaseSlack) span.leases.push({ from: event.time, left: event.left });
+}

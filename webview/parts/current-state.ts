@@ -1,0 +1,102 @@
+/** The state at the playhead: what each server holds, beside what each client believes. */
+import { html, nothing, type TemplateResult } from 'lit';
+import { serverName } from '../../src/protocol/server-kinds.ts';
+import { initials } from '../model/format.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { FaultSpan } from '../model/run-types.ts';
+import { type Belief, type ClientState, clientAt } from '../model/state-at-time.ts';
+import type { Frame } from '../state/frame.ts';
+import { pauseLabel, stopLabel } from '../strings/strings.ts';
+import { colourClass } from '../timeline/drawing-context.ts';
+import type { Card } from './card.ts';
+import { faultButton, isOn } from './fault-button.ts';
+import { icons } from './icons.ts';
+import { servers } from './server-state.ts';
+
+/** More clients than these stand in two columns, where there is room. */
+const few = 8;
+
+export function currentStateCard(frame: Frame, model: RunModel): Card {
+  const { t, at } = frame;
+  const clients = model.clients.map((lane) => clientAt(model, lane, at));
+  const body = (): TemplateResult => html`<div class="moment">
+    <section class="believes"><h5>${model.header.parts ? t.processes : t.clientsBelieve}</h5>
+      <ul class=${clients.length > few ? 'many' : ''}>${clients.map((now) => clientLine(frame, model, now))}</ul></section>
+    ${servers(frame, model)}
+  </div>`;
+  const now = clients.map(({ process, belief }) => `${process} ${wordOf(frame, model, belief)}`).join(' · ');
+  return { id: 'now', title: t.thisMoment, now, body };
+}
+
+/** A process of services is there from the beginning. */
+function wordOf({ t }: Frame, { header }: RunModel, belief: Belief): string {
+  return t.beliefs[header.parts && belief === 'absent' ? 'idle' : belief];
+}
+
+function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateResult {
+  const { t } = frame;
+  const notes: TemplateResult[] = [];
+  if (now.frozen?.kind === 'pause') {
+    const stands = now.process === model.header.debugged;
+    const words = pauseLabel(t, now.process, model.header.debugged);
+    notes.push(html`<span class="note ${stands ? 'breakpoint' : ''}">${words}</span>`);
+  } else if (now.frozen) {
+    notes.push(html`<span class="note">${now.frozen.at ? stopLabel(t, now.frozen.at) : t.frozen}</span>`);
+  }
+  for (const [kind, links] of Map.groupBy(now.links, (link) => link.kind)) {
+    if (kind !== 'pause')
+      notes.push(html`<span class="note warn">${t.linkFaults[kind]}${linksOf(model, links)}</span>`);
+  }
+  if (now.contradicted)
+    notes.push(
+      html`<span class="note bad">${t.contradicted(spokesman(now.contradicted), now.contradicted.owner)}</span>`,
+    );
+  else if (now.belief === 'believes')
+    notes.push(html`<span class="note bad">${now.hold?.sessionEnded ? t.ends['closeSession'] : t.leaseOut}</span>`);
+  if (now.attempts > 1) notes.push(html`<span class="note">${t.attempts(now.attempts)}</span>`);
+  return html`<li class="client ${colourClass(model, now.process)} is-${now.belief}">
+    <b class="chip-html">${initials(now.process)}</b>${model.header.parts ? html`<span class="process-name">${now.process}</span>` : nothing}
+    <span class="belief"><span class="word">${wordOf(frame, model, now.belief)}</span>${notes}</span>
+    ${faultButtons(frame, model, now)}
+  </li>`;
+}
+
+/** Which links of a client are meant, where it has several. */
+function linksOf({ services }: RunModel, links: readonly FaultSpan[]): string {
+  if (services.length < 2) return '';
+  return ` · ${links.map(({ target }) => target.slice(target.indexOf('>') + 1)).join(', ')}`;
+}
+
+/** Who says whose the lock is: a server, or most of its kind. */
+function spokesman({ service, of }: NonNullable<ClientState['contradicted']>): string {
+  return `${serverName(service)}${of > 1 ? `…${of}` : ''}`;
+}
+
+function faultButtons(frame: Frame, model: RunModel, { process }: ClientState): TemplateResult {
+  const { t } = frame;
+  const lane = model.client(process);
+  const [frozen, cut] = [isOn(lane?.frozen, 'freeze'), isOn(lane?.links, 'cut')];
+  const own = { targets: [process], disabled: lane?.exit !== undefined };
+  const links = model.linksOf(process);
+  return html`<span class="faults">
+    ${faultButton(frame, { ...own, name: frozen ? t.thaw(process) : t.freeze(process), icon: frozen ? icons.thaw : icons.freeze, fault: 'freeze', on: !frozen })}
+    ${faultButton(frame, { ...own, name: cut ? t.heal(process) : t.cut(process), icon: cut ? icons.heal : icons.cut, fault: 'cut', targets: links, on: !cut })}
+    ${killButton(frame, model, process)}
+  </span>`;
+}
+
+/** Kills a client; of one that runs a part of its own, and was killed, starts it again. */
+function killButton(frame: Frame, model: RunModel, process: string): TemplateResult {
+  const { t } = frame;
+  const dead = model.client(process)?.exit !== undefined;
+  const restarts = dead && model.header.parts?.[process] !== undefined && isOn(model.faults, 'kill', process);
+  const [name, icon] = restarts ? [t.startAgain(process), icons.play] : [t.kill(process), icons.kill];
+  return faultButton(frame, {
+    name,
+    icon,
+    fault: 'kill',
+    targets: [process],
+    on: !restarts,
+    disabled: dead && !restarts,
+  });
+}

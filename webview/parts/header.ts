@@ -1,0 +1,99 @@
+/** The panel's head: which lab, how far it has come, and what it runs on. */
+import { html, type TemplateResult } from 'lit';
+import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
+import { codeChoices } from '../../src/protocol/client-choices.ts';
+import { formatDuration } from '../../src/protocol/duration.ts';
+import type { LabServerStatus, View } from '../../src/protocol/panel-state.ts';
+import { serverName } from '../../src/protocol/server-kinds.ts';
+import type { RunModel } from '../model/run-model.ts';
+import { clientTitle, type Frame, say } from '../state/frame.ts';
+import type { Strings } from '../strings/strings.ts';
+import { outcomeIcons } from './icons.ts';
+
+type Result = View['results'][number];
+
+export function panelHeader(frame: Frame, lab: LabInfo): TemplateResult {
+  return html`<header class="head">
+    <div class="title-line">
+      <h1><span class="dim">${frame.t.tracks[lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${say(frame, lab.title)}</h1>
+      <ol class="dots" aria-label=${frame.t.scenes}>${lab.scenes.map((scene, i) => dot(frame, lab, scene, i))}</ol>
+    </div>
+  </header>`;
+}
+
+/** What the lab runs on, and who takes part. @param run the one that is shown */
+export function statusLine(frame: Frame, lab: LabInfo, run: RunModel | undefined): TemplateResult {
+  const facts = runFacts(frame, run);
+  return html`<div class="facts-line">
+    ${servicesLine(frame, lab)}
+    <span class="run-facts" title=${facts}>${facts}</span>
+  </div>`;
+}
+
+function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): TemplateResult {
+  const { view, t, act } = frame;
+  const current = scene.id === view.scene;
+  const choices = codeChoices(lab).filter(
+    ({ id, whose }) => whose === 'lab' || (whose === 'learner' ? shownAtAll(view, id) : id === view.client),
+  );
+  const results = choices.map((client) => view.results.find((r) => r.scene === scene.id && r.client === client.id));
+  const shown = view.results.find((r) => r.scene === scene.id && r.client === view.client);
+  const told = choices.map((client, i) => `${say(frame, client.title)}: ${resultWords(frame, results[i])}`);
+  const label = `${index + 1} · ${say(frame, scene.title)}\n${told.join('\n')}`;
+  return html`<li>
+    <button class="dot ${shown?.outcome ?? 'none'}" aria-current=${current ? 'step' : 'false'} title=${label}
+      aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${view.phase === 'running' || view.phase === 'stopping'}
+      @click=${() => act.post({ type: 'choose', scene: scene.id })}>${shown ? outcomeIcons[shown.outcome] : index + 1}</button>
+    <span class="pips" aria-hidden="true">${results.map((r) => html`<i class=${r?.outcome ?? 'none'}></i>`)}</span>
+  </li>`;
+}
+
+/** Whether a client has a place in the head: the learner's own code has one once it is chosen or has run. */
+function shownAtAll({ client, results }: View, id: string): boolean {
+  return client === id || results.some((result) => result.client === id);
+}
+
+function resultWords({ t }: Frame, result: Result | undefined): string {
+  if (!result) return t.sceneStates.none;
+  return `${t.sceneStates[result.outcome]}, ${result.expected ? t.asExpected : t.notAsExpected}`;
+}
+
+/** What the lab runs on, in one line whatever is told: while servers start, a person already reaches for the buttons below it. */
+function servicesLine({ view, t }: Frame, lab: LabInfo): TemplateResult {
+  // Others may still run for a lab that was open before.
+  const services = lab.services.flatMap(({ id }) => view.services.filter((service) => service.id === id));
+  const kinds = [...Map.groupBy(services, ({ kind }) => kind).values()];
+  const each = services.map(
+    ({ id, state, address }) => `${id}: ${[t.serviceStates[state], address].filter(Boolean).join(', ')}`,
+  );
+  const [first, second] = services;
+  const where = first ? [first.runtime, second ? '' : first.address].filter(Boolean) : [];
+  return html`<span class="services" title=${each.join('\n')}>${kinds.map((alike) => kindOfService(t, alike))}
+    ${where.map((fact) => ` · ${fact}`)}</span>`;
+}
+
+/** Servers of one kind, in the state of the one that is worst off. */
+function kindOfService(t: Strings, alike: readonly LabServerStatus[]): TemplateResult {
+  const state =
+    (['failed', 'starting', 'stopped'] as const).find((bad) => alike.some((one) => one.state === bad)) ?? 'ready';
+  const version = alike.find((one) => one.version !== '')?.version ?? '';
+  const count = alike.length > 1 ? `${alike.length} × ` : '';
+  return html`<span class="service ${state}"><i class="state-dot" role="img" aria-label=${t.serviceStates[state]}></i>${count}${serverName(alike[0]?.kind ?? '')} ${version}</span>`;
+}
+
+/** @param run the one that is shown */
+function runFacts(frame: Frame, run: RunModel | undefined): string {
+  const { view, now, live, clock, t } = frame;
+  const scene = view.lab?.scenes.find((s) => s.id === view.scene);
+  const facts = [t.clientCount(run?.clients.length ?? scene?.processes.length ?? 0)];
+  if (run) {
+    facts.push(clientTitle(frame, run));
+    const libraries = new Set(
+      run.header.services.flatMap(({ id, library }) =>
+        library && run.service(id)?.keys.length ? [t.spokenBy(library)] : [],
+      ),
+    );
+    facts.push(...libraries, formatDuration(live ? clock : now));
+  }
+  return facts.join(' · ');
+}

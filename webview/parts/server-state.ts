@@ -1,0 +1,105 @@
+/** What each server holds at the playhead: a card each, or a line each in one card where there are many. */
+import { html, nothing, svg, type TemplateResult } from 'lit';
+import { formatDuration } from '../../src/protocol/duration.ts';
+import { serverName } from '../../src/protocol/server-kinds.ts';
+import { rowText, shorten } from '../model/format.ts';
+import type { RunModel } from '../model/run-model.ts';
+import type { KeyLane, ServiceLane } from '../model/run-types.ts';
+import { covers, type KeyState, keyAt } from '../model/state-at-time.ts';
+import type { Frame } from '../state/frame.ts';
+import { colourClass } from '../timeline/drawing-context.ts';
+import { linkFaults, serverFaults } from './fault-button.ts';
+
+/** So many servers of one kind are told of in a card each. */
+const mostCards = 2;
+/** So many keys of a server are told. */
+const mostKeys = 4;
+
+export function servers(frame: Frame, model: RunModel): TemplateResult[] {
+  // Services reach a server of their own each, of whatever kind.
+  if (model.header.parts) return [linesCard(frame, model, model.services)];
+  const kinds = Map.groupBy(model.services, ({ kind }) => kind);
+  return [...kinds.values()].flatMap((alike) =>
+    alike.length > mostCards ? [linesCard(frame, model, alike)] : alike.map((one) => card(frame, model, one)),
+  );
+}
+
+function card(frame: Frame, model: RunModel, service: ServiceLane): TemplateResult {
+  return html`<section class="says"><h5><span>${frame.t.serverSays(serverName(service.service))} ${outage(frame, service)}</span>${serverFaults(frame, service)}</h5>
+    ${service.keys.length === 0 ? html`<p class="dim">${frame.t.noKeys}</p>` : service.keys.slice(0, mostKeys).map((lane) => (model.holdsRows(service.service) ? rowLines : keyLines)(frame, model, lane, service))}
+  </section>`;
+}
+
+function isDown(frame: Frame, { down }: ServiceLane): boolean {
+  return down.some((stretch) => stretch.kind !== 'freeze' && covers(stretch, frame.at));
+}
+
+function outage(frame: Frame, { down }: ServiceLane): TemplateResult | typeof nothing {
+  const now = down.findLast((stretch) => covers(stretch, frame.at));
+  return now && now.kind !== 'pause' ? html`<span class="warn">${frame.t.serverFaults[now.kind]}</span>` : nothing;
+}
+
+function linesCard(frame: Frame, model: RunModel, alike: readonly ServiceLane[]): TemplateResult {
+  // Services keep rows of their own, which have a picture of their own.
+  const rows = model.header.parts !== undefined;
+  const key = rows ? undefined : alike.flatMap(({ keys }) => keys)[0]?.key;
+  return html`<section class="says lines ${rows ? 'of-rows' : ''}"><h5><span>${rows ? frame.t.servers : frame.t.serversSay}${key ? html` <span class="mono">${key}</span>` : nothing}</span><span>${frame.t.linksAndFaults}</span></h5>
+    <ul>${alike.map((service) => line(frame, model, service, key))}</ul>
+  </section>`;
+}
+
+function line(frame: Frame, model: RunModel, service: ServiceLane, key: string | undefined): TemplateResult {
+  const lane = service.keys.find((one) => one.key === key);
+  const now = lane && keyAt(lane, frame.at);
+  return html`<li class="server ${colourClass(model, now?.owner)}">
+    <span class="mono server-name">${service.service}</span>
+    ${
+      model.header.parts
+        ? nothing
+        : html`<span class="server-holds">${now ? html`<b class="chip-html">${now.owner ?? '?'}</b>` : html`<span class="free">${isDown(frame, service) ? '–' : frame.t.free}</span>`}</span>
+    <span class="server-lease">${leaseBar(now !== undefined, now?.lease)}</span>`
+    }
+    <span class="server-state">${outage(frame, service)}</span>
+    ${linkFaults(frame, model, service)} ${serverFaults(frame, service)}
+  </li>`;
+}
+
+/** A row: what it holds, and by whom. */
+function rowLines(frame: Frame, model: RunModel, lane: KeyLane): TemplateResult {
+  const now = keyAt(lane, frame.at);
+  return html`<div class="key ${colourClass(model, now?.owner)}">
+    <div class="key-line"><span class="mono key-name">${lane.key}</span>${now?.owner ? html`<b class="chip-html">${now.owner}</b>` : nothing}</div>
+    <div class="mono row-content">${now ? rowText(lane.key, now.value) : nothing}</div>
+  </div>`;
+}
+
+function keyLines(frame: Frame, model: RunModel, lane: KeyLane, { kind }: ServiceLane): TemplateResult {
+  const { t } = frame;
+  const without = kind === 'zookeeper' ? t.withSession : t.noLease;
+  const now = keyAt(lane, frame.at);
+  const lease = now?.lease;
+  // Figures stand still for a moment, also where the lease is renewed all the time.
+  const written = keyAt(lane, frame.clock)?.lease ?? lease;
+  return html`<div class="key ${colourClass(model, now?.owner)}">
+    <div class="key-line"><span class="mono key-name">${lane.key}</span>${
+      now
+        ? html`<span class="holder"><b class="chip-html">${now.owner ?? '?'}</b>${now.value === now.owner ? nothing : html`<span class="mono dim">${shorten(shownValue(lane, now.value))}</span>`}</span>`
+        : html`<span class="free">${t.free}</span>`
+    }</div>
+    ${leaseBar(now !== undefined, lease)}
+    <div class="lease-words dim">${now ? (lease ? `${t.leaseLeft} ${t.leaseOf(formatDuration(written?.left ?? 0), formatDuration(written?.length ?? 0))}` : without) : '\u00a0'}</div>
+  </div>`;
+}
+
+/** Of a queue, the name of the node that is first, without the queue's. */
+function shownValue({ key }: KeyLane, value: string): string {
+  return value.startsWith(`${key}/`) ? value.slice(key.length + 1) : value;
+}
+
+/** A lease that runs out, as a bar; full where there is none. */
+function leaseBar(held: boolean, lease: KeyState['lease']): TemplateResult {
+  const share = lease ? lease.left / lease.length : 1;
+  return html`<svg class="lease" width="100%" height="4" aria-hidden="true"><rect class="lease-ground" width="100%" height="4" rx="2"></rect>${
+    held ? svg`<rect class="lease-left" width="${share * 100}%" height="4" rx="2"></rect>` : nothing
+  }</svg>`;
+}

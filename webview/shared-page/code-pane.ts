@@ -1,0 +1,118 @@
+/** The code of a shared run: the line that is to blame, the one at the playhead, and those that did something. */
+import { html, nothing, type TemplateResult } from 'lit';
+import { ref } from 'lit/directives/ref.js';
+import type { SourceLine } from '../../src/protocol/history.ts';
+import type { SharedFile } from '../../src/protocol/shared-run.ts';
+import { fileName } from '../model/format.ts';
+import { memoizeByRun } from '../model/memoize.ts';
+import type { RunModel } from '../model/run-model.ts';
+import { lastIndex } from '../model/sorted-lists.ts';
+import { type Frame, say } from '../state/frame.ts';
+import { isStep } from '../state/playback.ts';
+import { stepAt, storyOf } from '../story/story.ts';
+import { strings } from './strings.ts';
+import { highlight } from './syntax-highlighting.ts';
+
+export class CodePane {
+  readonly #files: readonly SharedFile[];
+  readonly #reveal: (line: SourceLine) => void;
+  /** What is in sight, and where the playhead was then, which leads on as soon as it moves; undefined: it has just been asked for. */
+  #shown: { readonly line: SourceLine; readonly at: number | undefined } | undefined;
+  #scrolledTo = '';
+
+  /** @param reveal moves the playhead to what a line did */
+  constructor(files: readonly SharedFile[], reveal: (line: SourceLine) => void) {
+    this.#files = files;
+    this.#reveal = reveal;
+  }
+
+  /** Brings a line into sight, until the playhead moves. */
+  show(line: SourceLine): void {
+    if (this.#has(line)) this.#shown = { line, at: undefined };
+  }
+
+  draw(frame: Frame, model: RunModel): TemplateResult | typeof nothing {
+    const [first] = this.#files;
+    if (!first) return nothing;
+    const line = this.#lineIn(frame, model, first);
+    const file = this.#files.find((one) => one.file === line.file) ?? first;
+    return html`<section class="card code" aria-label=${say(frame, strings.code)}>
+      <div class="files" role="tablist">${this.#files.map(
+        (one) => html`<button role="tab" aria-selected=${one === file} title=${one.file}
+          @click=${() => frame.act.post({ type: 'goto', line: { file: one.file, line: firstLine(model, one.file) } })}>${fileName(one.file)}</button>`,
+      )}</div>
+      ${file.isNewer ? html`<p class="warn">${say(frame, strings.isNewer)}</p>` : nothing}
+      <ol class="lines" tabindex="0" ${ref((list) => this.#scroll(list, line))}>${highlight(
+        file.file,
+        say(frame, file.code),
+      ).map((pieces, i) => this.#line(frame, model, { file: file.file, line: i + 1 }, line, pieces))}</ol>
+    </section>`;
+  }
+
+  #line(
+    frame: Frame,
+    model: RunModel,
+    own: SourceLine,
+    now: SourceLine,
+    pieces: readonly TemplateResult[],
+  ): TemplateResult {
+    const { file, line } = own;
+    const isNow = now.line === line && now.file === file;
+    const guilty = model.verdict?.outcome === 'violated' ? model.verdict.line : undefined;
+    const isGuilty = guilty?.line === line && guilty.file === file;
+    const did = linesOf(model).get(file)?.has(line) === true;
+    const name = say(frame, strings.toMoment);
+    const number = did
+      ? html`<button title=${name} aria-label=${`${line}: ${name}`} @click=${() => this.#reveal(own)}>${line}</button>`
+      : html`<span>${line}</span>`;
+    return html`<li class="${isNow ? 'now' : ''} ${isGuilty ? 'guilty' : ''}">${number}<code>${pieces}</code></li>`;
+  }
+
+  /** The line that the reader has asked for; else the one at the playhead, and before that has moved, the one to blame, or by which it held. */
+  #lineIn({ at }: Frame, model: RunModel, first: SharedFile): SourceLine {
+    const decisive = model.verdict?.line ?? storyOf(model).findLast(({ did }) => did && this.#has(did))?.did;
+    const shown = this.#shown ?? { line: decisive ?? { file: first.file, line: firstLine(model, first.file) }, at };
+    const line = shown.at === at || shown.at === undefined ? shown.line : lineAt(model, at);
+    this.#shown = { line: line && this.#has(line) ? line : shown.line, at };
+    return this.#shown.line;
+  }
+
+  #has({ file }: SourceLine): boolean {
+    return this.#files.some((one) => one.file === file);
+  }
+
+  /** Only the code moves, and only when another line is meant: the page stays where the reader has it. */
+  #scroll(list: Element | undefined, { file, line }: SourceLine): void {
+    const place = `${file}:${line}`;
+    const row = list?.children[line - 1];
+    if (!list || !(row instanceof HTMLElement) || place === this.#scrolledTo) return;
+    this.#scrolledTo = place;
+    list.scrollTop = row.offsetTop - list.clientHeight / 2;
+  }
+}
+
+/** The line of the story's moment at `at`, ns; else the last one that did something by then. */
+function lineAt(model: RunModel, at: number): SourceLine | undefined {
+  const moments = storyOf(model);
+  const moment = moments[stepAt(moments, at)];
+  const line = moment?.line ?? moment?.did;
+  if (moment?.seen === at && line) return line;
+  for (let i = lastIndex(model.events, at, ({ time }) => time); i >= 0; i--) {
+    const event = model.events[i];
+    if (event && 'line' in event && event.line && isStep(model, event)) return event.line;
+  }
+  return undefined;
+}
+
+/** The lines that did something in a run, by file. */
+const linesOf = memoizeByRun((model): ReadonlyMap<string, ReadonlySet<number>> => {
+  const lines = [...model.operations.values()].flatMap(({ line }) => line ?? []);
+  return new Map(
+    [...Map.groupBy(lines, ({ file }) => file)].map(([file, all]) => [file, new Set(all.map(({ line }) => line))]),
+  );
+});
+
+function firstLine(model: RunModel, file: string): number {
+  const blamed = model.verdict?.line;
+  return blamed?.file === file ? blamed.line : Math.min(...(linesOf(model).get(file) ?? [1]));
+}

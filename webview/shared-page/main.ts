@@ -1,0 +1,64 @@
+/** The entry of a run that was given away: the panel's picture of it, with its code, from what the page itself holds. */
+import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
+import type { FromPanel } from '../../src/protocol/panel-messages.ts';
+import { emptyView, type View } from '../../src/protocol/panel-state.ts';
+import { type SharedRun, sharedIds } from '../../src/protocol/shared-run.ts';
+import { languageOf } from '../../src/protocol/text.ts';
+import { App } from '../app.ts';
+import { Folds } from '../state/collapsed-cards.ts';
+import { registerToolkit } from '../toolkit.ts';
+import { CodePane } from './code-pane.ts';
+import { sharedPage } from './page.ts';
+import { followTheme } from './theme-and-language.ts';
+import './shared.css';
+
+function dataIn(id: string): string {
+  return document.getElementById(id)?.textContent ?? '';
+}
+
+/** The lab as it was when the run had ended. */
+function viewOf({ lab }: SharedRun, header: RunHeader, events: HistoryEvent[]): View {
+  const { runtime, scene, client } = header;
+  const services = header.services.map(({ id, kind, version }) => {
+    return { id, kind, version, runtime, state: 'ready', address: '' } as const;
+  });
+  return { ...emptyView, lab, services, scene, client, run: { header, events } };
+}
+
+/** Arrow keys step through the story wherever the reader is on the page. */
+function takeArrows(event: KeyboardEvent): void {
+  const { key, target } = event;
+  if (!key.startsWith('Arrow') || target !== document.body) return;
+  event.preventDefault();
+  const step = document.querySelector<HTMLElement>('.story button[tabindex="0"]');
+  step?.focus({ preventScroll: true });
+  step?.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true }));
+}
+
+registerToolkit();
+followTheme();
+const shared = JSON.parse(dataIn(sharedIds.run)) as SharedRun;
+const [header, ...events] = dataIn(sharedIds.history)
+  .trim()
+  .split('\n')
+  .map((line) => JSON.parse(line)) as [RunHeader, ...HistoryEvent[]];
+events.sort((a, b) => a.time - b.time || a.index - b.index);
+const root = document.createElement('main');
+document.body.append(root);
+
+const code = new CodePane(shared.files, (line) => app.receive({ type: 'reveal', line }));
+const post = (message: FromPanel): void => {
+  if (message.type !== 'goto') return;
+  code.show(message.line);
+  app.schedule();
+};
+// The page keeps nothing: whoever opens it again sees it as it was given.
+const folds = new Folds({ getState: () => undefined, setState: () => {} });
+const speak = (language: View['scene']): void => app.receive({ type: 'hello', language: languageOf(language) });
+const app = new App(root, (frame) => sharedPage(frame, code, speak), post, folds);
+speak(navigator.language);
+app.receive({
+  type: 'view',
+  message: { type: 'snapshot', seq: 0, now: -1, view: viewOf(shared, header, events) },
+});
+document.addEventListener('keydown', takeArrows);

@@ -1,0 +1,41 @@
+/** What stands where on the page of a shared run: the panel's picture, beside or above the code. */
+import { html, type TemplateResult } from 'lit';
+import type { Language } from '../../src/protocol/text.ts';
+import { run } from '../page.ts';
+import { statusLine } from '../parts/header.ts';
+import { prose } from '../parts/scene.ts';
+import { tooltip } from '../parts/tooltip.ts';
+import { clientTitle, type Frame, say } from '../state/frame.ts';
+import type { CodePane } from './code-pane.ts';
+import { strings } from './strings.ts';
+import { languageChoice } from './theme-and-language.ts';
+
+/** With so much room the code stands beside the picture, px; and so wide it is then, with the gap between them: see shared.css. */
+const beside = { from: 980, code: 500 } as const;
+
+export function sharedPage(whole: Frame, code: CodePane, speak: (language: Language) => void): TemplateResult {
+  const isWide = whole.width >= beside.from;
+  const frame = isWide ? { ...whole, width: whole.width - beside.code } : whole;
+  const { view, model, language, t } = frame;
+  const [scene] = view.lab?.scenes ?? [];
+  if (!view.lab || !scene || !model) return html``;
+  document.documentElement.lang = language;
+  const startedAt = new Date(model.header.startedAt).toLocaleString(language, {
+    dateStyle: 'long',
+    timeStyle: 'short',
+  });
+  return html`<div class=${isWide ? 'columns' : ''}>
+    <article>
+      <header class="title-line">
+        <h1><span class="dim">${t.tracks[view.lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${say(frame, view.lab.title)}</h1>
+        ${languageChoice(language, speak)}
+      </header>
+      <h2>${say(frame, scene.title)} <span class="dim">· ${clientTitle(frame, model)}</span></h2>
+      ${prose(frame, scene, true)}
+      ${run(frame, model, isWide ? '' : code.draw(frame, model))}
+      <footer>${statusLine(frame, view.lab, model)}
+        <p class="dim">${strings.recorded[language](startedAt)}</p></footer>
+    </article>
+    ${isWide ? code.draw(frame, model) : ''}
+  </div> ${tooltip(frame)}`;
+}

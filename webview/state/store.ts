@@ -1,0 +1,156 @@
+/** What the panel knows: the view as the lab process has it, kept up by numbered batches, and the run folded for drawing. */
+import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
+import type { ExerciseProgress, ToPanel } from '../../src/protocol/panel-messages.ts';
+import { applyChange, type Change, emptyView, type View, type ViewMessage } from '../../src/protocol/panel-state.ts';
+import type { Language } from '../../src/protocol/text.ts';
+import { withMoney } from '../model/money.ts';
+import { RunModel } from '../model/run-model.ts';
+
+type Batch = Extract<ViewMessage, { type: 'batch' }>;
+
+export class Store {
+  view: View = emptyView;
+  language: Language = 'en';
+  #exercise: ExerciseProgress | undefined;
+  /** The run that is shown: the view's own, or an earlier one of what is chosen. */
+  model: RunModel | undefined;
+  /** The view's own, which grows while it is under way. */
+  #latest: RunModel | undefined;
+  #past: readonly RunModel[] = [];
+  /** Counts the runs and snapshots shown, so that others notice a new one. */
+  generation = 0;
+  #seq: number | undefined;
+  #asked = false;
+  /** The run's clock at a moment of ours: ns and ms. */
+  #clock: { readonly run: number; readonly here: number } | undefined;
+  readonly #ask: () => void;
+
+  /** @param ask asks for a snapshot */
+  constructor(ask: () => void) {
+    this.#ask = ask;
+  }
+
+  /** @param here when the message came, ms of `performance.now()` */
+  receive(message: Exclude<ToPanel, { type: 'reveal' }>, here: number): void {
+    if (message.type === 'hello') {
+      this.language = message.language;
+      return;
+    }
+    if (message.type === 'exercise') {
+      this.#exercise = message;
+      return;
+    }
+    if (message.type === 'chosen') {
+      this.#change({ type: 'standing', standing: message.chosen });
+      return;
+    }
+    if (message.type === 'past') {
+      this.#past = message.runs.map(({ header, events }) => this.#folded(header, events));
+      this.#choose();
+      return;
+    }
+    const { message: inner } = message;
+    if (inner.type === 'snapshot') {
+      this.#seq = inner.seq;
+      this.#asked = false;
+      this.view = inner.view;
+      this.#fold();
+      this.#setClock(inner.now, here);
+      return;
+    }
+    this.#batch(inner, here);
+  }
+
+  /** What the learner has done in the lab that is shown. */
+  get exercise(): ExerciseProgress | undefined {
+    return this.#exercise?.lab === this.view.lab?.id ? this.#exercise : undefined;
+  }
+
+  /** Whether a run is under way. */
+  get live(): boolean {
+    return this.#clock !== undefined && this.model !== undefined && this.model.verdict === undefined;
+  }
+
+  /** Up to where there is something to draw, ns: the run's clock while it runs, else its end. */
+  now(here: number): number {
+    const end = this.model?.end ?? 0;
+    if (!this.live || !this.#clock) return end;
+    return Math.max(end, this.#clock.run + (here - this.#clock.here) * 1e6);
+  }
+
+  #batch(batch: Batch, here: number): void {
+    if (this.#seq === undefined || this.#asked) return;
+    // An old one may still be on its way when a snapshot has come.
+    if (batch.seq <= this.#seq) return;
+    if (batch.seq !== this.#seq + 1) {
+      this.#asked = true;
+      this.#ask();
+      return;
+    }
+    this.#seq = batch.seq;
+    for (const change of batch.changes) this.#change(change);
+    this.#setClock(batch.now, here);
+  }
+
+  #change(change: Change): void {
+    const { run } = this.view;
+    this.view = applyChange(this.view, change);
+    if (this.view.run !== run) this.#fold();
+    else if (change.type === 'standing') this.#choose();
+    if (change.type === 'events') for (const event of change.events) this.#latest?.add(this.#said(event));
+  }
+
+  #fold(): void {
+    const { run } = this.view;
+    this.#latest = run ? this.#folded(run.header, run.events) : undefined;
+    this.model = undefined;
+    this.#choose();
+    this.generation++;
+  }
+
+  #folded(header: RunHeader, events: readonly HistoryEvent[]): RunModel {
+    return new RunModel(
+      header,
+      events.map((event) => this.#said(event)),
+    );
+  }
+
+  /** As the panel says what is in it. */
+  #said(event: HistoryEvent): HistoryEvent {
+    return withMoney(event, this.view.lab?.meanings?.money);
+  }
+
+  get #all(): readonly RunModel[] {
+    return this.#latest ? [this.#latest, ...this.#past] : this.#past;
+  }
+
+  /** Beside the run that is shown, once it has ended: the latest of the scene with each other code, and the one before it with the same. */
+  get others(): readonly RunModel[] {
+    const { model } = this;
+    if (!model?.verdict) return [];
+    const { lab, scene, client } = model.header;
+    const ended = this.#all.filter(
+      (one) => one !== model && one.verdict && one.header.lab === lab && one.header.scene === scene,
+    );
+    const isLatest = (one: RunModel): boolean =>
+      ended.find(({ header }) => header.client === one.header.client) === one;
+    return ended
+      .filter(isLatest)
+      .sort((a, b) => Number(a.header.client === client) - Number(b.header.client === client));
+  }
+
+  /** What was run before is in sight again when it is chosen again. */
+  #choose(): void {
+    const { lab, scene, client } = this.view;
+    const isChosen = ({ header }: RunModel): boolean =>
+      header.lab === lab?.id && header.scene === scene && header.client === client;
+    const chosen = this.#all.find(isChosen) ?? this.#latest;
+    if (chosen === this.model) return;
+    this.model = chosen;
+    this.generation++;
+  }
+
+  #setClock(run: number, here: number): void {
+    this.#clock = run < 0 ? undefined : { run, here };
+  }
+}

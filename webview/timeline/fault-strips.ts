@@ -1,0 +1,89 @@
+/** Under a client's bar: when it was frozen, and when its link was out of order. */
+import { type SVGTemplateResult, svg } from 'lit';
+import { formatDuration } from '../../src/protocol/duration.ts';
+import { refs } from '../descriptions/tooltip-content.ts';
+import type { FaultSpan } from '../model/run-types.ts';
+import { stopLabel } from '../strings/strings.ts';
+import type { Picture } from './drawing-context.ts';
+import type { Candidate } from './labels.ts';
+import type { ClientRow } from './layout.ts';
+import { vertical } from './svg-paths.ts';
+import { textWidth } from './text-width.ts';
+
+/** A fault that is over sooner is told without its length, ns. */
+const instant = 5e6;
+/** So much wider than its strip may be where somebody was stopped, px. */
+const room = 80;
+
+export interface Label {
+  readonly text: string;
+  readonly style: string;
+  readonly ref: string;
+}
+
+interface Strip {
+  readonly stretch: FaultSpan;
+  readonly words: string;
+  readonly kind: 'frozen' | 'breakpoint' | 'link';
+  readonly ref: string;
+}
+
+export function strips({ scale, frame, model }: Picture, row: ClientRow): SVGTemplateResult[] {
+  return stripsOf(frame.t, model, row).map(({ stretch, kind, ref }) => {
+    const from = scale.x(stretch.from);
+    const to = Math.max(from + 2, scale.x(stretch.to ?? frame.now));
+    const [top, bottom] = [row.strip - 1.5, row.strip + 6.5];
+    return svg`<rect class="strip ${kind}" x=${from} y=${row.strip} width=${to - from} height="5" data-ref=${ref}></rect>
+      <path class="strip-ends ${kind}" d=${vertical(from, top, bottom) + vertical(to, top, bottom)}></path>`;
+  });
+}
+
+/** What the strips are called, in the middle under them. */
+export function stripLabels({ scale, frame, font, model }: Picture, row: ClientRow): Candidate<Label>[] {
+  const all = stripsOf(frame.t, model, row);
+  // Who stops only to be frozen there stands for as long as it is frozen.
+  const isPrelude = ({ kind, from, to = frame.now }: FaultSpan): boolean =>
+    kind === 'stop' &&
+    all.some(({ stretch }) => stretch.kind === 'freeze' && stretch.from >= from && stretch.from <= to);
+  const named = all.filter(({ stretch }) => !isPrelude(stretch));
+  return named.map(({ stretch, words, kind, ref }) => {
+    const to = stretch.to ?? frame.now;
+    const length = to - stretch.from;
+    const [left, right] = [scale.x(stretch.from), scale.x(to)];
+    // Where somebody was stopped takes many words: a short strip says them when it is pointed at.
+    const isCrowded = stretch.at !== undefined && textWidth(words, font) > right - left + room;
+    const name = isCrowded ? frame.t.paused : words;
+    const text = length < instant ? name : `${name} ${formatDuration(length)}`;
+    const width = textWidth(text, font);
+    const x = (left + right - width) / 2;
+    return { x, width, priority: 60, item: { text, style: styles[kind], ref } };
+  });
+}
+
+function wordOf(t: Picture['frame']['t'], { kind, at }: FaultSpan, debugged: boolean): string {
+  if (at) return stopLabel(t, at);
+  if (kind !== 'pause') return t.frozen;
+  return debugged ? t.breakpoint : t.paused;
+}
+
+const styles = { frozen: 'frozen-text', breakpoint: 'breakpoint-text', link: 'warn-text' } as const;
+
+function stripsOf(t: Picture['frame']['t'], { header }: Picture['model'], { lane }: ClientRow): Strip[] {
+  const frozen = lane.frozen.map(
+    (stretch, i): Strip => ({
+      stretch,
+      words: wordOf(t, stretch, lane.process === header.debugged),
+      kind: stretch.kind === 'pause' && lane.process === header.debugged ? 'breakpoint' : 'frozen',
+      ref: refs.frozen(lane.process, i),
+    }),
+  );
+  const links = lane.links.map(
+    (stretch, i): Strip => ({
+      stretch,
+      words: stretch.kind === 'pause' ? '' : t.linkFaults[stretch.kind],
+      kind: 'link',
+      ref: refs.link(lane.process, i),
+    }),
+  );
+  return [...frozen, ...links];
+}

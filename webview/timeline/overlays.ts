@@ -1,0 +1,94 @@
+/** The threads between the lanes: from a client's command to what it changed at the server, and the violation across the lanes it concerns. */
+import { nothing, type SVGTemplateResult, svg } from 'lit';
+import { refs } from '../descriptions/tooltip-content.ts';
+import { isInViolation, violationText } from '../descriptions/violation-label.ts';
+import type { Change } from '../model/run-types.ts';
+import { colourClass, type Picture } from './drawing-context.ts';
+import type { ClientRow, KeyRow } from './layout.ts';
+import { arrowGroup, arrowTip, Paths, vertical } from './svg-paths.ts';
+import { textWidth } from './text-width.ts';
+
+/** Threads closer together than this are left out, px; the guilty one never is. */
+const least = 5;
+
+/** A thread from each command that changed something to the change. */
+export function commandArrows(picture: Picture): SVGTemplateResult[] {
+  const { layout, scale, guilty, model } = picture;
+  const [lines, tips] = [new Paths(), new Paths()];
+  for (const row of layout.services.flatMap((group) => group.rows)) {
+    const last = new Map<string, number>();
+    for (const change of changesOf(row)) {
+      const { by } = change;
+      if (!by) continue;
+      const x = scale.x(by.from);
+      const blamed = guilty.has(by.op);
+      if (!blamed && x - (last.get(by.process) ?? Number.NEGATIVE_INFINITY) < least) continue;
+      const client = layout.clients.find((c) => c.lane.process === by.process);
+      if (!client) continue;
+      last.set(by.process, x);
+      const style = blamed ? 'guilty' : colourClass(model, by.process);
+      const to = scale.x(change.time);
+      lines.add(
+        style,
+        x,
+        `${vertical(x, client.bar + client.barHeight, row.bar - 12)}L${to.toFixed(1)} ${row.bar - 5}`,
+      );
+      tips.add(style, x, arrowTip(to, row.bar - 1));
+    }
+  }
+  // The guilty thread lies over the others.
+  const styles = lines.styles().toSorted((a, b) => Number(a === 'guilty') - Number(b === 'guilty'));
+  return styles.map((style) => arrowGroup(`thread ${style}`, lines.of(style), tips.of(style)));
+}
+
+function* changesOf({ lane }: KeyRow): Generator<Change> {
+  for (const span of lane?.spans ?? []) {
+    yield span.begin;
+    if (span.end) yield span.end;
+  }
+}
+
+/** The band over the lanes of those who were at odds. */
+export function violationBand({ model, layout, scale }: Picture): SVGTemplateResult | typeof nothing {
+  const { verdict } = model;
+  if (!verdict?.interval || verdict.outcome !== 'violated') return nothing;
+  const x = scale.x(verdict.interval.from);
+  const width = Math.max(2, scale.x(verdict.interval.to) - x);
+  return svg`<g class="violation" data-ref=${refs.violation}>${runs(concerned(model, layout.clients)).map(
+    ([top, bottom]) => svg`<rect class="band" x=${x} y=${top} width=${width} height=${bottom - top}></rect>
+      <path class="band-edge" d="M${x} ${top}V${bottom}M${x + width} ${top}V${bottom}"></path>`,
+  )}</g>`;
+}
+
+/** What the band says; drawn last, over all else. */
+export function violationLabel({ model, layout, scale, frame, bold }: Picture): SVGTemplateResult | typeof nothing {
+  const { verdict } = model;
+  const rows = concerned(model, layout.clients);
+  const top = rows[0]?.top;
+  if (!verdict?.interval || verdict.outcome !== 'violated' || top === undefined) return nothing;
+  const { from, to } = verdict.interval;
+  const text = violationText(model, frame.t);
+  const width = textWidth(text, bold) + 16;
+  const middle = (scale.x(from) + scale.x(to)) / 2;
+  const x = Math.min(Math.max(middle - width / 2, layout.left), layout.right - width);
+  return svg`<g class="violation-label" data-ref=${refs.violation}>
+    <rect x=${x} y=${top - 2} width=${width} height="16" rx="8"></rect>
+    <text x=${x + width / 2} y=${top + 6} dy=".34em">${text}</text>
+  </g>`;
+}
+
+/** The lanes of the operations that prove the violation. */
+function concerned(model: Picture['model'], rows: readonly ClientRow[]): ClientRow[] {
+  return rows.filter(({ lane }) => isInViolation(model, lane.process));
+}
+
+/** Rows that touch, joined. */
+function runs(rows: readonly ClientRow[]): [top: number, bottom: number][] {
+  const joined: [number, number][] = [];
+  for (const { top, bottom } of rows) {
+    const last = joined.at(-1);
+    if (last?.[1] === top) last[1] = bottom;
+    else joined.push([top, bottom]);
+  }
+  return joined;
+}

@@ -1,0 +1,47 @@
+/** Notices that are sent until they are answered or given up, by the rows of their table. */
+import type { DataAnnotations } from '../../../src/protocol/lab-data-annotations.ts';
+import { fieldOf, parseRow, tableOf } from '../../model/json-rows.ts';
+import type { RunModel } from '../../model/run-model.ts';
+import type { ServiceLane } from '../../model/run-types.ts';
+import { keyAt } from '../../model/state-at-time.ts';
+
+type Meaning = NonNullable<DataAnnotations['notices']>[number];
+
+export interface OpenNotification {
+  /** Of its row, without the table. */
+  readonly name: string;
+  readonly state: 'pending' | 'given-up';
+  readonly tries: number;
+  /** What came of the last try; empty: nothing. */
+  readonly problem: string;
+}
+
+export interface Notifications {
+  readonly service: string;
+  readonly table: string;
+  readonly rows: number;
+  /** Those that were not answered. */
+  readonly unanswered: readonly OpenNotification[];
+}
+
+/** The notices of each table that has one at `t`, ns. */
+export function notificationsAt({ services }: RunModel, { notices = [] }: DataAnnotations, t: number): Notifications[] {
+  return services.flatMap((service) => notices.flatMap((meaning) => noticesOf(service, meaning, t) ?? []));
+}
+
+function noticesOf({ service, keys }: ServiceLane, meaning: Meaning, t: number): Notifications | undefined {
+  const { table } = meaning;
+  const rows = keys.flatMap((lane) => {
+    const row = tableOf(lane.key) === table ? parseRow(keyAt(lane, t)?.value) : undefined;
+    return row ? [{ name: lane.key.slice(table.length + 1), row }] : [];
+  });
+  if (rows.length === 0) return undefined;
+  const unanswered = rows.flatMap(({ name, row }): OpenNotification[] => {
+    const state = fieldOf(row, meaning.state);
+    if (state !== meaning.pending && state !== meaning.givenUp) return [];
+    const tries = Number(fieldOf(row, meaning.tries)) || 0;
+    const problem = fieldOf(row, meaning.problem);
+    return [{ name, state: state === meaning.pending ? 'pending' : 'given-up', tries, problem }];
+  });
+  return { service, table, rows: rows.length, unanswered };
+}

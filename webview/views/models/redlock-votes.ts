@@ -1,0 +1,78 @@
+/** Independent masters at one moment: whom each has voted for, who has a majority, and for how long. */
+import type { FaultKind } from '../../../src/protocol/faults.ts';
+import type { RunModel } from '../../model/run-model.ts';
+import type { FaultSpan, ServiceLane } from '../../model/run-types.ts';
+import { type Belief, clientAt, covers, type KeyState, keyAt } from '../../model/state-at-time.ts';
+
+/** Fewer servers of a kind have no majority that outlives one of them. */
+const fewest = 3;
+
+export interface Master {
+  readonly service: string;
+  /** This master's vote. */
+  readonly ballot: KeyState | undefined;
+  /** Why it does not serve. */
+  readonly down: FaultSpan | undefined;
+  /** It has come back without its data, and has not voted since. */
+  readonly forgot: boolean;
+  /** Faults on the links of clients to it. */
+  readonly unheard: readonly { readonly process: string; readonly kind: FaultKind }[];
+}
+
+export interface Candidate {
+  readonly process: string;
+  readonly votes: number;
+  readonly belief: Belief;
+  /** For how long its votes still make a majority, and for how long they did at most, ns; undefined: they do not. */
+  readonly validity: { readonly left: number; readonly length: number } | undefined;
+}
+
+export interface VoteState {
+  readonly key: string;
+  readonly masters: readonly Master[];
+  readonly candidates: readonly Candidate[];
+  /** Votes that are a majority. */
+  readonly quorum: number;
+}
+
+/** undefined: the run has no such masters. */
+export function mastersAt(model: RunModel, t: number): VoteState | undefined {
+  const lanes = model.services.filter(({ kind }) => kind === 'redis');
+  if (lanes.length < fewest) return undefined;
+  const key = lanes.flatMap(({ keys }) => keys.map((lane) => lane.key))[0] ?? '';
+  const masters = lanes.map((lane) => masterAt(model, lane, key, t));
+  const quorum = Math.floor(masters.length / 2) + 1;
+  const candidates = model.clients.map((lane): Candidate => {
+    const { process, belief } = clientAt(model, lane, t);
+    const own = masters.flatMap(({ ballot }) => (ballot?.owner === process ? [ballot] : []));
+    const deciding = own.toSorted((a, b) => leftOf(b) - leftOf(a))[quorum - 1];
+    return { process, belief, votes: own.length, validity: deciding && (deciding.lease ?? endless) };
+  });
+  return { key, masters, candidates, quorum };
+}
+
+const endless = { left: Number.POSITIVE_INFINITY, length: Number.POSITIVE_INFINITY };
+
+function leftOf({ lease }: KeyState): number {
+  return lease?.left ?? Number.POSITIVE_INFINITY;
+}
+
+function masterAt(model: RunModel, lane: ServiceLane, key: string, t: number): Master {
+  const row = lane.keys.find((one) => one.key === key);
+  const now = row && keyAt(row, t);
+  // A master that is down does not tell that a lease is over.
+  const ballot = now && (now.lease === undefined || now.lease.left > 0) ? now : undefined;
+  const emptied = lane.down.findLast(({ kind, to }) => kind === 'restart-empty' && to !== undefined && to <= t);
+  const voted = row?.spans.findLast(({ from }) => from <= t);
+  return {
+    service: lane.service,
+    ballot,
+    down: lane.down.findLast((stretch) => covers(stretch, t)),
+    forgot: emptied !== undefined && (voted === undefined || voted.from < (emptied.to ?? 0)),
+    unheard: model.clients.flatMap(({ process, links }) =>
+      links.flatMap(({ kind, target, ...stretch }) =>
+        kind !== 'pause' && target === `${process}>${lane.service}` && covers(stretch, t) ? [{ process, kind }] : [],
+      ),
+    ),
+  };
+}

@@ -1,0 +1,140 @@
+/** Who asks whom in a run of services, as a history tells it: processes and servers in columns, and what became of the last command along each link. */
+
+import { memoizeByRun } from '../../model/memoize.ts';
+import type { RunModel } from '../../model/run-model.ts';
+import type { FaultSpan, Operation } from '../../model/run-types.ts';
+import { latestAt } from '../../model/sorted-lists.ts';
+import { clientAt, covers } from '../../model/state-at-time.ts';
+
+/** none: nothing was sent yet; way: under way; unknown: it ended without a reply, and may have happened. */
+export type ArrowState = 'none' | 'way' | 'answered' | 'refused' | 'unknown';
+
+export interface Arrow {
+  readonly from: string;
+  readonly to: string;
+  readonly state: ArrowState;
+  /** The last that was sent along it. */
+  readonly command: Operation | undefined;
+  /** What is wrong with the link. */
+  readonly faults: readonly FaultSpan[];
+}
+
+export interface FlowNode {
+  readonly name: string;
+  readonly isServer: boolean;
+  /** 0: those whom nobody calls; the last: servers. */
+  readonly column: number;
+  /** ready: lives or serves. */
+  readonly state: 'ready' | 'killed' | 'done' | 'down' | 'frozen' | 'stopped';
+  /** The fault that it is in. */
+  readonly fault: FaultSpan | undefined;
+  /** What the process does or did last; of a server the last command that was sent to it. */
+  readonly operation: Operation | undefined;
+  readonly operationState: ArrowState;
+}
+
+export interface Flow {
+  readonly columns: readonly (readonly FlowNode[])[];
+  readonly arrows: readonly Arrow[];
+}
+
+interface Known {
+  /** Commands by link, 'coordinator>accounts', in the order of their beginning. */
+  readonly sent: ReadonlyMap<string, readonly Operation[]>;
+  /** What each process was asked for. */
+  readonly asked: ReadonlyMap<string, readonly Operation[]>;
+}
+
+const commandsOf = memoizeByRun(foldOf);
+
+/** The flow at `t`, ns; undefined: the run is none of services. */
+export function flowAt(model: RunModel, t: number): Flow | undefined {
+  if (!model.header.parts) return undefined;
+  const { sent, asked } = commandsOf(model);
+  const links = model.clients.flatMap(({ process }) => model.linksOf(process));
+  const arrows = links.map((link): Arrow => {
+    const [from = '', to = ''] = link.split('>');
+    const command = latestAt(sent.get(link) ?? [], t);
+    const faults = model.client(from)?.links.filter((one) => one.target === link && covers(one, t)) ?? [];
+    return { from, to, command, state: stateOf(model, command, t), faults };
+  });
+  const node = (name: string, column: number): FlowNode => {
+    const lane = model.client(name);
+    const operation = lane ? latestAt(asked.get(name) ?? [], t) : lastSent(arrows, name);
+    const about = { name, column, operation, operationState: stateOf(model, operation, t) };
+    if (lane) {
+      const { belief, frozen } = clientAt(model, lane, t);
+      const ended = belief === 'killed' || belief === 'done' ? belief : undefined;
+      const held = frozen && (frozen.kind === 'stop' ? 'stopped' : 'frozen');
+      return { ...about, isServer: false, state: ended ?? held ?? 'ready', fault: frozen };
+    }
+    const fault = model.service(name)?.down.findLast((stretch) => covers(stretch, t));
+    const state = fault === undefined ? 'ready' : fault.kind === 'freeze' ? 'frozen' : 'down';
+    return { ...about, isServer: true, state, fault };
+  };
+  const columns = columnsOf(model, arrows);
+  return { columns: columns.map((names, column) => names.map((name) => node(name, column))), arrows };
+}
+
+/** What became of a command by `t`, ns. Of one whose process died on the way nobody knows. */
+export function stateOf(model: RunModel, command: Operation | undefined, t: number): ArrowState {
+  if (!command) return 'none';
+  if (command.to !== undefined && command.to <= t) {
+    return command.outcome === 'ok' ? 'answered' : command.outcome === 'fail' ? 'refused' : 'unknown';
+  }
+  const lane = model.client(command.process);
+  const ends = [lane?.exit?.time, ...(lane?.deaths.map(({ time }) => time) ?? [])];
+  return ends.some((end) => end !== undefined && end >= command.from && end <= t) ? 'unknown' : 'way';
+}
+
+function lastSent(arrows: readonly Arrow[], server: string): Operation | undefined {
+  const commands = arrows.flatMap(({ to, command }) => (to === server && command ? [command] : []));
+  return commands.toSorted((a, b) => a.from - b.from).at(-1);
+}
+
+function foldOf(model: RunModel): Known {
+  const all = [...model.operations.values()].sort((a, b) => a.from - b.from);
+  return {
+    sent: Map.groupBy(
+      all.filter(({ service }) => service !== undefined),
+      ({ process, service }) => `${process}>${service}`,
+    ),
+    asked: Map.groupBy(
+      all.filter(({ service }) => service === undefined),
+      ({ process }) => process,
+    ),
+  };
+}
+
+/** Names in columns: each process one behind those that call it, the servers last; in a column so that few arrows cross. */
+function columnsOf(model: RunModel, arrows: readonly Arrow[]): string[][] {
+  const depths = new Map(model.clients.map(({ process }) => [process, 0]));
+  // Processes that call each other in a circle would go deeper for ever.
+  for (let round = 1; round < depths.size; round++) {
+    for (const { from, to } of arrows) {
+      const [caller, called] = [depths.get(from), depths.get(to)];
+      if (caller !== undefined && called !== undefined && called <= caller) depths.set(to, Math.min(caller + 1, round));
+    }
+  }
+  const deepest = Math.max(...depths.values());
+  const isProcess = (name: string): boolean => depths.has(name);
+  const asking = new Set(arrows.filter(({ to }) => isProcess(to)).flatMap(({ from, to }) => [from, to]));
+  // Who has to do with servers alone stands beside them.
+  for (const name of depths.keys()) if (!asking.has(name)) depths.set(name, deepest);
+  const last = deepest + 1;
+  const columns: string[][] = Array.from({ length: last + 1 }, () => []);
+  for (const [process, depth] of depths) columns[depth]?.push(process);
+  columns[last] = model.services.map(({ service }) => service);
+  // Servers stand where those stand that reach them; the reach of one from farther off counts less.
+  const place = (server: string): number => {
+    const rows = arrows.flatMap(({ from, to }) => {
+      if (to !== server) return [];
+      const column = columns[depths.get(from) ?? 0] ?? [];
+      return [{ row: (column.indexOf(from) + 0.5) / column.length, near: depths.get(from) === last - 1 }];
+    });
+    const counted = rows.some(({ near }) => near) ? rows.filter(({ near }) => near) : rows;
+    return counted.reduce((sum, { row }) => sum + row, 0) / Math.max(1, counted.length);
+  };
+  columns[last].sort((a, b) => place(a) - place(b));
+  return columns.filter((names) => names.length > 0);
+}

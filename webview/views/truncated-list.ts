@@ -1,0 +1,17 @@
+/** The beginning of a list that may be long. */
+import { html, nothing, type TemplateResult } from 'lit';
+import type { Frame } from '../state/frame.ts';
+
+/** The first items as they are drawn, and how many more there are. @param most at least 1 */
+export function truncatedList<T>(
+  frame: Frame,
+  items: readonly T[],
+  most: number,
+  draw: (item: T) => TemplateResult,
+): (TemplateResult | typeof nothing)[] {
+  const more = items.length - most;
+  return [
+    ...items.slice(0, most).map(draw),
+    more > 0 ? html`<li class="dim more">${frame.t.andMore(more)}</li>` : nothing,
+  ];
+}

@@ -39,11 +39,11 @@ function firstStaleRun(lab: Lab, code: Code): Run | undefined {
 }
 
 /** Returns whether the verdict was the expected one. Only then is the recording saved. */
-async function record({ laboratory, signal }: SessionContext, lab: Lab, run: Run): Promise<boolean> {
+async function record({ session, signal }: SessionContext, lab: Lab, run: Run): Promise<boolean> {
   const { code, scene } = run;
   const client = code.kind === 'client' ? code.id : mine;
   const { verdict, file, duration } = await withAnswerFile(lab, code.file, (own) =>
-    retryInfrastructureFailures(() => laboratory.runInBackground({ scene: scene.id, client, mine: own }, signal)),
+    retryInfrastructureFailures(() => session.runInBackground({ scene: scene.id, client, mine: own }, signal)),
   );
   const { outcome, reason = '', name = reason, sentence } = verdict;
   // An abort detects a wrong answer only if the code was called and caused the abort.
@@ -60,7 +60,7 @@ async function record({ laboratory, signal }: SessionContext, lab: Lab, run: Run
 await withLabs(labs, async (bench) => {
   for (const lab of labs) {
     const codes = codesOf(lab);
-    if (codes.some((code) => firstStaleRun(lab, code))) await bench.laboratory.open(lab.id, bench.signal, () => {});
+    if (codes.some((code) => firstStaleRun(lab, code))) await bench.session.open(lab.id, bench.signal, () => {});
     const runs = await Promise.all(codes.map((code) => recordCode(bench, lab, code)));
     const files = new Set(runs.flat().map(({ file }) => file));
     for (const file of globSync(join(recordingsOf(lab), '**', '*.br'))) if (!files.has(file)) rmSync(file);

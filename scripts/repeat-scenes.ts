@@ -13,12 +13,12 @@ const lab = labs.find((known) => known.id === id);
 const times = Number(count);
 if (!lab || !Number.isInteger(times) || times < 1) exitWithUsage('test:repeat -- <lab> <times> [runtime…]', labs);
 
-async function repeat({ laboratory, signal, runtime }: SessionContext, { scenes, clients }: Lab): Promise<void> {
+async function repeat({ session, signal, runtime }: SessionContext, { scenes, clients }: Lab): Promise<void> {
   for (const scene of scenes) {
     for (const client of clients) {
       const outcomes = new Map<string, number>();
       for (let i = 0; i < times; i++) {
-        const { verdict, file } = await laboratory.run({ scene: scene.id, client: client.id }, signal);
+        const { verdict, file } = await session.run({ scene: scene.id, client: client.id }, signal);
         signal.throwIfAborted();
         outcomes.set(verdict.outcome, (outcomes.get(verdict.outcome) ?? 0) + 1);
         if (verdict.expected) continue;

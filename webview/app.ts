@@ -42,7 +42,7 @@ export class App {
   #axisEnd = 0;
   #drawnAt: number | undefined;
   #mover: number | undefined;
-  #heardAt = Number.NEGATIVE_INFINITY;
+  #receivedAt = Number.NEGATIVE_INFINITY;
   #generation = 0;
   #parkedFor: Verdict | undefined;
   #scrolledFor: Verdict | undefined;
@@ -98,7 +98,7 @@ export class App {
   receive(message: ToPanel): void {
     if (message.type === 'reveal') this.#reveal(message.line);
     else this.#store.receive(message, performance.now());
-    this.#heardAt = performance.now();
+    this.#receivedAt = performance.now();
     // News of a live run are drawn at once: what is drawn only when a frame begins makes it late.
     if (this.#store.live && !this.#awaitsFrame) this.#draw(performance.now());
     else this.schedule();
@@ -131,7 +131,7 @@ export class App {
   /** While a run is live its picture moves on by itself, but not just before news come, which are drawn anyway. */
   #moveOn(): void {
     clearTimeout(this.#mover);
-    const gap = performance.now() - this.#heardAt < newsGap ? newsGap : liveGap;
+    const gap = performance.now() - this.#receivedAt < newsGap ? newsGap : liveGap;
     this.#mover = setTimeout(() => this.schedule(), this.#still.matches ? stillGap : gap);
   }
 

@@ -23,7 +23,7 @@ function enlarged({ history: { events } }: CheckerCase, factor: number): History
 
 function checkerTime({ scene }: CheckerCase, events: readonly HistoryEvent[]): number {
   const before = process.cpuUsage();
-  scene.judge(events);
+  scene.check(events);
   return milliseconds(process.cpuUsage(before));
 }
 

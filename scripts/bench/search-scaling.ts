@@ -14,14 +14,14 @@ const release = /async release\(key.*\{\n/;
 const solution = await readFile(join(labsFolder, redisLock.exercise.solution), 'utf8');
 if (!release.test(solution)) throw new Error('The solution has no release(key) to add commands to.');
 const folder = await mkdtemp(join(tmpdir(), 'dlab-growth-'));
-const laboratory = await testLabSession([redisLock], { runtime: 'processes', historyFolder: folder });
+const session = await testLabSession([redisLock], { runtime: 'processes', historyFolder: folder });
 try {
-  await laboratory.open(redisLock.id, never, () => {});
+  await session.open(redisLock.id, never, () => {});
   for (const more of [0, 4, 12]) {
     const file = join(folder, `${more}.ts`);
     await writeFile(file, solution.replace(release, `$&${'await redis.exists(key).catch(() => {});\n'.repeat(more)}`));
     const limits = { seconds: 600, seed: 1, extent: 'brief' } as const;
-    const result = await laboratory.search({ client: mine, mine: file }, limits, never, () => {});
+    const result = await session.search({ client: mine, mine: file }, limits, never, () => {});
     if (result.found) throw new Error(`With ${more} commands more it broke: ${result.verdict.sentence.en}`);
     const { places = [], orders, tries, ms } = result;
     const tried = `${places.length} places, ${countOutcomes(places).trials} trials, ${orders?.all} orders`;
@@ -29,6 +29,6 @@ try {
     console.log(`${String(more).padStart(2)} commands more: ${tried}; ${runs}`);
   }
 } finally {
-  await laboratory.close();
+  await session.close();
   await rm(folder, { recursive: true, force: true });
 }

@@ -65,13 +65,13 @@ function oneOf(options: readonly Schema[]): string {
 }
 
 const courses = { heals: 'until it is undone', instant: 'an instant', stays: 'for good' };
-const blows = targetKinds.flatMap((victim) =>
+const behaviors = targetKinds.flatMap((targetKind) =>
   faultKinds.flatMap((kind) => {
-    const blow = faults[kind][victim];
-    return blow ? [{ blow, row: [victim, code(kind), blow.about, courses[blow.duration]] }] : [];
+    const behavior = faults[kind][targetKind];
+    return behavior ? [{ behavior, row: [targetKind, code(kind), behavior.about, courses[behavior.duration]] }] : [];
   }),
 );
-const faultTable = (some: typeof blows): string =>
+const faultTable = (some: typeof behaviors): string =>
   table(
     ['strikes a', 'fault', '', 'lasts'],
     some.map(({ row }) => row),
@@ -85,7 +85,7 @@ export const schemaTables: Readonly<Record<string, Readonly<Record<string, strin
   'docs/history.md': {
     ...Object.fromEntries(Object.entries(events).map(([name, schema]) => [name, declared(name, schema)])),
     operationFields: declared('operationFields', history.invoke),
-    faults: faultTable(blows),
+    faults: faultTable(behaviors),
   },
   'docs/search.md': {
     'scene-only mistakes': table(
@@ -97,7 +97,7 @@ export const schemaTables: Readonly<Record<string, Readonly<Record<string, strin
     lab: described(labFile),
     scene: described(scene),
     steps: oneOf(stepOptions),
-    faults: faultTable(blows.filter(({ blow }) => !blow.needs)),
+    faults: faultTable(behaviors.filter(({ behavior }) => !behavior.needs)),
     judges: oneOf(judge.options),
   },
 };

@@ -43,7 +43,7 @@ async function shownOf(lab: Lab, client: string, scene: Scene): Promise<Shown> {
   const told = events.findLast((event) => event.type === 'verdict');
   if (!told) throw new Error(`The run of ${client} in ${lab.id}, ${scene.id}, has no verdict.`);
   const before = events.filter((event) => event !== told);
-  const verdict = { ...told, ...scene.judge(before) };
+  const verdict = { ...told, ...scene.check(before) };
   return { lab: await describeLab(lab), run: { header, events: [...before, verdict] }, verdict };
 }
 

@@ -22,7 +22,7 @@ const longLease: TitledScene = {
   watch: [key],
   processes: clients('lock', 'A'),
   expect: {},
-  async play(stage) {
+  async run(stage) {
     const a = stage.client('A');
     const asking = a.invoke('acquire', key, lease);
     await stage.loseGrant(asking, 'redis', key);
@@ -32,5 +32,5 @@ const longLease: TitledScene = {
     // Meanwhile Redis can say whether the lock is free.
     await a.invoke('work', key, task).ok();
   },
-  judge: (events) => checkLock(events, key, checkSelfWait),
+  check: (events) => checkLock(events, key, checkSelfWait),
 };

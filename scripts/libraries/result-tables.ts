@@ -40,30 +40,30 @@ export function writeTables(lab: string, titles: Titles, results: readonly Resul
   updateFile('docs/libraries.zh-cn.md', (page) => replaceSection(page, lab, tablesOf(results, titles, 'zh-cn')));
 }
 
-function tablesOf(played: readonly Result[], titles: Titles, language: Language): string {
+function tablesOf(results: readonly Result[], titles: Titles, language: Language): string {
   const scenes = titles.map(({ id, title }) => ({ id, title: title[language] }));
-  const overview = played.map(({ title, version, scenes: cells, places }) => [
+  const overview = results.map(({ title, version, scenes: cells, places }) => [
     title,
     version,
     ...scenes.map(({ id }) => countOf(cells[id])),
-    placesCount(places, language),
+    pointCount(places, language),
   ]);
   // What is said of several libraries alike stands there once.
   const verdicts = scenes.flatMap(({ id, title }) =>
-    [...Map.groupBy(played, ({ scenes: cells }) => sentencesOf(cells[id], language))].map(([verdict, alike]) => [
+    [...Map.groupBy(results, ({ scenes: cells }) => sentencesOf(cells[id], language))].map(([verdict, alike]) => [
       title,
       alike.map((library) => library.title).join(', '),
       verdict,
     ]),
   );
-  const struck = played.flatMap(({ title, places }) => brokenAt(places, language).map((place) => [title, place]));
+  const broken = results.flatMap(({ title, places }) => brokenAt(places, language).map((point) => [title, point]));
   const said = (...names: readonly (keyof typeof words)[]): string[] => names.map((name) => words[name][language]);
   const tables = [
     table([...said('library', 'version'), ...scenes.map(({ title }) => title), ...said('places')], overview),
     `### ${words.said[language]}\n`,
     table(said('scene', 'library', 'verdict'), verdicts),
   ];
-  if (struck.length > 0) tables.push(`### ${words.struck[language]}\n`, table(said('library', 'place'), struck));
+  if (broken.length > 0) tables.push(`### ${words.struck[language]}\n`, table(said('library', 'place'), broken));
   return tables.join('\n');
 }
 
@@ -78,7 +78,7 @@ function sentencesOf(cell: Cell | undefined, language: Language): string {
   return `${signs[cell.outcome]} ${[cell.sentence, cell.cause].flatMap((said) => said?.[language] ?? []).join(space)}`;
 }
 
-function placesCount(places: readonly PointResult[], language: Language): string {
+function pointCount(places: readonly PointResult[], language: Language): string {
   const { trials, broke, unknown, untried } = countOutcomes(places);
   const tried = trials - untried;
   const held = tried - broke - unknown;
@@ -92,9 +92,9 @@ function placesCount(places: readonly PointResult[], language: Language): string
 /** 'A acquire, after SET: loses the answer' */
 function brokenAt(places: readonly PointResult[], language: Language): string[] {
   const comma = language === 'en' ? ': ' : '，';
-  return places.flatMap((place) =>
-    place.trials
+  return places.flatMap((point) =>
+    point.trials
       .filter(({ outcome }) => outcome === 'broke')
-      .map(({ name }) => `${place.process} ${describePoint(place)[language]}${comma}${caseLabels[name][language]}`),
+      .map(({ name }) => `${point.process} ${describePoint(point)[language]}${comma}${caseLabels[name][language]}`),
   );
 }

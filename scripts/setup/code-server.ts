@@ -18,16 +18,16 @@ const version = '4.139.1';
 
 const folder = (): string => join(cacheFolder(), 'code-server', version);
 
-/** The script that starts the code-server installed in `place`. */
-export const codeServerEntry = (place: string = folder()): string =>
-  join(place, 'node_modules', 'code-server', 'out', 'node', 'entry.js');
+/** The script that starts the code-server installed in `dir`. */
+export const codeServerEntry = (dir: string = folder()): string =>
+  join(dir, 'node_modules', 'code-server', 'out', 'node', 'entry.js');
 
 /** Installs code-server in the cache, unless it is there. */
 export async function installCodeServer(): Promise<void> {
   if (existsSync(codeServerEntry())) return;
   const title = text('Installing VS Code for the browser (once)', '安装浏览器版 VS Code（仅此一次）');
   await step(title, (detail) =>
-    makeFolder(folder(), async (place) => void (await installCodeServerIn(place, version, detail))),
+    makeFolder(folder(), async (dir) => void (await installCodeServerIn(dir, version, detail))),
   );
 }
 
@@ -36,10 +36,10 @@ export async function installCodeServer(): Promise<void> {
  * has a stand-in, and VS Code does without the others.
  * @returns the folder of VS Code itself
  */
-export async function installCodeServerIn(place: string, release: string, detail: Detail): Promise<string> {
+export async function installCodeServerIn(dir: string, release: string, detail: Detail): Promise<string> {
   const plainly = ['--ignore-scripts', '--omit=dev'];
-  await npm(place, ['install', ...plainly, `code-server@${release}`], detail);
-  const vscode = join(place, 'node_modules', 'code-server', 'lib', 'vscode');
+  await npm(dir, ['install', ...plainly, `code-server@${release}`], detail);
+  const vscode = join(dir, 'node_modules', 'code-server', 'lib', 'vscode');
   await Promise.all([
     // It installs all but these, which are half of it: what AI agents work with, and those are switched off.
     npm(vscode, ['uninstall', ...plainly, '@github/copilot-sdk', '@microsoft/mxc-sdk'], detail),

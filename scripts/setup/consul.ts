@@ -27,17 +27,16 @@ async function fetchConsul(detail: Detail): Promise<void> {
   if (!(await mayInstall())) throw new Error('Consul is not installed: https://developer.hashicorp.com/consul/install');
   const keyring = await missing(['debian-archive-keyring']);
   if (keyring.length > 0) await install(keyring, detail);
-  const place = mkdtempSync(join(tmpdir(), 'distributed-lab-consul-'));
+  const dir = mkdtempSync(join(tmpdir(), 'distributed-lab-consul-'));
   try {
-    for (const folder of ['lists/partial', 'cache/archives/partial'])
-      mkdirSync(join(place, folder), { recursive: true });
-    const list = join(place, 'sources.list');
+    for (const folder of ['lists/partial', 'cache/archives/partial']) mkdirSync(join(dir, folder), { recursive: true });
+    const list = join(dir, 'sources.list');
     writeFileSync(list, source);
     const settings = {
       'Dir::Etc::SourceList': list,
       'Dir::Etc::SourceParts': '/dev/null',
-      'Dir::State::Lists': join(place, 'lists'),
-      'Dir::Cache': join(place, 'cache'),
+      'Dir::State::Lists': join(dir, 'lists'),
+      'Dir::Cache': join(dir, 'cache'),
       // Run by root, apt would download as somebody who may not write here.
       'APT::Sandbox::User': 'root',
       // An old release is not signed anew.
@@ -46,11 +45,11 @@ async function fetchConsul(detail: Detail): Promise<void> {
     const options = Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
     const limit = 5 * 60_000;
     await run('apt-get', [...options, 'update'], { line: detail, limit });
-    await run('apt-get', [...options, 'download', 'consul'], { cwd: place, line: detail, limit });
-    await run('sh', ['-c', 'dpkg -x consul_*.deb unpacked'], { cwd: place });
-    keep(join(place, 'unpacked', 'usr', 'bin', 'consul'));
+    await run('apt-get', [...options, 'download', 'consul'], { cwd: dir, line: detail, limit });
+    await run('sh', ['-c', 'dpkg -x consul_*.deb unpacked'], { cwd: dir });
+    keep(join(dir, 'unpacked', 'usr', 'bin', 'consul'));
   } finally {
-    rmSync(place, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 

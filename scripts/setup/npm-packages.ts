@@ -6,13 +6,13 @@ import type { Detail } from './progress.ts';
 import { run } from './run-command.ts';
 
 /** Has `fill` fill a folder beside its place, which is then moved there, so that what is there is whole. */
-export async function makeFolder(folder: string, fill: (place: string) => Promise<void>): Promise<void> {
+export async function makeFolder(folder: string, fill: (dir: string) => Promise<void>): Promise<void> {
   mkdirSync(join(folder, '..'), { recursive: true });
-  const place = mkdtempSync(`${folder}-`);
-  const forget = onExit(() => rmSync(place, { recursive: true, force: true }));
-  writeFileSync(join(place, 'package.json'), '{ "private": true }\n');
-  await fill(place);
-  if (!existsSync(folder)) renameSync(place, folder);
+  const dir = mkdtempSync(`${folder}-`);
+  const forget = onExit(() => rmSync(dir, { recursive: true, force: true }));
+  writeFileSync(join(dir, 'package.json'), '{ "private": true }\n');
+  await fill(dir);
+  if (!existsSync(folder)) renameSync(dir, folder);
   await forget();
 }
 

@@ -31,7 +31,7 @@ function readmes(first: Language): Readonly<Record<string, string>> {
 }
 
 /** By its first line our README is known again, in either language. */
-function isOurs(folder: string): boolean {
+function isOwned(folder: string): boolean {
   const title = (text: string): string | undefined => text.split('\n', 1)[0];
   const readme = join(folder, 'README.md');
   return existsSync(readme) && [english, chinese].map(title).includes(title(readFileSync(readme, 'utf8')));
@@ -93,7 +93,7 @@ export function sampleWorkspace(
   first: Language = language,
 ): string {
   const wanted = join(home, 'distributed-lab');
-  const free = !existsSync(wanted) || readdirSync(wanted).length === 0 || isOurs(wanted);
+  const free = !existsSync(wanted) || readdirSync(wanted).length === 0 || isOwned(wanted);
   const folder = free ? wanted : join(cache, 'workspace');
   mkdirSync(folder, { recursive: true });
   addSampleProgram(folder);

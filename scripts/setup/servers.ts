@@ -3,7 +3,7 @@ import type { DoctorFinding } from '../../src/protocol/lab-process-messages.ts';
 import { parseSettings } from '../../src/protocol/settings.ts';
 
 /** An engine or a registry that takes longer to answer is none, ms. */
-const patience = 4000;
+const timeout = 4000;
 
 const packages: Readonly<Record<string, readonly string[]>> = {
   redis: ['redis-server'],
@@ -34,12 +34,12 @@ export async function installedRuntimes(): Promise<InstalledRuntimes> {
 }
 
 async function canRunContainers(images: readonly string[]): Promise<boolean> {
-  const { findContainerEngine: findEngine } = await import('../../src/runtimes/containers/docker-api.ts');
+  const { findContainerEngine } = await import('../../src/runtimes/containers/docker-api.ts');
   const { canPull, hasImage } = await import('../../src/runtimes/containers/pull-image.ts');
   try {
-    const engine = await findEngine(patience);
+    const engine = await findContainerEngine(timeout);
     const there = await Promise.all(
-      images.map(async (image) => (await hasImage(engine, image)) || (await canPull(engine, image, patience))),
+      images.map(async (image) => (await hasImage(engine, image)) || (await canPull(engine, image, timeout))),
     );
     return there.every(Boolean);
   } catch {

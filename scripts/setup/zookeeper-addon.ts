@@ -29,16 +29,16 @@ export async function installZooKeeperAddon(): Promise<void> {
       'Compiling the native client of ZooKeeper (20 seconds, once)',
       '编译 ZooKeeper 原生客户端（约 20 秒，仅此一次）',
     ),
-    (detail) => makeFolder(addonFolder(), (place) => compileIn(place, detail)),
+    (detail) => makeFolder(addonFolder(), (dir) => compileIn(dir, detail)),
   );
 }
 
-async function compileIn(place: string, detail: Detail): Promise<void> {
+async function compileIn(dir: string, detail: Detail): Promise<void> {
   // Debian's npm brings a node-gyp that links addons with Debian's own Node, whatever Node it is for.
-  await npm(place, ['install', '--ignore-scripts', 'node-gyp@13.1.0', `zookeeper@${addonVersion}`], detail);
-  const modules = join(place, 'node_modules');
+  await npm(dir, ['install', '--ignore-scripts', 'node-gyp@13.1.0', `zookeeper@${addonVersion}`], detail);
+  const modules = join(dir, 'node_modules');
   mend(modules);
-  await npm(place, ['rebuild', '--foreground-scripts'], detail, {
+  await npm(dir, ['rebuild', '--foreground-scripts'], detail, {
     ...nodeHeaders(),
     npm_config_node_gyp: join(modules, 'node-gyp', 'bin', 'node-gyp.js'),
     npm_config_ignore_scripts: 'false',

@@ -54,8 +54,8 @@ function complain(tally: Tally, { name }: Suite, why: string, { write }: SuiteOp
 }
 
 async function runFiles(suite: Suite, files: readonly string[], options: SuiteOptions): Promise<Tally> {
-  const place = mkdtempSync(join(tmpdir(), 'distributed-lab-tests-'));
-  const results = join(place, 'results');
+  const dir = mkdtempSync(join(tmpdir(), 'distributed-lab-tests-'));
+  const results = join(dir, 'results');
   writeFileSync(results, '');
   try {
     const { stopped, exit } = await runMocha(suite, files, results, options);
@@ -67,7 +67,7 @@ async function runFiles(suite: Suite, files: readonly string[], options: SuiteOp
     }
     return isEmpty(tally) && !options.grep ? complain(none, suite, 'no test ran', options) : tally;
   } finally {
-    rmSync(place, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 

@@ -20,7 +20,7 @@ interface SearchRequest extends Pick<SearchLimits, 'seconds' | 'extent'> {
 
 /** Searches in the open lab. After an interruption, it reports the results so far and then throws. */
 export async function search(
-  { laboratory, signal, runtime }: SessionContext,
+  { session, signal, runtime }: SessionContext,
   { lab, code, values, ...limits }: SearchRequest,
   report: Report,
 ): Promise<void> {
@@ -29,6 +29,6 @@ export async function search(
   const onAborted = (partial: SearchResult): void =>
     report(formatSearch({ ...subject, interrupted: true }, partial, requireComplete));
   progress.step(text(`Searching for faults with --seed ${seed}`, `正在搜索故障（--seed ${seed}）`));
-  const result = await laboratory.search(code, { ...limits, seed, onAborted }, signal, progress.update);
+  const result = await session.search(code, { ...limits, seed, onAborted }, signal, progress.update);
   report(formatSearch(subject, result, requireComplete));
 }

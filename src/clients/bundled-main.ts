@@ -25,14 +25,11 @@ const unkept: (() => void)[] = [];
 process.once('message', (first: ToClient) => {
   // A client of Redis runs other functions than one of Postgres.
   const kinds = first.type === 'load' ? Object.values(first.links).map(({ kind }) => kind) : [];
-  const { runClientProcess: takePart } = load(
-    './client-code.cjs',
-    [...new Set(kinds)].sort().join('-'),
-  ) as typeof client;
+  const { runClientProcess } = load('./client-code.cjs', [...new Set(kinds)].sort().join('-')) as typeof client;
   const warm = (): void => {
     for (const keepIt of unkept.splice(0)) setImmediate(keepIt);
   };
-  takePart({ importFile: (url) => import(url), warm });
+  runClientProcess({ importFile: (url) => import(url), warm });
   process.emit('message', first, undefined);
 });
 

@@ -20,7 +20,7 @@ export function storedScene(lab: Lab, id: string): Scene {
 /** Undefined if the checker cannot interpret the events. */
 function checkResultOf(lab: Lab, { header, events }: History): unknown {
   try {
-    return storedScene(lab, header.scene).judge(events);
+    return storedScene(lab, header.scene).check(events);
   } catch {
     return undefined;
   }

@@ -13,7 +13,7 @@ import type { Code } from './lookup.ts';
 
 /** @param code runs in every process that has no file of its own */
 function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
-  const { watch, sharing, standstill, injectors = [] } = scene;
+  const { watch, sharing, allowBlocking, injectors = [] } = scene;
   return {
     servers: lab.services,
     watch,
@@ -23,11 +23,11 @@ function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
       return { ...process, file, fixture, trusted: (fixture || code.id !== mine) && file.startsWith(labsFolder + sep) };
     }),
     sharing,
-    standstill,
+    allowBlocking,
     sourceRoot: labsFolder,
-    workload: (stage) => scene.play(stage),
+    workload: (stage) => scene.run(stage),
     faults: injectors,
-    checkers: [(events) => scene.judge(events)],
+    checkers: [(events) => scene.check(events)],
   };
 }
 
@@ -42,21 +42,21 @@ export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boo
 }
 
 export function searchPlanOf(lab: Lab, search: LabSearch, code: Code): SearchPlan {
-  return { ...planOf(lab, scheduledScene(search), code), workload: search.play, space: search };
+  return { ...planOf(lab, scheduledScene(search), code), workload: search.run, space: search };
 }
 
 /** One schedule of a lab's search as a scene, so that it can be replayed. Every client is expected to hold in it. */
 export function scheduledScene(search: LabSearch, schedule: Schedule = { seed: 0, faults: [] }): Scene {
-  const { processes, sharing, watch, play, judge } = search;
-  const parts = applySchedule({ workload: play, faults: [], checkers: [judge], space: search }, schedule);
+  const { processes, sharing, watch, run, check } = search;
+  const parts = applySchedule({ workload: run, faults: [], checkers: [check], space: search }, schedule);
   return {
     id: searchSceneId,
     processes,
     sharing,
     watch,
     expect: {},
-    play: parts.workload,
+    run: parts.workload,
     injectors: parts.faults,
-    judge: (events) => runCheckers(parts.checkers, events),
+    check: (events) => runCheckers(parts.checkers, events),
   };
 }

@@ -5,7 +5,7 @@ import type { SearchPlan, SearchSpace } from '../engine/search/search-plan.ts';
 /** How a lab's code is searched. `searchPlanOf` turns it into a plan for the engine. */
 export interface LabSearch extends SearchSpace, Pick<SearchPlan, 'sharing' | 'watch'> {
   readonly processes: readonly Participant[];
-  readonly play: SearchPlan['workload'];
+  readonly run: SearchPlan['workload'];
   /** Must accept correct code under every fault of the search space. */
-  readonly judge: Checker;
+  readonly check: Checker;
 }

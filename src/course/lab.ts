@@ -12,7 +12,7 @@ import type { Text } from '../protocol/text.ts';
 import type { LabSearch } from './lab-search.ts';
 
 /** One act of a lab. */
-export interface Scene extends Pick<TestPlan, 'watch' | 'sharing' | 'standstill'> {
+export interface Scene extends Pick<TestPlan, 'watch' | 'sharing' | 'allowBlocking'> {
   readonly id: string;
   /** Their files are relative to the folder of labs. */
   readonly processes: readonly Participant[];
@@ -24,12 +24,12 @@ export interface Scene extends Pick<TestPlan, 'watch' | 'sharing' | 'standstill'
   readonly beyond?: boolean;
   /** It places faults, but some of the clients that break here would break without them, too. */
   readonly brokenAnyway?: boolean;
-  /** Faults that run beside {@link play}. */
+  /** Faults that run beside {@link run}. */
   readonly injectors?: readonly FaultInjector[];
   /** Plays the scene: asks the clients, places the faults, waits for events. */
-  play(stage: Stage): Promise<void>;
+  run(stage: Stage): Promise<void>;
   /** Judges what happened; events are sorted by time. */
-  judge(events: readonly HistoryEvent[]): CheckResult;
+  check(events: readonly HistoryEvent[]): CheckResult;
 }
 
 export interface Lab {

@@ -18,10 +18,10 @@ const generatedName = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d-\d{3}Z-.+-[0-9a-f]{6}\.js
  * @param id of the run
  */
 export async function newHistoryFile(folder: string, id: string): Promise<string> {
-  const place = folder || join(cacheFolder(), 'history');
-  if (!folder) await prune(place);
+  const dir = folder || join(cacheFolder(), 'history');
+  if (!folder) await prune(dir);
   const stamp = new Date().toISOString().replace(/[:.]/g, '-');
-  return join(place, `${stamp}-${id}.jsonl`);
+  return join(dir, `${stamp}-${id}.jsonl`);
 }
 
 /** Keeps the newest histories that fit, leaving room for one more of the largest size. */

@@ -33,7 +33,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
   let settings: Settings = parseSettings({});
   let trustedFolder: string | undefined;
   let swept: Promise<unknown> | undefined;
-  const laboratory = new LabSession({
+  const session = new LabSession({
     labs,
     catalogue,
     chooseRuntime: async (chosen) => {
@@ -50,7 +50,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
   const readWorkspaceLabs = async (): Promise<WorkspaceLabs> => {
     const found = await findLabs(folders, labs.map(idOf));
     const infos = infosOf(found);
-    laboratory.setLabs([...labs, ...found.labs.map(({ lab }) => lab)], [...catalogue, ...infos]);
+    session.setLabs([...labs, ...found.labs.map(({ lab }) => lab)], [...catalogue, ...infos]);
     return { labs: infos, broken: [...found.broken] };
   };
   /** A workspace lab is read again before each use. @throws HumanError 'broken-lab', 'bad-guide' */
@@ -67,13 +67,13 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       registerPasswordsIn(proxy);
       setEditorProxy(proxy);
       settings = withResolvedPaths(parseSettings(raw), folder ?? homedir());
-      laboratory.configure(settings);
+      session.configure(settings);
     },
     open: async ({ id, lab, results }, signal) => {
       await refresh(lab);
-      const tell = ({ text: words, fraction }: Progress): void =>
+      const report = ({ text: words, fraction }: Progress): void =>
         send({ type: 'progress', id, text: words, ...(fraction === undefined ? {} : { fraction }) });
-      await laboratory.open(lab, signal, tell, results);
+      await session.open(lab, signal, report, results);
     },
     workspace: (workspace) => {
       folders = workspace.folders;
@@ -91,9 +91,9 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       );
     },
     run: async ({ id, debug, aside, ...choice }, signal) => {
-      await refresh(laboratory.current);
-      if (aside) return laboratory.runInBackground(choice, signal);
-      return laboratory.run(
+      await refresh(session.current);
+      if (aside) return session.runInBackground(choice, signal);
+      return session.run(
         choice,
         signal,
         debug === undefined
@@ -102,24 +102,24 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       );
     },
     search: async ({ id, client, mine, program, seconds, extent, seed = newSeed() }, signal) => {
-      await refresh(laboratory.current);
-      return laboratory.search({ client, mine, program }, { seconds, extent, seed }, signal, (words, fraction) =>
+      await refresh(session.current);
+      return session.search({ client, mine, program }, { seconds, extent, seed }, signal, (words, fraction) =>
         send({ type: 'progress', id, text: words, fraction }),
       );
     },
-    take: ({ place, trial }) => laboratory.selectFaultCase(place, trial),
-    abort: () => laboratory.abort(),
-    fault: ({ fault, target, on }) => laboratory.fault(fault, target, on),
-    reset: () => laboratory.reset(),
-    close: () => laboratory.close(),
+    take: ({ place, trial }) => session.selectFaultCase(place, trial),
+    abort: () => session.abort(),
+    fault: ({ fault, target, on }) => session.fault(fault, target, on),
+    reset: () => session.reset(),
+    close: () => session.close(),
     doctor: () => diagnose(settings, catalogue),
-    snapshot: () => laboratory.snapshot(),
-    url: ({ service }) => laboratory.url(service),
-    maskable: ({ lab, file, words }) => maskableWords(laboratory.findLab(lab), file, words),
+    snapshot: () => session.snapshot(),
+    url: ({ service }) => session.url(service),
+    maskable: ({ lab, file, words }) => maskableWords(session.findLab(lab), file, words),
   };
 
   await serveRequests(request, methods, async () => {
-    await laboratory.close().catch(() => {});
+    await session.close().catch(() => {});
     await releaseAll();
   });
 }

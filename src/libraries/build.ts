@@ -30,12 +30,12 @@ const sources: Readonly<Record<string, string>> = {
 /**
  * The program that is a lock of this library, as `--client` takes it. The first time it is fetched and built, which takes a
  * network and the library's own tools.
- * @param told what is done now
+ * @param report what is done now
  * @throws HumanError 'no-builder', 'not-built', 'not-fetched'; the signal's reason
  */
 export async function buildLibraryClient(
   library: Library,
-  told: (words: Text) => void,
+  report: (words: Text) => void,
   signal: AbortSignal,
   python: PythonChoice = {},
 ): Promise<string> {
@@ -43,7 +43,7 @@ export async function buildLibraryClient(
   let plan: Plan = { id, name: `${id} ${versionOf(library)}`, files: filesOf(library), build: builders[manifest] };
   if (manifest === 'jars.json') plan = { ...plan, tool: await clientJdk(plan.name) };
   if (manifest === 'requirements.txt') plan = { ...plan, tool: { path: await findPythonWithPip(python) } };
-  return buildCached(plan, told, signal);
+  return buildCached(plan, report, signal);
 }
 
 interface Plan {
@@ -63,7 +63,7 @@ interface Plan {
 /** The path of what these files make. @throws as {@link buildLibraryClient} */
 export async function buildCached(
   { id, name, files, tool, kept = 10, build }: Plan,
-  told: (words: Text) => void,
+  report: (words: Text) => void,
   signal: AbortSignal,
 ): Promise<string> {
   const digest = createHash('sha256')
@@ -77,8 +77,8 @@ export async function buildCached(
     const site = await mkdtemp(join(all, 'new-'));
     try {
       for (const [file, content] of files) await writeFile(join(site, file), content);
-      told(text(`Preparing ${name}`, `正在准备 ${name}`));
-      const run = runIn(site, name, told, signal);
+      report(text(`Preparing ${name}`, `正在准备 ${name}`));
+      const run = runIn(site, name, report, signal);
       await writeFile(
         join(site, made),
         await build({ folder: site, home: folder, tool: tool?.path ?? '', run, signal }),
@@ -109,7 +109,7 @@ async function makeRoom(all: string, id: string, kept: number): Promise<void> {
     await rm(folder, { recursive: true, force: true });
 }
 
-function runIn(folder: string, name: string, told: (words: Text) => void, signal: AbortSignal): Run {
+function runIn(folder: string, name: string, report: (words: Text) => void, signal: AbortSignal): Run {
   return async (program, ...args) => {
     // npm hands the folder that it was called in to what it runs, and that is not where this is to be installed.
     const { npm_config_local_prefix: _, ...env } = downloadEnvironment();
@@ -126,7 +126,7 @@ function runIn(folder: string, name: string, told: (words: Text) => void, signal
         const line = redactOutput(raw.trim());
         if (line === '') return;
         said.push(line);
-        told(text(`${name}: ${line}`, `${name}：${line}`));
+        report(text(`${name}: ${line}`, `${name}：${line}`));
       });
     }
     const [code, killedBy] = await once(child, 'close').catch((error: NodeJS.ErrnoException) => {

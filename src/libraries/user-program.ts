@@ -30,11 +30,11 @@ const serially = serialQueue();
  */
 export function prepareProgram(
   file: string,
-  told: ProgressListener,
+  report: ProgressListener,
   signal: AbortSignal,
   python: PythonChoice = {},
 ): Promise<string> {
-  return serially(() => prepare(file, told, signal, python));
+  return serially(() => prepare(file, report, signal, python));
 }
 
 /** Chooses Python or Java for a file that a lab names. Unlike {@link prepareProgram}, it adds no libraries. */
@@ -46,7 +46,7 @@ export async function withInterpreter(file: string, signal: AbortSignal, python:
 
 async function prepare(
   file: string,
-  told: ProgressListener,
+  report: ProgressListener,
   signal: AbortSignal,
   python: PythonChoice,
 ): Promise<string> {
@@ -64,8 +64,8 @@ async function prepare(
     );
   });
   const source = decodeSource(bytes);
-  if (extension === '.java') return (await ofJava(name, source, told, signal)) ?? javaLauncher(file, bytes, signal);
-  const compiled = extension === '.go' && ofGo(name, source, told, signal);
+  if (extension === '.java') return (await ofJava(name, source, report, signal)) ?? javaLauncher(file, bytes, signal);
+  const compiled = extension === '.go' && ofGo(name, source, report, signal);
   if (compiled) return compiled;
 
   // The remaining files are run in place, so their interpreter has to be able to read them.
@@ -94,14 +94,19 @@ async function javaLauncher(file: string, bytes: Buffer, signal: AbortSignal): P
   return buildCached({ id: 'own', name, files: new Map([[name, decodeSource(bytes)]]), tool, build }, () => {}, signal);
 }
 
-function ofGo(name: string, source: string, told: ProgressListener, signal: AbortSignal): Promise<string> | undefined {
+function ofGo(
+  name: string,
+  source: string,
+  report: ProgressListener,
+  signal: AbortSignal,
+): Promise<string> | undefined {
   // With any other library it belongs to a module of the learner's own.
   const libraries = [...source.matchAll(/^\s*(?:import\s+)?(?:\w+\s+)?"(\w+\.\w+\/[^"]+)"\s*$/gm)].map(
     ([, path]) => path,
   );
   if (libraries.some((path) => !pinned('go.mod')[1].includes(`${path} v`))) return undefined;
   const files = new Map([pinned('go.mod'), pinned('go.sum'), ['lock.go', source]]);
-  return buildCached({ id: 'own', name, files, build: builders['go.mod'] }, told, signal);
+  return buildCached({ id: 'own', name, files, build: builders['go.mod'] }, report, signal);
 }
 
 /** What is brought along for a file in Java that names it. */
@@ -112,13 +117,13 @@ const javaLibraries = [
 ];
 
 /** Paths of the jars that it needs. */
-async function jarsFor(source: string, told: ProgressListener, signal: AbortSignal): Promise<string[]> {
+async function jarsFor(source: string, report: ProgressListener, signal: AbortSignal): Promise<string[]> {
   const paths = new Map<string, string>();
   for (const { name, pins } of javaLibraries.filter(({ used }) => used.test(source))) {
     const [, jars] = pinned(pins);
     const build: Build = ({ folder }) => fetchJars(JSON.parse(jars), folder, signal).then(() => '.');
     const files = new Map([['jars.json', jars]]);
-    const folder = await buildCached({ id: `jars-${name.toLowerCase()}`, name, files, build }, told, signal);
+    const folder = await buildCached({ id: `jars-${name.toLowerCase()}`, name, files, build }, report, signal);
     for (const jar of readdirSync(folder)) if (jar.endsWith('.jar')) paths.set(jar, join(folder, jar));
   }
   return [...paths.values()];
@@ -127,10 +132,10 @@ async function jarsFor(source: string, told: ProgressListener, signal: AbortSign
 async function ofJava(
   name: string,
   source: string,
-  told: ProgressListener,
+  report: ProgressListener,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const classPath = await jarsFor(source, told, signal);
+  const classPath = await jarsFor(source, report, signal);
   if (classPath.length === 0) return undefined;
   // As with `java File.java`: the first class is run, and may be public whatever its file is called.
   const [, inPackage] = /^package\s+([\w.]+)/m.exec(source) ?? [];
@@ -148,7 +153,7 @@ async function ofJava(
       tool: await clientJdk(name),
       build: (site) => compileJava(site, 'lock.java', main, classPath),
     },
-    told,
+    report,
     signal,
   );
 }

@@ -75,7 +75,7 @@ class HandshakeReader {
 
   constructor(socket: Socket) {
     this.#socket = socket;
-    socket.on('data', this.#hear);
+    socket.on('data', this.#receive);
     for (const event of ['end', 'close']) socket.once(event, this.#end);
   }
 
@@ -94,11 +94,11 @@ class HandshakeReader {
 
   /** It is over: what else has come is left to be read from the socket, which stands still until it is resumed. */
   over(): void {
-    this.#socket.pause().off('data', this.#hear);
+    this.#socket.pause().off('data', this.#receive);
     if (this.#bytes.length > 0) this.#socket.unshift(this.#bytes);
   }
 
-  readonly #hear = (bytes: Buffer): void => {
+  readonly #receive = (bytes: Buffer): void => {
     this.#bytes = Buffer.concat([this.#bytes, bytes]);
     this.#wake();
   };

@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
  * would find its own taken. Sources: https://docs.kernel.org/networking/ip-sysctl.html (ip_local_port_range, from 32768), and
  * http://support.microsoft.com/kb/929851 (from 49152)
  */
-const ours = { from: 20_000, to: 32_768 } as const;
+const portRange = { from: 20_000, to: 32_768 } as const;
 
 /** Chosen but perhaps not listened on yet: two servers that start side by side must not get the same one. */
 const chosen = new Set<number>();
@@ -15,7 +15,7 @@ const chosen = new Set<number>();
 /** A port of 127.0.0.1 that nobody listens on, not given to anybody else of this process in the next seconds. */
 export async function freePort(): Promise<number> {
   for (;;) {
-    const port = randomInt(ours.from, ours.to);
+    const port = randomInt(portRange.from, portRange.to);
     if (chosen.has(port)) continue;
     // Before it is looked at: whoever asks meanwhile must not get it.
     chosen.add(port);

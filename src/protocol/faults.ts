@@ -30,7 +30,7 @@ export interface FaultBehavior {
   /** On the timeline. */
   readonly label: Text;
   /** As a moment of a story. */
-  describe(struck: TargetNames): Text;
+  describe(names: TargetNames): Text;
 }
 
 interface FaultDefinition extends Partial<Readonly<Record<TargetKind, FaultBehavior>>> {
@@ -197,19 +197,19 @@ export type FaultOn<V extends TargetKind> = {
 export const faults: Readonly<Record<FaultKind, FaultDefinition>> = entries;
 export const faultKinds = Object.keys(entries) as FaultKind[];
 
-export function appliesTo<V extends TargetKind>(kind: FaultKind, victim: V): kind is FaultOn<V> {
-  return faults[kind][victim] !== undefined;
+export function appliesTo<V extends TargetKind>(kind: FaultKind, targetKind: V): kind is FaultOn<V> {
+  return faults[kind][targetKind] !== undefined;
 }
 
 /** What a fault of a history is. Where that names a victim which it cannot strike, it is told as of one that it can. */
-export function faultBehavior(kind: FaultKind, victim: TargetKind): FaultBehavior {
-  const [blow] = [victim, ...targetKinds].flatMap((one) => faults[kind][one] ?? []);
-  if (!blow) throw new Error(`The fault ${kind} strikes nobody.`);
-  return blow;
+export function faultBehavior(kind: FaultKind, targetKind: TargetKind): FaultBehavior {
+  const [behavior] = [targetKind, ...targetKinds].flatMap((one) => faults[kind][one] ?? []);
+  if (!behavior) throw new Error(`The fault ${kind} strikes nobody.`);
+  return behavior;
 }
 
 /** What each fault is called on the timeline. */
-export function faultLabels(victim: TargetKind, language: Language): Readonly<Record<FaultKind, string>> {
-  const words = faultKinds.map((kind) => [kind, faultBehavior(kind, victim).label[language]]);
+export function faultLabels(targetKind: TargetKind, language: Language): Readonly<Record<FaultKind, string>> {
+  const words = faultKinds.map((kind) => [kind, faultBehavior(kind, targetKind).label[language]]);
   return Object.fromEntries(words);
 }

@@ -42,9 +42,9 @@ export function countOutcomes(places: readonly PointResult[]): Readonly<Tally> {
 
 /** The places at which nothing has struck, in any process that runs their line: the code took another way in every trial. */
 export function unreachedPoints(places: readonly PointResult[]): readonly PointResult[] {
-  const isStruck = ({ trials }: PointResult): boolean => trials.some(({ outcome }) => outcome !== 'unreached');
+  const isInjected = ({ trials }: PointResult): boolean => trials.some(({ outcome }) => outcome !== 'unreached');
   return places.filter(
-    (place) => !isStruck(place) && !places.some((other) => isSameCode(place, other) && isStruck(other)),
+    (point) => !isInjected(point) && !places.some((other) => isSameCode(point, other) && isInjected(other)),
   );
 }
 

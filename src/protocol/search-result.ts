@@ -121,7 +121,7 @@ function coverageSummary(places: readonly PointResult[], { tries, orders }: Sear
   const { trials, unknown, untried, unreached } = countOutcomes(places);
   const count = places.length;
   const where = `${count} ${count === 1 ? 'place' : 'places'} between two commands`;
-  const all = places.flatMap((place) => place.trials);
+  const all = places.flatMap((point) => point.trials);
   if (untried > 0) {
     const done = trials - untried;
     const left = listFaultGroups(all.filter(({ outcome }) => outcome === 'untried'));

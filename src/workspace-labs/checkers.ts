@@ -9,14 +9,14 @@ import type { CheckerData } from './schema.ts';
 /** The longest pause of a waiter between two tries that a lab need not mention, ms. */
 const usualSlack = 500;
 
-/** @param key what is judged where `judge` names none */
-export function checkerOf(judge: CheckerData, key: string): Scene['judge'] {
-  const about = judge.key ?? key;
-  switch (judge.check) {
+/** @param key what is judged where `checker` names none */
+export function checkerOf(checker: CheckerData, key: string): Scene['check'] {
+  const about = checker.key ?? key;
+  switch (checker.check) {
     case 'mutual-exclusion':
       return (events) => checkLock(events, about, checkExclusion);
     case 'recovery': {
-      const { dead, slack = usualSlack } = judge;
+      const { dead, slack = usualSlack } = checker;
       const options = { slack, ...(dead === undefined ? {} : { dead }) };
       return (events) => checkLock(events, about, (seen) => checkCrashRecovery(seen, about, options));
     }

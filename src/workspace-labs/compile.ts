@@ -34,8 +34,8 @@ function compileScene(scene: SceneData, lab: LabFile): Scene {
     processes: clients(lab.role, ...scene.clients),
     watch: [...new Set([lab.key, ...keysOf(scene.play), ...(scene.judge.key === undefined ? [] : [scene.judge.key])])],
     expect: scene.expect,
-    play: (stage) => runSteps(scene.play, { stage, lab, operations: new Map() }),
-    judge: checkerOf(scene.judge, lab.key),
+    run: (stage) => runSteps(scene.play, { stage, lab, operations: new Map() }),
+    check: checkerOf(scene.judge, lab.key),
   };
 }
 
@@ -46,20 +46,20 @@ interface StepContext {
   readonly operations: Map<string, Operation>;
 }
 
-async function runSteps(steps: readonly Step[], playing: StepContext): Promise<void> {
-  for (const step of steps) await runStep(step, playing);
+async function runSteps(steps: readonly Step[], context: StepContext): Promise<void> {
+  for (const step of steps) await runStep(step, context);
 }
 
-async function runStep(step: Step, playing: StepContext): Promise<void> {
-  const { stage, operations } = playing;
-  if ('do' in step) await ask(step, step.do, playing).ok();
-  else if ('start' in step) operations.set(step.as, ask(step, step.start, playing));
+async function runStep(step: Step, context: StepContext): Promise<void> {
+  const { stage, operations } = context;
+  if ('do' in step) await ask(step, step.do, context).ok();
+  else if ('start' in step) operations.set(step.as, ask(step, step.start, context));
   else if ('await' in step) await operations.get(step.await)?.ok();
   else if ('asked' in step) await operations.get(step.asked)?.asked();
   else if ('fault' in step) await stage.fault(step.fault, step.target);
   else if ('heal' in step) await stage.heal(step.heal, step.target);
   else if ('owned' in step) await stage.owned(step.owned, step.by);
-  else await Promise.all(step.together.map((branch) => runSteps(branch, playing)));
+  else await Promise.all(step.together.map((branch) => runSteps(branch, context)));
 }
 
 interface Asked {

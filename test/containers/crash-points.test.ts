@@ -92,20 +92,20 @@ function stopsIn(events: readonly HistoryEvent[]): string[] {
 for (const runtime of isFullSuite ? ['processes', 'containers'] : ['processes']) {
   describe(`a process that stops between two commands, with servers as ${runtime}`, function () {
     this.timeout(120_000);
-    let laboratory: LabSession;
+    let session: LabSession;
     const scenes = [counted, ...killedAt, inTheBank, frozenThere, neverThere];
 
     before(async () => {
-      laboratory = await openTransfers(scenes, runtime);
+      session = await openTransfers(scenes, runtime);
     });
-    after(() => laboratory.close());
+    after(() => session.close());
 
     it('dies at each boundary of a transfer: nothing was done, or half, or all', async () => {
-      const first = await played(laboratory, counted);
+      const first = await played(session, counted);
       assert.equal(first.verdict.outcome, 'holds', first.verdict.sentence.en);
       const seen: string[][] = [];
       for (const scene of killedAt) {
-        const { verdict, events } = await played(laboratory, scene);
+        const { verdict, events } = await played(session, scene);
         assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
         seen.push(booked(events));
         assert.equal(stopsIn(events).length, 2, 'it is over with the process');
@@ -115,7 +115,7 @@ for (const runtime of isFullSuite ? ['processes', 'containers'] : ['processes'])
     });
 
     it('serves others while one of its operations stands still, and goes on when it may', async () => {
-      const { verdict, events } = await played(laboratory, inTheBank);
+      const { verdict, events } = await played(session, inTheBank);
       assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
       const where = 'south before postgres.query south-db';
       assert.deepEqual(stopsIn(events), [`begin ${where}`, `end ${where}`]);
@@ -128,21 +128,21 @@ for (const runtime of isFullSuite ? ['processes', 'containers'] : ['processes'])
 
 describe('a stop', function () {
   this.timeout(60_000);
-  let laboratory: LabSession;
+  let session: LabSession;
 
   before(async () => {
-    laboratory = await openTransfers([inTheBank, frozenThere, neverThere], 'processes');
+    session = await openTransfers([inTheBank, frozenThere, neverThere], 'processes');
   });
-  after(() => laboratory.close());
+  after(() => session.close());
 
   it('keeps nobody waiting whose code never comes there', async () => {
-    const { verdict, events } = await played(laboratory, neverThere);
+    const { verdict, events } = await played(session, neverThere);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.deepEqual(stopsIn(events), []);
   });
 
   it('can be where the process is frozen next', async () => {
-    const { verdict, events } = await played(laboratory, frozenThere);
+    const { verdict, events } = await played(session, frozenThere);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     const reply = events.findIndex((event) => event.type === 'ok' && event.operation === 'call change');
     const point = events.findIndex((event) => event.type === 'fault' && event.fault === 'stop');
@@ -152,7 +152,7 @@ describe('a stop', function () {
 
   it('is left out with the faults of its scene', async () => {
     const never = new AbortController().signal;
-    const { verdict } = await laboratory.run({ scene: neverThere.id, client: 'naive', faultless: true }, never);
+    const { verdict } = await session.run({ scene: neverThere.id, client: 'naive', faultless: true }, never);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 });

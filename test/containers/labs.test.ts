@@ -15,8 +15,8 @@ describe('in containers', function () {
       const choices = isFullSuite
         ? lab.scenes.flatMap(({ id: scene }) => lab.clients.map(({ id: client }) => ({ scene, client })))
         : [{ scene: struck[lab.id] ?? '', client: 'reference' }];
-      const laboratory = await testLabSession([lab], { runtime: 'containers' });
-      await assertExpected(laboratory, lab, choices).finally(() => laboratory.close());
+      const session = await testLabSession([lab], { runtime: 'containers' });
+      await assertExpected(session, lab, choices).finally(() => session.close());
     });
   }
 });

@@ -116,18 +116,18 @@ describe('what real servers tell of transactions, judged', () => {
     const wrong = await operation('payer', 'pay', transaction(add('ann', -2500), add('shop', 2499)));
     await operation('payer', 'mend', transaction(add('shop', 1)));
     assert.equal(checkMoneyConserved(await look(), money).outcome, 'holds');
-    const judgement = checkMoneyConserved(await look(), { ...money, throughout: true });
-    assert.equal(judgement.name, 'money-lost');
-    assert.deepEqual(judgement.operations, [wrong]);
+    const result = checkMoneyConserved(await look(), { ...money, throughout: true });
+    assert.equal(result.name, 'money-lost');
+    assert.deepEqual(result.operations, [wrong]);
   });
 
   it('finds an update that a compensation has overwritten', async () => {
     await operation('payer', 'take', transaction(add('ann', -2500), log('take', -2500)));
     const other = await operation('other', 'deposit', [add('ann', 1000)]);
     const back = await operation('payer', 'give back', transaction(set('ann', 10_000), log('give back', 2500)));
-    const judgement = checkIsolation(await look(), isolation);
-    assert.equal(judgement.name, 'lost-update');
-    assert.deepEqual(judgement.operations, [other, back]);
+    const result = checkIsolation(await look(), isolation);
+    assert.equal(result.name, 'lost-update');
+    assert.deepEqual(result.operations, [other, back]);
   });
 
   it('finds no fault with a compensation that adds', async () => {
@@ -141,12 +141,12 @@ describe('what real servers tell of transactions, judged', () => {
     await operation('payer', 'promise', [`INSERT INTO outbox VALUES ('m-1')`]);
     const pay = `INSERT INTO payment (message) VALUES ('m-1')`;
     const both = [await operation('other', 'consume', [pay]), await operation('other', 'consume', [pay])];
-    const judgement = checkExactlyOnce(await look(), {
+    const result = checkExactlyOnce(await look(), {
       effect: (state) => (state.key.startsWith('payment/') ? { id: row(state).message ?? '' } : undefined),
       wanted: committed(({ key }) => (key.startsWith('outbox/') ? key.slice('outbox/'.length) : undefined)),
     });
-    assert.equal(judgement.name, 'duplicate-effect');
-    assert.deepEqual(judgement.operations, both);
+    assert.equal(result.name, 'duplicate-effect');
+    assert.deepEqual(result.operations, both);
   });
 
   it('finds a transaction in doubt, and who waits behind it', async () => {
@@ -159,11 +159,11 @@ describe('what real servers tell of transactions, judged', () => {
       signal: new AbortController().signal,
       after: 0,
     });
-    const judgement = checkUnfinished(await look());
-    assert.equal(judgement.name, 'left-open');
+    const result = checkUnfinished(await look());
+    assert.equal(result.name, 'left-open');
     // Who waits behind it.
-    assert.match(judgement.cause?.en ?? '', /\bother\b/);
-    assert.deepEqual(judgement.operations, [op]);
+    assert.match(result.cause?.en ?? '', /\bother\b/);
+    assert.deepEqual(result.operations, [op]);
     await (await session('payer')).query(`ROLLBACK PREPARED 'o-1'`);
     await waiting;
     assert.equal(checkUnfinished(await look()).outcome, 'holds');
@@ -175,9 +175,9 @@ describe('what real servers tell of transactions, judged', () => {
       await client.xgroup('CREATE', 'messages', 'payments', '0', 'MKSTREAM');
       const id = (await client.xadd('messages', '*', 'id', 'm-1')) as string;
       await client.xreadgroup('GROUP', 'payments', 'one', 'STREAMS', 'messages', '>');
-      const judgement = checkUnfinished(await look());
-      assert.equal(judgement.name, 'left-open');
-      assert.ok(judgement.sentence.en.includes(id));
+      const result = checkUnfinished(await look());
+      assert.equal(result.name, 'left-open');
+      assert.ok(result.sentence.en.includes(id));
       await client.xack('messages', 'payments', id);
       assert.equal(checkUnfinished(await look()).outcome, 'holds');
     });

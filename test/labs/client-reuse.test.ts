@@ -24,28 +24,28 @@ const clients = (): number[] =>
 
 describe('a client process between two runs', function () {
   this.timeout(120_000);
-  let laboratory: LabSession | undefined;
-  afterEach(() => laboratory?.close());
+  let session: LabSession | undefined;
+  afterEach(() => session?.close());
 
   /** Opens a lab whose first scene notes the client processes that there are. What it returns plays that, and resolves with them. */
-  async function opened(id: string): Promise<{ lab: Lab; play(whose: Omit<RunChoice, 'scene'>): Promise<number[]> }> {
+  async function opened(id: string): Promise<{ lab: Lab; run(whose: Omit<RunChoice, 'scene'>): Promise<number[]> }> {
     const lab = labs.find((known) => known.id === id);
     const first = lab?.scenes[0];
     assert.ok(lab && first);
     let alive: number[] = [];
     const noting: typeof first = {
       ...first,
-      play(stage) {
+      run(stage) {
         alive = clients();
-        return first.play(stage);
+        return first.run(stage);
       },
     };
     const own = await testLabSession([{ ...lab, scenes: lab.scenes.with(0, noting) }], { runtime: 'processes' });
-    laboratory = own;
+    session = own;
     await own.open(id, never, () => {});
     return {
       lab,
-      async play(whose) {
+      async run(whose) {
         const { verdict } = await own.runInBackground({ scene: first.id, ...whose }, never);
         assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
         return alive;
@@ -55,23 +55,23 @@ describe('a client process between two runs', function () {
 
   for (const id of ['redis-lock', 'saga', ...(isFullSuite ? ['zk-lock'] : [])]) {
     it(`is used again where it has run only code of ours, and ends with the laboratory: ${id}`, async () => {
-      const { play } = await opened(id);
-      let known = await play({ client: 'reference' });
+      const { run: workload } = await opened(id);
+      let known = await workload({ client: 'reference' });
       let isAnyNew = true;
       for (let run = 1; run < runs && isAnyNew; run++) {
-        const now = await play({ client: 'reference' });
+        const now = await workload({ client: 'reference' });
         isAnyNew = now.some((pid) => !known.includes(pid));
         known = [...known, ...now];
       }
       assert.equal(isAnyNew, false);
-      await laboratory?.close();
+      await session?.close();
       assert.deepEqual(clients(), []);
     });
   }
 
   it('is gone where it has run a learner’s code, even one of our files', async () => {
-    const { lab, play } = await opened('redis-lock');
-    assert.equal((await play({ client: mine, mine: join(labsFolder, lab.exercise.solution) })).length, 3);
+    const { lab, run } = await opened('redis-lock');
+    assert.equal((await run({ client: mine, mine: join(labsFolder, lab.exercise.solution) })).length, 3);
     assert.deepEqual(clients(), []);
   });
 
@@ -81,9 +81,9 @@ describe('a client process between two runs', function () {
     const { search } = lab;
     assert.ok(search);
     const seen = new Set<number>();
-    const play: typeof search.play = (...given) => {
+    const run: typeof search.run = (...given) => {
       for (const pid of clients()) seen.add(pid);
-      return search.play(...given);
+      return search.run(...given);
     };
     const folder = await mkdtemp(join(tmpdir(), 'dlab-kept-'));
     try {
@@ -91,12 +91,12 @@ describe('a client process between two runs', function () {
       const solution = await readFile(join(labsFolder, lab.exercise.solution), 'utf8');
       const checked = `export default (tools) => { ${check}; return lock(tools); }; let locks = 0;`;
       await writeFile(file, solution.replace('export default lock;', checked));
-      laboratory = await testLabSession([{ ...lab, search: { ...search, play } }], {
+      session = await testLabSession([{ ...lab, search: { ...search, run } }], {
         runtime: 'processes',
         historyFolder: folder,
       });
-      await laboratory.open(lab.id, never, () => {});
-      const result = await laboratory.search(
+      await session.open(lab.id, never, () => {});
+      const result = await session.search(
         { client: mine, mine: file },
         { seconds: 100, seed: 1, extent: 'brief' },
         never,

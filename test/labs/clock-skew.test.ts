@@ -20,7 +20,7 @@ const key = 'lock:order-42';
 const ttl = 20_000;
 
 /** B asks for the lock that A has, and A gives it back once B has been told that it is taken, or has got it. */
-async function play(stage: Stage): Promise<void> {
+async function run(stage: Stage): Promise<void> {
   const [a, b] = [stage.client('A'), stage.client('B')];
   await a.invoke('acquire', key, ttl).ok();
   const { promise: told, resolve } = Promise.withResolvers<void>();
@@ -50,33 +50,33 @@ const schedules: Readonly<Record<string, readonly PlannedFault[]>> = {
 
 describe('a client whose clock is wrong', function () {
   this.timeout(60_000);
-  let laboratory: LabSession;
+  let session: LabSession;
   let folder: string;
 
   before(async () => {
     const { search } = redisLock;
     assert.ok(search);
     const scenes = Object.entries(schedules).map(([id, faults]) => ({
-      ...scheduledScene({ ...search, play }, { seed: 1, faults }),
+      ...scheduledScene({ ...search, run }, { seed: 1, faults }),
       id,
     }));
     folder = await mkdtemp(join(tmpdir(), 'dlab-clocks-'));
     await writeFile(join(folder, 'clock.ts'), clockLock);
     const settings = { runtime: 'processes', historyFolder: folder };
     const info = { ...redisLockInfo, scenes: [] };
-    laboratory = await testLabSession([{ ...redisLock, scenes }], settings, undefined, undefined, [info]);
-    await laboratory.open(redisLock.id, never, () => {});
+    session = await testLabSession([{ ...redisLock, scenes }], settings, undefined, undefined, [info]);
+    await session.open(redisLock.id, never, () => {});
   });
 
   after(async () => {
-    await laboratory.close();
+    await session.close();
     await rm(folder, { recursive: true });
   });
 
   const outcomes = async (mine: string): Promise<string[]> => {
     const seen: string[] = [];
     for (const scene of Object.keys(schedules)) {
-      const { verdict } = await laboratory.run({ scene, client: 'mine', mine }, never);
+      const { verdict } = await session.run({ scene, client: 'mine', mine }, never);
       seen.push(`${scene}: ${verdict.name}`);
     }
     return seen;

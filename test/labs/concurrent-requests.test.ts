@@ -20,15 +20,15 @@ describe('a coordinator that keeps the order which it is at in a variable of its
       .replace('async order(order: Order) {', '$& current = order;')
       .replace('>(service, operation, order)', '>(service, operation, current ?? order)');
     await writeFile(mixed, `let current: unknown;\n${code}`);
-    const laboratory = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
+    const session = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
     try {
-      await laboratory.open('saga', never, () => {});
+      await session.open('saga', never, () => {});
       const limits = { seconds: 60, seed: 1, most: 1, extent: 'brief' } as const;
-      const broken = await laboratory.search({ client: mine, mine: mixed }, limits, never, () => {});
+      const broken = await session.search({ client: mine, mine: mixed }, limits, never, () => {});
       assert.equal(broken.found && broken.verdict.outcome, 'violated');
-      assert.equal((await laboratory.search({ client: mine, mine: solution }, limits, never, () => {})).found, false);
+      assert.equal((await session.search({ client: mine, mine: solution }, limits, never, () => {})).found, false);
     } finally {
-      await laboratory.close();
+      await session.close();
       await rm(folder, { recursive: true });
     }
   });

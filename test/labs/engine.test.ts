@@ -27,7 +27,7 @@ const lab: Lab = {
 
 describe('a run', function () {
   this.timeout(60_000);
-  let laboratory: LabSession;
+  let session: LabSession;
   let view: View = emptyView;
   let seq = -1;
   const watchers = new Set<(event: HistoryEvent) => void>();
@@ -61,22 +61,22 @@ describe('a run', function () {
     event.type === 'ok' && event.operation === 'acquire' && event.process === process;
 
   beforeEach(async () => {
-    laboratory = await testLabSession([lab], { runtime: 'processes' }, take);
-    laboratory.snapshot();
-    await laboratory.open(lab.id, never, () => {});
+    session = await testLabSession([lab], { runtime: 'processes' }, take);
+    session.snapshot();
+    await session.open(lab.id, never, () => {});
   });
 
   afterEach(async () => {
     const tree = treeOf(process.pid).filter(({ pid }) => pid !== process.pid);
-    await laboratory.close();
+    await session.close();
     await untilNone('processes are left', 3000, () => stillRunning(tree));
   });
 
   it('is seen as it happens: snapshot and batches make up the view, and end with the verdict', async () => {
-    const earlier = await laboratory.run({ scene: 'one-at-a-time', client: 'reference' }, never);
-    const { verdict } = await laboratory.run({ scene: 'one-at-a-time', client: 'reference' }, never);
+    const earlier = await session.run({ scene: 'one-at-a-time', client: 'reference' }, never);
+    const { verdict } = await session.run({ scene: 'one-at-a-time', client: 'reference' }, never);
     const streamed = view;
-    laboratory.snapshot();
+    session.snapshot();
     assert.deepEqual(streamed, view);
     assert.equal(view.phase, 'ready');
     const [{ file = '', before, ...result } = {}, ...others] = view.results;
@@ -91,7 +91,7 @@ describe('a run', function () {
   });
 
   it('blames the service when it is killed in mid-scene, and the lab can be opened again', async () => {
-    const running = laboratory.run({ scene: 'wrong-release', client: 'reference' }, never);
+    const running = session.run({ scene: 'wrong-release', client: 'reference' }, never);
     await next(acquired('A'));
     const server = treeOf(process.pid).find(({ command }) => command.includes('redis-server'));
     assert.ok(server);
@@ -102,29 +102,29 @@ describe('a run', function () {
     assert.equal(verdict.expected, false);
     assert.equal(view.services[0]?.state, 'failed');
     await assert.rejects(
-      laboratory.run({ scene: 'crash', client: 'naive' }, never),
+      session.run({ scene: 'crash', client: 'naive' }, never),
       (error: HumanError) => error.code === 'not-ready',
     );
 
-    await laboratory.open(lab.id, never, () => {});
-    const again = await laboratory.run({ scene: 'one-at-a-time', client: 'reference' }, never);
+    await session.open(lab.id, never, () => {});
+    const again = await session.run({ scene: 'one-at-a-time', client: 'reference' }, never);
     assert.equal(again.verdict.outcome, 'holds');
   });
 
   it('can be stopped, and says so', async () => {
-    const running = laboratory.run({ scene: 'crash', client: 'naive' }, never);
+    const running = session.run({ scene: 'crash', client: 'naive' }, never);
     await next(acquired('A'));
-    await laboratory.abort();
+    await session.abort();
     const { verdict } = await running;
     assert.deepEqual([verdict.outcome, verdict.reason], ['aborted', 'cancelled']);
   });
 
   it('takes faults of the learner, on record, and undoes them at its end', async () => {
-    const running = laboratory.run({ scene: 'crash', client: 'reference' }, never);
+    const running = session.run({ scene: 'crash', client: 'reference' }, never);
     await next(acquired('A'));
-    await laboratory.fault('freeze', 'B', true);
-    await laboratory.fault('freeze', 'B', false);
-    await laboratory.fault('delay', 'B>redis', true);
+    await session.fault('freeze', 'B', true);
+    await session.fault('freeze', 'B', false);
+    await session.fault('delay', 'B>redis', true);
     await running;
     const faults = (view.run?.events ?? []).filter((event) => event.type === 'fault');
     assert.deepEqual(
@@ -134,9 +134,9 @@ describe('a run', function () {
   });
 
   it('asks a server that was started again what it holds', async () => {
-    const running = laboratory.run({ scene: 'crash', client: 'reference' }, never);
+    const running = session.run({ scene: 'crash', client: 'reference' }, never);
     await next(acquired('A'));
-    await laboratory.fault('restart', 'redis', true);
+    await session.fault('restart', 'redis', true);
     await running;
     const events = view.run?.events ?? [];
     const restarted = events.findIndex(
@@ -146,18 +146,18 @@ describe('a run', function () {
   });
 
   it('ends the same when the learner kills a client that the scene needs', async () => {
-    const running = laboratory.run({ scene: 'one-at-a-time', client: 'reference' }, never);
+    const running = session.run({ scene: 'one-at-a-time', client: 'reference' }, never);
     const holder = (await next((event) => event.type === 'ok' && event.operation === 'acquire')) as { process: string };
-    await laboratory.fault('kill', holder.process, true);
+    await session.fault('kill', holder.process, true);
     const { verdict } = await running;
     assert.deepEqual([verdict.outcome, verdict.reason], ['aborted', 'operation-failed']);
     assert.ok(verdict.sentence.en.includes(holder.process), verdict.sentence.en);
   });
 
   it('refuses a fault that makes no sense', async () => {
-    const running = laboratory.run({ scene: 'crash', client: 'reference' }, never);
+    const running = session.run({ scene: 'crash', client: 'reference' }, never);
     await next(acquired('A'));
-    await assert.rejects(laboratory.fault('cut', 'A', true), (error: HumanError) => error.code === 'no-such-fault');
+    await assert.rejects(session.fault('cut', 'A', true), (error: HumanError) => error.code === 'no-such-fault');
     await running;
   });
 
@@ -170,27 +170,27 @@ describe('a run', function () {
     ['missing', 'does-not-compile', /Cannot find module/],
   ] as const) {
     it(`says why code cannot be run: ${client}`, async () => {
-      const { verdict } = await laboratory.run({ scene: 'crash', client }, never);
+      const { verdict } = await session.run({ scene: 'crash', client }, never);
       assert.deepEqual([verdict.outcome, verdict.reason], ['aborted', reason]);
       assert.match(verdict.sentence.en, message);
     });
   }
 
   it('ends the one under way when another begins', async () => {
-    const first = laboratory.run({ scene: 'crash', client: 'naive' }, never);
+    const first = session.run({ scene: 'crash', client: 'naive' }, never);
     await next(acquired('A'));
-    const second = laboratory.run({ scene: 'one-at-a-time', client: 'naive' }, never);
+    const second = session.run({ scene: 'one-at-a-time', client: 'naive' }, never);
     const verdicts = (await Promise.all([first, second])).map(({ verdict }: { verdict: Verdict }) => verdict.outcome);
     assert.deepEqual(verdicts, ['aborted', 'holds']);
   });
 
   it('leaves nothing in the servers that a reset does not take', async () => {
-    await laboratory.run({ scene: 'one-at-a-time', client: 'naive' }, never);
-    await laboratory.reset();
-    laboratory.snapshot();
+    await session.run({ scene: 'one-at-a-time', client: 'naive' }, never);
+    await session.reset();
+    session.snapshot();
     assert.deepEqual(view.results, []);
     assert.equal(view.run, null);
-    const { verdict } = await laboratory.run({ scene: 'one-at-a-time', client: 'naive' }, never);
+    const { verdict } = await session.run({ scene: 'one-at-a-time', client: 'naive' }, never);
     assert.equal(verdict.outcome, 'holds');
   });
 });
@@ -199,19 +199,19 @@ describe('opening a lab', function () {
   this.timeout(60_000);
 
   it('stops what it began when it is cancelled', async () => {
-    const laboratory = await testLabSession([redisLock], { runtime: 'processes' });
+    const session = await testLabSession([redisLock], { runtime: 'processes' });
     const cancel = new AbortController();
     const before = treeOf(process.pid).length;
-    const opening = laboratory.open('redis-lock', cancel.signal, () => cancel.abort(new Error('cancelled')));
+    const opening = session.open('redis-lock', cancel.signal, () => cancel.abort(new Error('cancelled')));
     await assert.rejects(opening, /cancelled/);
     await untilNone('servers are left', 3000, () => treeOf(process.pid).slice(before));
-    await laboratory.close();
+    await session.close();
   });
 
   it('names a lab that is not there', async () => {
-    const laboratory = await testLabSession([redisLock], { runtime: 'processes' });
+    const session = await testLabSession([redisLock], { runtime: 'processes' });
     await assert.rejects(
-      laboratory.open('redis-luck', never, () => {}),
+      session.open('redis-luck', never, () => {}),
       (error) =>
         error instanceof HumanError && error.code === 'unknown-lab' && /There are: redis-lock/.test(error.message),
     );
@@ -223,10 +223,10 @@ describe('a server that is too old for a lab', function () {
 
   it('is named before anything runs, with its version, the one that is needed, and where to get it', async () => {
     const services = redisLock.services.map((service) => ({ ...service, version: '99.1' }));
-    const laboratory = await testLabSession([{ ...redisLock, services }], { runtime: 'processes' });
+    const session = await testLabSession([{ ...redisLock, services }], { runtime: 'processes' });
     try {
       await assert.rejects(
-        laboratory.open(redisLock.id, never, () => {}),
+        session.open(redisLock.id, never, () => {}),
         {
           code: 'server-too-old',
           message:
@@ -234,7 +234,7 @@ describe('a server that is too old for a lab', function () {
         },
       );
     } finally {
-      await laboratory.close();
+      await session.close();
     }
   });
 });

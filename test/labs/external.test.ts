@@ -25,7 +25,7 @@ const used = labs.filter(({ id }) => ['redis-lock', 'zk-lock', 'lease-pause', 't
 describe('a lab on external servers', function () {
   this.timeout(180_000);
   const servers = externalServers();
-  let laboratory: LabSession;
+  let session: LabSession;
   let view: View;
   let onRun: () => void;
 
@@ -33,9 +33,9 @@ describe('a lab on external servers', function () {
     runtime: 'external',
     external: { ...Object.fromEntries(commonKinds.map((kind) => [kind, addressFor(kind, servers[kind])])), ...urls },
   });
-  const open = (lab: string): Promise<void> => laboratory.open(lab, never, () => {});
+  const open = (lab: string): Promise<void> => session.open(lab, never, () => {});
   const run = async (scene: string): Promise<Verdict> =>
-    (await laboratory.run({ scene, client: 'reference' }, never)).verdict;
+    (await session.run({ scene, client: 'reference' }, never)).verdict;
   const services = (): string[] =>
     view.services
       .filter(({ state }) => state !== 'stopped')
@@ -50,51 +50,51 @@ describe('a lab on external servers', function () {
   beforeEach(async () => {
     view = emptyView;
     onRun = () => {};
-    laboratory = await testLabSession(used, settings(), (message) => {
+    session = await testLabSession(used, settings(), (message) => {
       if (message.type !== 'batch') return;
       view = message.changes.reduce(applyChange, view);
       if (message.changes.some(({ type }) => type === 'run')) onRun();
     });
   });
-  afterEach(() => laboratory.close());
+  afterEach(() => session.close());
   after(() => releaseAll());
 
   it('returns working URLs and keeps passwords out of the view', async () => {
     await open('lease-pause');
-    const cache = new Redis(laboratory.url('redis'));
+    const cache = new Redis(session.url('redis'));
     assert.equal(await cache.ping().finally(() => cache.disconnect()), 'PONG');
-    const database = new pg.Client(laboratory.url('postgres'));
+    const database = new pg.Client(session.url('postgres'));
     await database.connect();
     await database.end();
     for (const { password = '' } of [servers.redis, servers.postgres])
       assert.ok(!JSON.stringify(view).includes(password));
-    assert.throws(() => laboratory.url('orders'), { code: 'not-ready' });
+    assert.throws(() => session.url('orders'), { code: 'not-ready' });
   });
 
   it('switches runtime when the same lab starts again, and keeps data that was added meanwhile', async () => {
     await open('lease-pause');
-    laboratory.configure({ runtime: 'processes' });
+    session.configure({ runtime: 'processes' });
     for (const kind of ['redis', 'postgres'] as const) await serverOperations[kind].put(servers[kind], 'precious');
     await open('lease-pause');
     assert.deepEqual(services(), ['redis ready processes', 'postgres ready processes']);
-    await laboratory.reset();
+    await session.reset();
     for (const kind of ['redis', 'postgres'] as const)
       assert.equal(await serverOperations[kind].get(servers[kind]), 'precious');
 
-    const url = laboratory.url('redis');
-    laboratory.configure({ ...settings(), runtime: 'processes', language: 'zh-cn' });
+    const url = session.url('redis');
+    session.configure({ ...settings(), runtime: 'processes', language: 'zh-cn' });
     await open('lease-pause');
-    assert.equal(laboratory.url('redis'), url, 'unrelated settings restart nothing');
+    assert.equal(session.url('redis'), url, 'unrelated settings restart nothing');
   });
 
   it('stops using a server as soon as the settings no longer name it', async () => {
     await open('redis-lock');
-    onRun = () => laboratory.configure(settings({ redis: '' }));
+    onRun = () => session.configure(settings({ redis: '' }));
     assert.equal((await run('crash')).reason, 'settings-changed');
     await assert.rejects(run('crash'), { code: 'settings-changed' });
-    await assert.rejects(laboratory.reset(), { code: 'settings-changed' });
+    await assert.rejects(session.reset(), { code: 'settings-changed' });
     await assert.rejects(open('redis-lock'), { code: 'no-address' });
-    laboratory.configure(settings());
+    session.configure(settings());
     await open('redis-lock');
     assert.deepEqual(services(), ['redis ready external']);
   });
@@ -113,15 +113,15 @@ describe('a lab on external servers', function () {
     it(`refuses scenes, searches and resets while ${kind} has foreign data`, async () => {
       await open(lab);
       await runToEnd('crash');
-      await laboratory.reset();
+      await session.reset();
       await serverOperations[kind].put(servers[kind], 'precious');
       assert.equal((await run('crash')).reason, 'not-empty');
       await assert.rejects(
-        laboratory.search({ client: 'reference' }, { seconds: 60, seed: 1 }, never, () => {}),
+        session.search({ client: 'reference' }, { seconds: 60, seed: 1 }, never, () => {}),
         { code: 'not-empty' },
       );
-      await assert.rejects(laboratory.reset(), { code: 'not-empty' });
-      await laboratory.close();
+      await assert.rejects(session.reset(), { code: 'not-empty' });
+      await session.close();
       assert.equal(await serverOperations[kind].get(servers[kind]), 'precious');
     });
   }
@@ -157,12 +157,12 @@ describe('a lab on external servers', function () {
       await admin.query('CREATE DATABASE app OWNER limited');
     });
     const url = (kind: 'redis' | 'postgres'): string => addressFor(kind, { ...servers[kind], ...login });
-    laboratory.configure(settings({ redis: url('redis'), postgres: url('postgres') }));
+    session.configure(settings({ redis: url('redis'), postgres: url('postgres') }));
     await open('lease-pause');
-    const empty = await laboratory.fingerprint();
+    const empty = await session.fingerprint();
     await runToEnd('frozen-writer');
-    await laboratory.reset();
-    assert.equal(await laboratory.fingerprint(), empty);
+    await session.reset();
+    assert.equal(await session.fingerprint(), empty);
   });
 
   it('keeps foreign tables, prepared transactions and connections, and removes its own data', async () => {
@@ -171,8 +171,8 @@ describe('a lab on external servers', function () {
       await user.query(`CREATE TABLE mine (id int)`);
       await user.query(`BEGIN; INSERT INTO mine VALUES (1); PREPARE TRANSACTION 'mine'`);
       await runToEnd('frozen-writer');
-      await laboratory.reset();
-      await laboratory.close();
+      await session.reset();
+      await session.close();
       await user.query(`COMMIT PREPARED 'mine'`);
       assert.deepEqual((await user.query('TABLE mine')).rows, [{ id: 1 }]);
       assert.equal((await user.query('SELECT FROM pg_database WHERE NOT datistemplate')).rowCount, 1);

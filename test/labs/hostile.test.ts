@@ -18,12 +18,12 @@ const never = new AbortController().signal;
 describe('a file that is up to no good', function () {
   this.timeout(60_000);
   let folder: string;
-  let laboratory: LabSession;
+  let session: LabSession;
   const delay = monitorEventLoopDelay({ resolution: 5 });
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'distributed-lab-hostile-'));
-    laboratory = await testLabSession([redisLock], { runtime: 'processes' });
+    session = await testLabSession([redisLock], { runtime: 'processes' });
     // Whatever a process starts has it, too.
     process.env[variable] = folder;
     delay.enable();
@@ -31,7 +31,7 @@ describe('a file that is up to no good', function () {
   after(async () => {
     delay.disable();
     delete process.env[variable];
-    await laboratory.close();
+    await session.close();
     await rm(folder, { recursive: true, force: true });
     console.log(`      the lab process's own loop was late by ${Math.round(delay.max / 1e6)} ms at the most`);
   });
@@ -51,12 +51,12 @@ describe('a file that is up to no good', function () {
     it(`gets its due, and leaves nothing: ${name}`, async () => {
       const file = join(folder, `${i}.ts`);
       await writeFile(file, code);
-      await laboratory.open('redis-lock', never, () => {});
-      const judged = await laboratory.run({ scene, client: mine, mine: file }, never);
-      const { outcome, reason, sentence } = judged.verdict;
+      await session.open('redis-lock', never, () => {});
+      const result = await session.run({ scene, client: mine, mine: file }, never);
+      const { outcome, reason, sentence } = result.verdict;
       const got = outcome === 'aborted' ? reason : outcome;
       assert.ok([verdict].flat().includes(got ?? ''), `${got}: ${sentence.en}`);
-      if (line !== undefined) assert.deepEqual(judged.verdict.line, { file, line });
+      if (line !== undefined) assert.deepEqual(result.verdict.line, { file, line });
       await untilNone('processes of the file are left', 2000, started);
       // That the next run is clean shows the next file, which gets its own due.
       if (isFullSuite) await isClean();
@@ -66,8 +66,8 @@ describe('a file that is up to no good', function () {
   it('leaves servers that others can use', isClean);
 
   async function isClean(): Promise<void> {
-    await laboratory.open('redis-lock', never, () => {});
-    const { verdict } = await laboratory.run({ scene: 'lost-reply', client: 'reference' }, never);
+    await session.open('redis-lock', never, () => {});
+    const { verdict } = await session.run({ scene: 'lost-reply', client: 'reference' }, never);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   }
 });

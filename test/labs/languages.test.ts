@@ -23,7 +23,7 @@ describe('the exercise in another language', function () {
       const all = [join(root, 'bin', 'dlab.mjs'), '--locale', 'en', ...words];
       execFile(process.execPath, all, { cwd }, (_, out, errors) => resolve(out + errors));
     });
-  const play = (...whose: string[]): Promise<string> =>
+  const run = (...whose: string[]): Promise<string> =>
     dlab('run', 'redis-lock', '--scene', 'wrong-release', '--runtime', 'processes', '--json', ...whose);
 
   for (const [language, wrong, right] of [
@@ -34,21 +34,21 @@ describe('the exercise in another language', function () {
       await dlab('exercise', 'redis-lock', '--language', language);
       const file = join(cwd, '.distributed-lab', `redis-lock.${language}`);
       const given = await readFile(file, 'utf8');
-      assert.match(await play('--client', file), /"name":"held-by-two"/);
+      assert.match(await run('--client', file), /"name":"held-by-two"/);
       await writeFile(file, given.replace(wrong, right));
-      assert.match(await play('--client', file), /"verdict":"holds"/);
+      assert.match(await run('--client', file), /"verdict":"holds"/);
       await writeFile(file, given.replace(wrong, 'nothing'));
       const line = given.split('\n').findIndex((one) => one.includes(wrong)) + 1;
-      assert.match(await play('--client', file), new RegExp(`does not compile: redis-lock\\.${language}:${line}:`));
+      assert.match(await run('--client', file), new RegExp(`does not compile: redis-lock\\.${language}:${line}:`));
     });
   }
 
   it('is run by a command, whose words may be in quotes', async () => {
     await dlab('exercise', 'redis-lock', '--language', 'python');
     const file = join(cwd, '.distributed-lab', 'redis-lock.py');
-    assert.match(await play('--command', `/usr/bin/python3 -B "${file}"`), /"name":"held-by-two"/);
-    assert.match(await play('--command', 'no-such-program'), /no-such-program, which is not on the PATH/);
-    assert.match(await play('--command', 'python3 "lock.py'), /each quote closed/);
-    assert.match(await play('--command', 'python3', '--client', 'naive'), /not both/);
+    assert.match(await run('--command', `/usr/bin/python3 -B "${file}"`), /"name":"held-by-two"/);
+    assert.match(await run('--command', 'no-such-program'), /no-such-program, which is not on the PATH/);
+    assert.match(await run('--command', 'python3 "lock.py'), /each quote closed/);
+    assert.match(await run('--command', 'python3', '--client', 'naive'), /not both/);
   });
 });

@@ -21,7 +21,7 @@ const ttl = 800;
 const [first, ...others] = redisFailover.scenes as [Scene, ...Scene[]];
 const lateTurn: Scene = {
   ...first,
-  async play(stage) {
+  async run(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
     const point = await stage.crashPoint('A', { side: 'after', service: 'primary' });
     const late = a.invoke('acquire', key, ttl);
@@ -39,16 +39,16 @@ const lateTurn: Scene = {
 
 describe('a holder that gets its number when its lease is over', function () {
   this.timeout(60_000);
-  let laboratory: LabSession;
+  let session: LabSession;
   let folder: string;
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'dlab-late-'));
-    laboratory = await testLabSession([{ ...redisFailover, scenes: [lateTurn, ...others] }], { runtime: 'processes' });
-    await laboratory.open(redisFailover.id, never, () => {});
+    session = await testLabSession([{ ...redisFailover, scenes: [lateTurn, ...others] }], { runtime: 'processes' });
+    await session.open(redisFailover.id, never, () => {});
   });
   after(async () => {
-    await laboratory.close();
+    await session.close();
     await rm(folder, { recursive: true });
   });
 
@@ -58,7 +58,7 @@ describe('a holder that gets its number when its lease is over', function () {
     const runs = files.map(async (file, i) => {
       const whole = join(folder, `${i}.ts`);
       await writeFile(whole, sourceOf(redisFailover, file));
-      const { verdict } = await laboratory.runInBackground({ scene: lateTurn.id, client: mine, mine: whole }, never);
+      const { verdict } = await session.runInBackground({ scene: lateTurn.id, client: mine, mine: whole }, never);
       return verdict.outcome === 'holds' ? [] : [`${file}: ${verdict.sentence.en}`];
     });
     assert.deepEqual((await Promise.all(runs)).flat(), []);

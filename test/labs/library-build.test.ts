@@ -42,16 +42,16 @@ describe('the lock of a library', function () {
     const before = told.length;
     assert.equal(await buildLibraryClient(library, ({ en }) => told.push(en), never), file);
     assert.equal(told.length, before, 'it was fetched again');
-    const laboratory = await testLabSession([redisLock], { runtime: 'processes', historyFolder: cache });
+    const session = await testLabSession([redisLock], { runtime: 'processes', historyFolder: cache });
     try {
-      await laboratory.open(redisLock.id, never, () => {});
-      const { verdict } = await laboratory.runInBackground(
+      await session.open(redisLock.id, never, () => {});
+      const { verdict } = await session.runInBackground(
         { scene: 'wrong-release', client: library.id, program: file },
         never,
       );
       assert.equal(verdict.outcome, 'holds', `${verdict.sentence.en} ${verdict.cause?.en}`);
     } finally {
-      await laboratory.close();
+      await session.close();
     }
   });
 

@@ -71,7 +71,7 @@ async function takeTurn(stage: Stage): Promise<void> {
 const slowObserver: Scene = {
   ...(redisFailover.scenes[0] as Scene),
   id: 'slow-observer',
-  async play(stage) {
+  async run(stage) {
     linkOf('primary').delay(100);
     const turn = stage
       .client('A')
@@ -83,22 +83,22 @@ const slowObserver: Scene = {
 
 /** A scene in which correct code takes its turn while the server's observer is disconnected. */
 function unobservedTurn(id: string, server: string, reconnects: boolean): Scene {
-  const play = async (stage: Stage): Promise<void> => {
+  const run = async (stage: Stage): Promise<void> => {
     linkOf(server).sever();
     linkOf(server).cut();
     await takeTurn(stage);
     if (reconnects) linkOf(server).flow();
   };
-  return { ...(redisFailover.scenes[0] as Scene), id, play };
+  return { ...(redisFailover.scenes[0] as Scene), id, run };
 }
 
 /** A scene in which correct code reconnects and takes its turn after faults on the primary. */
 function turnAfter(id: string, inject: (stage: Stage) => Promise<unknown>): Scene {
-  const play = async (stage: Stage): Promise<void> => {
+  const run = async (stage: Stage): Promise<void> => {
     await inject(stage);
     await takeTurn(stage);
   };
-  return { ...(redisFailover.scenes[0] as Scene), id, play };
+  return { ...(redisFailover.scenes[0] as Scene), id, run };
 }
 
 /** External servers refuse restarts, and a search then continues without the fault. */
@@ -138,12 +138,12 @@ const lab: Lab = {
 
 describe('a run whose observer loses its connection', function () {
   this.timeout(180_000);
-  let laboratory: LabSession;
-  const play = async (scene: string, client: string): Promise<Verdict> =>
-    (await laboratory.runInBackground({ scene, client }, never)).verdict;
+  let session: LabSession;
+  const run = async (scene: string, client: string): Promise<Verdict> =>
+    (await session.runInBackground({ scene, client }, never)).verdict;
 
   before(async () => {
-    laboratory = new LabSession({
+    session = new LabSession({
       labs: [lab],
       catalogue: await catalogueOf([redisFailover]),
       chooseRuntime: async () => disconnectingRuntime(),
@@ -151,34 +151,34 @@ describe('a run whose observer loses its connection', function () {
       onView: () => {},
       log: () => {},
     });
-    laboratory.configure({ runtime: 'processes' });
-    await laboratory.open(lab.id, never, () => {});
+    session.configure({ runtime: 'processes' });
+    await session.open(lab.id, never, () => {});
   });
 
   after(async () => {
-    await laboratory.close();
+    await session.close();
     for (const { link } of observed.values()) await link.close();
   });
 
   it('passes correct code when a partition closes the connection', async () => {
-    const { outcome, sentence } = await play('lost-lock', 'reference');
+    const { outcome, sentence } = await run('lost-lock', 'reference');
     assert.equal(outcome, 'holds', sentence.en);
   });
 
   it('still finds the violation in wrong code', async () => {
-    const { outcome, name, sentence } = await play('acknowledged', 'naive');
+    const { outcome, name, sentence } = await run('acknowledged', 'naive');
     assert.equal(outcome, 'violated', sentence.en);
     assert.notEqual(name, 'never-granted');
   });
 
   it('passes correct code that reconnects to a restarted server faster than the observer', async () => {
-    const { outcome, sentence } = await play('slow-observer', 'reference');
+    const { outcome, sentence } = await run('slow-observer', 'reference');
     assert.equal(outcome, 'holds', sentence.en);
   });
 
   for (const { id } of [refusedRestart, overlappingRestarts, killDuringRestart]) {
     it(`passes correct code after a restart that is refused or interrupted: ${id}`, async () => {
-      const { outcome, sentence } = await play(id, 'reference');
+      const { outcome, sentence } = await run(id, 'reference');
       assert.equal(outcome, 'holds', sentence.en);
     });
   }
@@ -189,7 +189,7 @@ describe('a run whose observer loses its connection', function () {
     [itInFullSuite, 'never-reconnects', 'primary'],
   ] as const) {
     test(`is inconclusive and names the server: ${scene}`, async () => {
-      const { outcome, reason, sentence, line } = await play(scene, 'reference');
+      const { outcome, reason, sentence, line } = await run(scene, 'reference');
       assert.deepEqual([outcome, reason, line], ['aborted', 'observer-disconnected', undefined], sentence.en);
       for (const message of Object.values(sentence)) assert.ok(message.includes(server), message);
     });

@@ -79,19 +79,19 @@ function lifeOf(process: string, events: readonly HistoryEvent[]): string[] {
 
 describe('a process that was killed', function () {
   this.timeout(60_000);
-  let laboratory: LabSession;
+  let session: LabSession;
   const never = new AbortController().signal;
 
   before(async () => {
-    laboratory = await openTransfers([moverAgain, bankAgain, byLearner], 'processes');
+    session = await openTransfers([moverAgain, bankAgain, byLearner], 'processes');
   });
-  after(() => laboratory.close());
+  after(() => session.close());
   beforeEach(() => {
     asked = Promise.withResolvers<void>();
   });
 
   it('is started again by its scene, and goes on under its name', async () => {
-    const { verdict, events, header } = await played(laboratory, moverAgain);
+    const { verdict, events, header } = await played(session, moverAgain);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.deepEqual(header.parts, { north: 'bank', south: 'bank', mover: 'mover' });
     const life = ['begin stop', 'begin kill', 'exit', 'end stop', 'ready', 'end kill'];
@@ -109,26 +109,26 @@ describe('a process that was killed', function () {
   });
 
   it('is called at its new place, over the same link', async () => {
-    const { verdict } = await played(laboratory, bankAgain);
+    const { verdict } = await played(session, bankAgain);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 
   it('is started again by the learner', async () => {
-    const running = laboratory.run({ scene: byLearner.id, client: 'naive' }, never);
+    const running = session.run({ scene: byLearner.id, client: 'naive' }, never);
     await asked.promise;
-    await laboratory.fault('kill', 'south', true);
-    await laboratory.fault('kill', 'south', false);
+    await session.fault('kill', 'south', true);
+    await session.fault('kill', 'south', false);
     const { verdict } = await running;
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 
   it('stays dead when the run ends first', async () => {
-    const running = laboratory.run({ scene: byLearner.id, client: 'naive' }, never);
+    const running = session.run({ scene: byLearner.id, client: 'naive' }, never);
     await asked.promise;
-    await laboratory.fault('kill', 'south', true);
-    const back = laboratory.fault('kill', 'south', false);
+    await session.fault('kill', 'south', true);
+    const back = session.fault('kill', 'south', false);
     await Promise.all([
-      laboratory.abort(),
+      session.abort(),
       assert.rejects(back, (error) => error instanceof HumanError && error.code === 'cancelled'),
     ]);
     assert.equal((await running).verdict.reason, 'cancelled');

@@ -18,7 +18,7 @@ const page = join(import.meta.dirname, '../../docs/programs.md');
 
 describe('a lock that is a program', function () {
   this.timeout(480_000);
-  let laboratory: LabSession;
+  let session: LabSession;
   let folder: string;
   let right: string;
 
@@ -28,38 +28,38 @@ describe('a lock that is a program', function () {
     folder = await mkdtemp(join(tmpdir(), 'dlab-程序 '));
     [, right = ''] = /^```python file=\S+\n(.*?)^```$/ms.exec(await readFile(page, 'utf8')) ?? [];
     const lab = onlyAt(narrowSearch(redisLock, 'answer-lost', 'clock-ahead'), { process: 'A', during: ['acquire'] });
-    laboratory = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
-    await laboratory.open(redisLock.id, never, () => {});
+    session = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
+    await session.open(redisLock.id, never, () => {});
   });
 
   after(async () => {
-    await laboratory.close();
+    await session.close();
     await rm(folder, { recursive: true });
   });
 
-  async function play(scene: string, code: string, name = 'lock.py'): Promise<Verdict> {
+  async function run(scene: string, code: string, name = 'lock.py'): Promise<Verdict> {
     const file = join(folder, name);
     await writeFile(file, code);
-    return (await laboratory.runInBackground({ scene, client: mine, mine: file }, never)).verdict;
+    return (await session.runInBackground({ scene, client: mine, mine: file }, never)).verdict;
   }
 
   for (const { id } of redisLock.scenes) {
     it(`holds where it is right: ${id}`, async () => {
-      const verdict = await play(id, right);
+      const verdict = await run(id, right);
       assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     });
   }
 
   it('begins as an exercise that does not hold', async () => {
     const given = starter(redisLock.id, '.py');
-    assert.equal((await play('one-at-a-time', given)).outcome, 'holds');
-    assert.equal((await play('wrong-release', given)).outcome, 'violated');
+    assert.equal((await run('one-at-a-time', given)).outcome, 'holds');
+    assert.equal((await run('wrong-release', given)).outcome, 'violated');
   });
 
   it('is told which of its commands did the damage', async () => {
     const wrong = right.replace('client.eval(release_own, 1, key, token)', 'client.delete(key)');
     assert.notEqual(wrong, right);
-    const verdict = await play('wrong-release', wrong);
+    const verdict = await run('wrong-release', wrong);
     assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
     assert.match(verdict.cause?.en ?? '', /^A's DEL at .* removed B's lock/);
   });
@@ -67,7 +67,7 @@ describe('a lock that is a program', function () {
   it('is searched at every place between two of its commands', async () => {
     const file = join(folder, 'forgetful.py');
     await writeFile(file, right.replace(' or client.get(key) == token', ''));
-    const found = await laboratory.search(
+    const found = await session.search(
       { client: mine, mine: file },
       { seconds: 240, seed: 1, extent: 'brief' },
       never,
@@ -86,7 +86,7 @@ describe('a lock that is a program', function () {
 
   it('says why it cannot be played', async () => {
     const told = async (code: string, name?: string): Promise<string> => {
-      const verdict = await play(alone, code, name).catch((error: Error) => error);
+      const verdict = await run(alone, code, name).catch((error: Error) => error);
       return verdict instanceof Error ? verdict.message : `${verdict.sentence.en} ${verdict.cause?.en}`;
     };
     assert.match(await told('import no_such_thing\n'), /No module named 'no_such_thing'.* pip install no_such_thing/);
@@ -99,7 +99,7 @@ describe('a lock that is a program', function () {
     assert.match(await told(right.replace('{"token": token}', '{"token": 7}')), /"token" is no string/);
     assert.match(await told('while True: print("x" * 9999, end="")'), /more than 1 MB in one line/);
     assert.match(await told('import sys\nall = b"x" * 700 * 2**20\nsys.stdin.read()'), /more than 640 MB/);
-    assert.equal((await play(alone, 'while True: print("x" * 999)')).reason, 'flooded');
-    assert.equal((await play(alone, right.replace('global token', 'time.sleep(99)'))).reason, 'hung');
+    assert.equal((await run(alone, 'while True: print("x" * 999)')).reason, 'flooded');
+    assert.equal((await run(alone, right.replace('global token', 'time.sleep(99)'))).reason, 'hung');
   });
 });

@@ -58,15 +58,15 @@ describe('an exercise in Python', function () {
       const [given, mended] = [join(folder, 'given.py'), join(folder, `${lab}.py`)];
       await writeFile(given, starter(lab, '.py'));
       await writeFile(mended, starter(lab, '.py').replace(wrong, right));
-      const laboratory = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
+      const session = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
       try {
-        await laboratory.open(lab, never, () => {});
-        const broken = await laboratory.runInBackground({ scene, client: mine, mine: given }, never);
+        await session.open(lab, never, () => {});
+        const broken = await session.runInBackground({ scene, client: mine, mine: given }, never);
         assert.match(broken.verdict.sentence.en, breaks);
-        const { verdict } = await laboratory.runInBackground({ scene, client: mine, mine: mended }, never);
+        const { verdict } = await session.runInBackground({ scene, client: mine, mine: mended }, never);
         assert.equal(verdict.outcome, 'holds', `${verdict.sentence.en} ${verdict.cause?.en}`);
       } finally {
-        await laboratory.close();
+        await session.close();
       }
     });
   }

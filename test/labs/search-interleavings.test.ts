@@ -11,18 +11,18 @@ const never = new AbortController().signal;
 
 async function searched(file: string): Promise<SearchResult> {
   assert.ok(redisLock.search);
-  const nothingElse = { faults: [], situations: [], trials: { visited: [], each: [] }, play: async () => {} };
+  const nothingElse = { faults: [], scenarios: [], faultCases: { visited: [], each: [] }, run: async () => {} };
   const search = { ...redisLock.search, ...nothingElse };
-  const laboratory = await testLabSession([{ ...redisLock, search }], { runtime: 'processes' });
+  const session = await testLabSession([{ ...redisLock, search }], { runtime: 'processes' });
   try {
-    await laboratory.open(redisLock.id, never, () => {});
+    await session.open(redisLock.id, never, () => {});
     const code = {
       client: mine,
       mine: join(file.startsWith('answers/') ? labFixturesFolder : labsFolder, redisLock.id, file),
     };
-    return await laboratory.search(code, { seconds: 200, seed: 1, most: 11 }, never, () => {});
+    return await session.search(code, { seconds: 200, seed: 1, most: 11 }, never, () => {});
   } finally {
-    await laboratory.close();
+    await session.close();
   }
 }
 

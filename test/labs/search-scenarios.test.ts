@@ -20,7 +20,7 @@ const never = new AbortController().signal;
 /** The part of a lab's search to run, and what the result must report as the cause. */
 type Selection =
   | { readonly scenarios: readonly string[] }
-  | { readonly trials: readonly PublishedCaseName[]; readonly faults: readonly object[] }
+  | { readonly faultCases: readonly PublishedCaseName[]; readonly faults: readonly object[] }
   /** Matches the process and command names of the failing interleaving. */
   | { readonly interleaving: RegExp };
 
@@ -50,14 +50,14 @@ const cases: readonly Case[] = [
   {
     id: 'redis-lock',
     answer: 'searched/goes-on-after-many-errors',
-    trials: ['answers-lost'],
+    faultCases: ['answers-lost'],
     names: ['held-by-two', 'never-granted'],
     faults: [{ kind: 'lose', until: { replies: 9 } }],
   },
   {
     id: 'request-order',
     answer: 'searched/answers-after-three-tries',
-    trials: ['outage'],
+    faultCases: ['outage'],
     names: ['last-change-lost'],
     faults: [at('drop', { service: 'carts' })],
   },
@@ -74,21 +74,21 @@ const further: readonly Case[] = [
   {
     id: 'best-effort-notification',
     answer: 'searched/ships-afterwards-and-logs',
-    trials: ['outage'],
+    faultCases: ['outage'],
     names: ['missing-effect'],
     faults: [at('drop', { service: 'orders', command: 'INSERT' })],
   },
   {
     id: 'saga',
     answer: 'searched/marks-what-it-recovers',
-    trials: ['dies'],
+    faultCases: ['dies'],
     names: ['left-open', 'half-done'],
     faults: [at('kill', { during: 'order' }), at('kill', { during: 'recover' })],
   },
   {
     id: 'saga',
     answer: 'wrong/compensates-what-it-knows',
-    trials: ['answers-lost'],
+    faultCases: ['answers-lost'],
     names: ['left-open', 'half-done'],
     faults: [{ ...at('lose', { process: 'coordinator' }), until: { replies: 9 } }],
   },
@@ -150,7 +150,7 @@ const further: readonly Case[] = [
   {
     id: 'local-message-table',
     answer: 'searched/drops-on-a-broken-connection',
-    trials: ['answer-lost'],
+    faultCases: ['answer-lost'],
     names: ['missing-effect'],
     faults: [at('lose', { process: 'stock-service' })],
   },
@@ -169,7 +169,7 @@ const further: readonly Case[] = [
   {
     id: 'redis-or-zookeeper',
     answer: 'wrong/no-timed-retry',
-    trials: ['dies'],
+    faultCases: ['dies'],
     names: ['waited-in-vain'],
     faults: [at('kill')],
   },
@@ -206,28 +206,28 @@ const further: readonly Case[] = [
   {
     id: 'idempotency',
     answer: 'searched/keeps-the-error',
-    trials: ['answer-lost'],
+    faultCases: ['answer-lost'],
     names: ['never-succeeded'],
     faults: [at('lose')],
   },
   {
     id: 'saga',
     answer: 'searched/logs-only-the-id',
-    trials: ['dies'],
+    faultCases: ['dies'],
     names: ['stock-miscounted'],
     faults: [at('kill')],
   },
   {
     id: 'redis-lock',
     answer: 'searched/deletes-when-the-script-fails',
-    trials: ['answer-lost'],
+    faultCases: ['answer-lost'],
     names: ['held-by-two'],
     faults: [at('lose', { command: 'EVAL', during: 'release' })],
   },
   {
     id: 'two-phase-commit',
     answer: 'searched/forgets-the-decision',
-    trials: ['outage'],
+    faultCases: ['outage'],
     names: ['half-done'],
     faults: [at('drop', { command: 'COMMIT PREPARED', during: 'order' })],
   },
@@ -289,14 +289,14 @@ const further: readonly Case[] = [
   {
     id: 'cap',
     answer: 'searched/keeps-a-failure',
-    trials: ['cut-off'],
+    faultCases: ['cut-off'],
     names: ['never-succeeded'],
     faults: [at('cut')],
   },
   {
     id: 'eureka',
     answer: 'searched/a-new-id-for-each-try',
-    trials: ['answer-lost'],
+    faultCases: ['answer-lost'],
     names: ['duplicate-effect'],
     faults: [at('lose', { command: 'charge', during: 'pay' })],
   },
@@ -393,14 +393,14 @@ const further: readonly Case[] = [
   {
     id: 'idempotency',
     answer: 'searched/remembers-as-it-commits',
-    trials: ['outage'],
+    faultCases: ['outage'],
     names: ['answer-not-repeated', 'false-success'],
     faults: [at('drop', { command: 'COMMIT' })],
   },
   {
     id: 'local-message-table',
     answer: 'searched/acknowledges-what-it-could-not-park',
-    trials: ['outage'],
+    faultCases: ['outage'],
     names: ['missing-effect'],
     faults: [at('drop', { service: 'inventory' })],
   },
@@ -444,7 +444,7 @@ const further: readonly Case[] = [
   {
     id: 'saga',
     answer: 'searched/rejects-what-it-could-not-log',
-    trials: ['answer-lost'],
+    faultCases: ['answer-lost'],
     names: ['false-refusal'],
     faults: [at('lose', { command: 'INSERT', during: 'order' })],
   },
@@ -464,19 +464,19 @@ const further: readonly Case[] = [
 ];
 
 function restrict(lab: Lab, selection: Selection): Lab {
-  if ('trials' in selection) return narrowSearch(lab, ...selection.trials);
+  if ('faultCases' in selection) return narrowSearch(lab, ...selection.faultCases);
   const { search } = narrowSearch(lab);
   assert.ok(search);
-  const idle = { ...search, play: async () => {} };
+  const idle = { ...search, run: async () => {} };
   if ('scenarios' in selection) {
-    return { ...lab, search: { ...idle, situations: selection.scenarios.map((id) => scenarioOf(lab, id)) } };
+    return { ...lab, search: { ...idle, scenarios: selection.scenarios.map((id) => scenarioOf(lab, id)) } };
   }
   assert.ok(lab.search?.race);
   return { ...lab, search: { ...idle, race: lab.search.race } };
 }
 
 function assertCause(lab: Lab, selection: Selection, { faults, shrunk }: SearchResult & { found: true }): void {
-  if ('trials' in selection) {
+  if ('faultCases' in selection) {
     assert.partialDeepStrictEqual(faults, selection.faults);
     assert.equal(shrunk.length, faults.length);
     return;
@@ -486,7 +486,7 @@ function assertCause(lab: Lab, selection: Selection, { faults, shrunk }: SearchR
   if ('interleaving' in selection) assert.match(cause, selection.interleaving);
   else
     assert.ok(
-      selection.scenarios.some((id) => scenarioOf(lab, id).words.en === cause),
+      selection.scenarios.some((id) => scenarioOf(lab, id).description.en === cause),
       cause,
     );
 }
@@ -503,13 +503,13 @@ async function searched(lab: Lab, answer: string): Promise<SearchResult> {
   const folder = await mkdtemp(join(tmpdir(), 'dlab-situations-'));
   const file = join(folder, `${lab.id}.ts`);
   await writeFile(file, sourceOf(lab, code.file));
-  const laboratory = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
+  const session = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
   try {
-    await laboratory.open(lab.id, never, () => {});
+    await session.open(lab.id, never, () => {});
     const limits = { seconds: 200, seed: 1, extent: 'brief' } as const;
-    return await laboratory.search({ client: mine, mine: file }, limits, never, () => {});
+    return await session.search({ client: mine, mine: file }, limits, never, () => {});
   } finally {
-    await laboratory.close();
+    await session.close();
     await rm(folder, { recursive: true });
   }
 }
@@ -546,12 +546,12 @@ describe('a targeted search', function () {
 
   itInFullSuite('redis-lock: reaches the injection point inside a lease renewal', async () => {
     const lab = narrowSearch(labOf('redis-lock'), 'stands-still');
-    assert.ok(lab.search?.trials);
-    const each = lab.search.trials.each.map((trial) => ({
+    assert.ok(lab.search?.faultCases);
+    const each = lab.search.faultCases.each.map((trial) => ({
       ...trial,
-      tells: ({ line }: InjectionPoint) => line?.line === 12,
+      appliesAt: ({ line }: InjectionPoint) => line?.line === 12,
     }));
-    const search = { ...lab.search, trials: { visited: [{ process: 'A' }], each } };
+    const search = { ...lab.search, faultCases: { visited: [{ process: 'A' }], each } };
     const { places = [] } = await searched({ ...lab, search }, 'searched/renews-in-two-steps');
     // With the lab's own workload, detection depends on machine load. The next test requires it.
     const afterGet = places.find(({ command }) => command === 'GET')?.trials[0]?.outcome;
@@ -578,10 +578,10 @@ describe('a targeted search', function () {
 
   itInFullSuite('reliable-message: injects a fault into the check of an open transaction', async () => {
     const lab = narrowSearch(labOf('reliable-message'), 'dies');
-    assert.ok(lab.search?.trials);
+    assert.ok(lab.search?.faultCases);
     const isBack = ({ command }: Pick<InjectionPoint, 'command'>): boolean => command === 'ROLLBACK';
-    const each = lab.search.trials.each.map((trial) => ({ ...trial, tells: isBack }));
-    const search = { ...lab.search, trials: { visited: [{ process: 'order-service', during: ['check'] }], each } };
+    const each = lab.search.faultCases.each.map((trial) => ({ ...trial, appliesAt: isBack }));
+    const search = { ...lab.search, faultCases: { visited: [{ process: 'order-service', during: ['check'] }], each } };
     const { places = [] } = await searched({ ...lab, search }, 'right/denies-and-reads-at-once');
     assert.deepEqual(places.find(isBack)?.trials, [{ name: 'dies', outcome: 'holds' }]);
   });

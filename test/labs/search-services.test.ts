@@ -13,7 +13,7 @@ const never = new AbortController().signal;
 const transfer = (id: string) => ({ id, from: 'north', to: 'south', amount: 500 });
 
 /** By the databases' last word, no cent is made or lost. */
-function judge(events: readonly HistoryEvent[]): CheckResult {
+function check(events: readonly HistoryEvent[]): CheckResult {
   const accounts = new Map<string, number>();
   for (const event of events) {
     if (event.type === 'state' && event.key === 'account/1' && event.value !== null)
@@ -43,8 +43,8 @@ const workload: LabSearch = {
   processes: [...banks, mover],
   watch: ['account', 'change'],
   faults,
-  judge,
-  async play(stage) {
+  check,
+  async run(stage) {
     let gone = false;
     const { promise: back, resolve } = Promise.withResolvers<void>();
     stage.listen((event) => {
@@ -81,7 +81,7 @@ const struckTwice = {
   ...scheduledScene(
     {
       ...workload,
-      async play(stage) {
+      async run(stage) {
         await new Promise<void>((resolve) =>
           stage.listen((event) => {
             if (event.type === 'life' && event.of === 'north' && event.phase === 'ready') resolve();
@@ -103,16 +103,16 @@ const struckTwice = {
 
 describe('services under schedules of faults', function () {
   this.timeout(120_000);
-  let laboratory: LabSession;
+  let session: LabSession;
 
   before(async () => {
     const scenes = [sceneOf('first', async () => {}), struck, struckTwice];
-    laboratory = await openTransfers(scenes, 'processes', workload);
+    session = await openTransfers(scenes, 'processes', workload);
   });
-  after(() => laboratory.close());
+  after(() => session.close());
 
   it('die between two commands where the schedule says, and come back', async () => {
-    const { verdict, events } = await played(laboratory, struck);
+    const { verdict, events } = await played(session, struck);
     assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
     const told = events.flatMap((event) => {
       // A busy machine makes a process stand still when it likes.
@@ -125,7 +125,7 @@ describe('services under schedules of faults', function () {
   });
 
   it('come back from a death also when their requests are being lost', async () => {
-    const { verdict, events } = await played(laboratory, struckTwice);
+    const { verdict, events } = await played(session, struckTwice);
     assert.ok(
       events.some((event) => event.type === 'ok' && event.operation === 'transfer'),
       verdict.sentence.en,
@@ -134,7 +134,7 @@ describe('services under schedules of faults', function () {
   });
 
   it('are broken by a search, and the fault that does it is named', async () => {
-    const result = await laboratory.search({ client: 'naive' }, { seconds: 60, seed: 3, most: 30 }, never, () => {});
+    const result = await session.search({ client: 'naive' }, { seconds: 60, seed: 3, most: 30 }, never, () => {});
     assert.ok(result.found, 'nothing was found');
     assert.equal(result.verdict.outcome, 'violated');
     const [words = text('', ''), ...others] = result.shrunk;

@@ -33,7 +33,7 @@ function blames({ guilty, line }: Verdict, file: string): void {
 
 describe('a search for what breaks a lock', function () {
   this.timeout(480_000);
-  let laboratory: LabSession;
+  let session: LabSession;
   let folder: string;
   let view: View = emptyView;
   let runs = 0;
@@ -53,25 +53,25 @@ describe('a search for what breaks a lock', function () {
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'dlab-search-'));
-    laboratory = await testLabSession([searched], { runtime: 'processes', historyFolder: folder }, take);
-    await laboratory.open(redisLock.id, never, () => {});
+    session = await testLabSession([searched], { runtime: 'processes', historyFolder: folder }, take);
+    await session.open(redisLock.id, never, () => {});
   });
 
   after(async () => {
-    await laboratory.close();
+    await session.close();
     await rm(folder, { recursive: true });
   });
 
   /** Searches, and counts the tries. */
   async function search(choice: CodeChoice, seed: number, seconds: number): Promise<SearchResult & { told: string[] }> {
     const told: string[] = [];
-    const result = await laboratory.search(choice, { seed, seconds }, never, ({ en }) => told.push(en));
+    const result = await session.search(choice, { seed, seconds }, never, ({ en }) => told.push(en));
     return { ...result, told };
   }
 
   /** Plays so many schedules, of which none breaks the code, not even by chance. */
   async function survives(choice: CodeChoice, seed: number, tries: number): Promise<void> {
-    const result = await laboratory.search(choice, { seed, seconds: 600, most: tries }, never, () => {});
+    const result = await session.search(choice, { seed, seconds: 600, most: tries }, never, () => {});
     assert.equal(result.found, false, JSON.stringify(result));
     assert.equal(result.tries, tries);
   }
@@ -107,7 +107,7 @@ describe('a search for what breaks a lock', function () {
       );
       const { history } = await readHistory(result.file);
       assert.deepEqual(history.events.at(-1), verdict);
-      assert.deepEqual(redisLock.search?.judge(history.events).operations, verdict.operations);
+      assert.deepEqual(redisLock.search?.check(history.events).operations, verdict.operations);
       // A client that is to be struck between two commands stops there first.
       const placed = history.events.flatMap((e) =>
         e.type === 'fault' && e.phase === 'begin' && e.fault !== 'stop' ? [e] : [],
@@ -118,10 +118,10 @@ describe('a search for what breaks a lock', function () {
   }
 
   it('leaves what it has found as a scene of the lab, which can be run on other code', async () => {
-    const naive = await laboratory.run({ scene: 'break', client: 'reference' }, never);
+    const naive = await session.run({ scene: 'break', client: 'reference' }, never);
     assert.equal(naive.verdict.outcome, 'holds', naive.verdict.sentence.en);
     assert.equal(view.run?.header.scene, 'break');
-    const other = await laboratory.run({ scene: 'crash', client: 'naive' }, never);
+    const other = await session.run({ scene: 'crash', client: 'naive' }, never);
     assert.equal(other.verdict.outcome, 'holds');
   });
 
@@ -138,15 +138,15 @@ describe('a search for what breaks a lock', function () {
     );
     // Its lease is over when it goes on, and what it deletes is another's.
     const release = told.indexOf('A release before DEL');
-    laboratory.selectFaultCase(release, 'stands-still');
+    session.selectFaultCase(release, 'stands-still');
     const names: (string | undefined)[] = [];
     // Somebody else has to come for the lock while its new holder works, which a busy machine may prevent.
     while (names.length < 5 && names.at(-1) !== 'held-by-two') {
-      const { verdict } = await laboratory.run({ scene: 'break', client: 'naive' }, never);
+      const { verdict } = await session.run({ scene: 'break', client: 'naive' }, never);
       names.push(verdict.name ?? verdict.reason);
     }
     assert.equal(names.at(-1), 'held-by-two', names.join());
-    assert.throws(() => laboratory.selectFaultCase(release, 'no-such' as 'dies'), { code: 'no-search' });
+    assert.throws(() => session.selectFaultCase(release, 'no-such' as 'dies'), { code: 'no-search' });
   });
 
   itInFullSuite('breaks the exercise as it is given', async () => {
@@ -164,7 +164,7 @@ describe('a search for what breaks a lock', function () {
     const result = await search({ client: 'reference' }, 5, 3);
     assert.deepEqual([result.found, result.seed], [false, 5]);
     assert.ok(result.ms >= 3000 && result.tries > 0);
-    laboratory.snapshot();
+    session.snapshot();
     assert.deepEqual([runs, view.phase, view.aside], [0, 'ready', false]);
   });
 
@@ -176,7 +176,7 @@ describe('a search for what breaks a lock', function () {
     const waiting = new Map<number, () => void>();
     const tries = (count: number): Promise<void> =>
       told >= count ? Promise.resolve() : new Promise((resolve) => waiting.set(count, resolve));
-    const searching = laboratory.search({ client: 'reference' }, { seed: 3, seconds: 60 }, signal, () => {
+    const searching = session.search({ client: 'reference' }, { seed: 3, seconds: 60 }, signal, () => {
       waiting.get(++told)?.();
     });
     searching.catch(() => {});
@@ -192,7 +192,7 @@ describe('a search for what breaks a lock', function () {
     const reason = new Error('cancelled');
     const { searching, tries } = await begun(cancel.signal);
     await tries(2);
-    laboratory.snapshot();
+    session.snapshot();
     assert.deepEqual([view.phase, view.aside], ['running', true]);
     await untilNone('no client is at work', 10_000, () => (clients().length >= 3 ? [] : ['fewer than three']));
     const atWork = clients();
@@ -200,17 +200,17 @@ describe('a search for what breaks a lock', function () {
     await assert.rejects(searching, (error) => error === reason);
     assert.deepEqual(stillRunning(atWork), []);
     assert.deepEqual(clients(), []);
-    const { verdict } = await laboratory.run({ scene: 'crash', client: 'naive' }, never);
+    const { verdict } = await session.run({ scene: 'crash', client: 'naive' }, never);
     assert.equal(verdict.outcome, 'holds');
   });
 
   it('is ended by stop, and by a run', async () => {
     const cancelled = (error: HumanError): boolean => error.code === 'cancelled';
     const first = await begun(never);
-    await laboratory.abort();
+    await session.abort();
     await assert.rejects(first.searching, cancelled);
     const second = await begun(never);
-    const { verdict } = await laboratory.run({ scene: 'crash', client: 'naive' }, never);
+    const { verdict } = await session.run({ scene: 'crash', client: 'naive' }, never);
     await assert.rejects(second.searching, cancelled);
     assert.equal(verdict.outcome, 'holds');
   });
@@ -218,7 +218,7 @@ describe('a search for what breaks a lock', function () {
   it('says at once what is wrong with code that cannot be run', async () => {
     const file = join(folder, 'broken.ts');
     await assert.rejects(
-      laboratory.search({ client: mine, mine: file }, { seed: 3, seconds: 60 }, never, () => {}),
+      session.search({ client: mine, mine: file }, { seed: 3, seconds: 60 }, never, () => {}),
       (error: HumanError) => error.code === 'does-not-compile',
     );
     assert.ok(!existsSync(file));

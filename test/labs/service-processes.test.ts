@@ -53,16 +53,16 @@ const misfits = {
 
 describe('a process that runs a part', function () {
   this.timeout(60_000);
-  let laboratory: LabSession;
+  let session: LabSession;
 
   const misfitting = Object.entries(misfits).map(([id, [process]]) => sceneOf(id, async () => {}, [process]));
   before(async () => {
-    laboratory = await openTransfers([alone, tooMuch, moved, unanswered, ...misfitting], 'processes');
+    session = await openTransfers([alone, tooMuch, moved, unanswered, ...misfitting], 'processes');
   });
-  after(() => laboratory.close());
+  after(() => session.close());
 
   it('does what it is asked for in its own database, and only there', async () => {
-    const { verdict, events, header } = await played(laboratory, alone);
+    const { verdict, events, header } = await played(session, alone);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.deepEqual(header.links, ['north>north-db', 'south>south-db']);
     const [asked] = events.filter((event) => event.type === 'invoke' && event.parent === undefined);
@@ -83,12 +83,12 @@ describe('a process that runs a part', function () {
   });
 
   it('may reply at some length, but not without an end', async () => {
-    const { verdict } = await played(laboratory, tooMuch);
+    const { verdict } = await played(session, tooMuch);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 
   it('asks another, over a link of the lab, and what is done for it is told as done for it', async () => {
-    const { verdict, events, header } = await played(laboratory, moved);
+    const { verdict, events, header } = await played(session, moved);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.deepEqual(header.links?.slice(2), ['mover>north', 'mover>south']);
     const begun = events.filter((event) => event.type === 'invoke');
@@ -111,7 +111,7 @@ describe('a process that runs a part', function () {
   });
 
   it('is told when nobody knows whether the other did it, though it did', async () => {
-    const { verdict, events } = await played(laboratory, unanswered);
+    const { verdict, events } = await played(session, unanswered);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     const fault = events.find((event) => event.type === 'fault');
     assert.ok(fault?.type === 'fault' && fault.target === 'mover>south');
@@ -124,7 +124,7 @@ describe('a process that runs a part', function () {
 
   for (const scene of misfitting) {
     it(`is told what does not fit: ${scene.id}`, async () => {
-      const { verdict } = await played(laboratory, scene);
+      const { verdict } = await played(session, scene);
       assert.equal(verdict.reason, 'does-not-fit');
       assert.match(verdict.sentence.en, misfits[scene.id as keyof typeof misfits][1]);
     });

@@ -19,9 +19,9 @@ function shared(scene: Scene | undefined): Scene {
   return {
     ...scene,
     sharing: [['A', 'B']],
-    play(stage) {
+    run(stage) {
       processes = treeOf(process.pid).filter(({ command }) => command.includes(clientEntry)).length;
-      return scene.play(stage);
+      return scene.run(stage);
     },
   };
 }
@@ -30,15 +30,15 @@ const lab: Lab = { ...redisLock, scenes: redisLock.scenes.map(shared) };
 
 describe('clients that share a process', function () {
   this.timeout(60_000);
-  let laboratory: LabSession | undefined;
+  let session: LabSession | undefined;
   before(async () => {
-    laboratory = await testLabSession([lab], { runtime: 'processes' });
-    await laboratory.open(lab.id, never, () => {});
+    session = await testLabSession([lab], { runtime: 'processes' });
+    await session.open(lab.id, never, () => {});
   });
-  after(() => laboratory?.close());
+  after(() => session?.close());
 
   async function run(scene: string, file = redisLock.exercise.solution): Promise<readonly HistoryEvent[]> {
-    const done = await laboratory?.run({ scene, client: mine, mine: resolve(labsFolder, file) }, never);
+    const done = await session?.run({ scene, client: mine, mine: resolve(labsFolder, file) }, never);
     assert.ok(done?.file);
     return (await readHistory(done.file)).history.events;
   }

@@ -18,12 +18,12 @@ async function playedWith(error: Error, times: number): Promise<Verdict> {
     ...real,
     observe: (...asked) => (left-- > 0 ? Promise.reject(error) : real.observe(...asked)),
   };
-  const laboratory = await testLabSession([redisLock], { runtime: 'processes' }, undefined, () => slow);
+  const session = await testLabSession([redisLock], { runtime: 'processes' }, undefined, () => slow);
   try {
-    await laboratory.open(redisLock.id, never, () => {});
-    return (await laboratory.runInBackground({ scene: 'one-at-a-time', client: 'reference' }, never)).verdict;
+    await session.open(redisLock.id, never, () => {});
+    return (await session.runInBackground({ scene: 'one-at-a-time', client: 'reference' }, never)).verdict;
   } finally {
-    await laboratory.close();
+    await session.close();
   }
 }
 

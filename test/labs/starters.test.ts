@@ -42,13 +42,13 @@ describe('the exercise as it is given', function () {
       const scenes = lab.scenes.filter((scene) =>
         isFullSuite ? isInExercise(scene) : scene.id === 'dies-after-committing',
       );
-      const laboratory = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
+      const session = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
       try {
-        await laboratory.open(lab.id, never, () => {});
+        await session.open(lab.id, never, () => {});
         for (const extension of Object.values(starterLanguages)) {
           const program = await built(lab.id, extension);
           const runs = await Promise.all(
-            scenes.map(({ id }) => laboratory.runInBackground({ scene: id, client: mine, program }, never)),
+            scenes.map(({ id }) => session.runInBackground({ scene: id, client: mine, program }, never)),
           );
           const said = `${extension}: ${runs.map(({ verdict }) => verdict.sentence.en).join(' ')}`;
           assert.ok(
@@ -61,7 +61,7 @@ describe('the exercise as it is given', function () {
           );
         }
       } finally {
-        await laboratory.close();
+        await session.close();
       }
     });
   }

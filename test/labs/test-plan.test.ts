@@ -125,7 +125,7 @@ describe('a hand-written test plan', function () {
       ...plan,
       workload: invoking(operation),
       faults: [],
-      space: { faults: [], trials: { visited: [{ process: 'bank' }], each: [{ id: 'kill' }] } },
+      space: { faults: [], faultCases: { visited: [{ process: 'bank' }], each: [{ id: 'kill' }] } },
     });
 
     it('yields the crash between two writes, as a plan that reproduces it', async () => {

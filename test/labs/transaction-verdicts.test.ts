@@ -19,7 +19,7 @@ const transfers: Transactions = {
 const held = ({ key, value }: ServerState): number | undefined =>
   key.startsWith('account/') ? JSON.parse(value ?? '{}').balance : undefined;
 
-const judge = (events: readonly HistoryEvent[]) =>
+const check = (events: readonly HistoryEvent[]) =>
   allOf(checkAtomicity(events, transfers), checkMoneyConserved(events, { held }), checkUnfinished(events));
 
 const transfer = { id: 't-1', from: 'north', to: 'south', amount: 500 };
@@ -29,7 +29,7 @@ const whole = {
     ...banks,
     mover,
   ]),
-  judge,
+  check,
 };
 
 const killed = {
@@ -43,19 +43,19 @@ const killed = {
     },
     [...banks, mover],
   ),
-  judge,
+  check,
 };
 
 describe('a transfer between two banks, judged', function () {
   this.timeout(60_000);
-  let laboratory: LabSession;
+  let session: LabSession;
   before(async () => {
-    laboratory = await openTransfers([whole, killed], 'processes');
+    session = await openTransfers([whole, killed], 'processes');
   });
-  after(() => laboratory.close());
+  after(() => session.close());
 
   it('is whole where nothing happens to it', async () => {
-    const { verdict, events } = await played(laboratory, whole);
+    const { verdict, events } = await played(session, whole);
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
     assert.equal(verdict.name, 'all-or-nothing');
     const makers = events.flatMap((event) =>
@@ -66,7 +66,7 @@ describe('a transfer between two banks, judged', function () {
   });
 
   it('is half done when the one who moves it dies in the middle', async () => {
-    const { verdict } = await played(laboratory, killed);
+    const { verdict } = await played(session, killed);
     assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
     assert.equal(verdict.name, 'half-done');
     assert.match(verdict.line?.file ?? '', /transfer\/parts\.ts$/);

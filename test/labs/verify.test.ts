@@ -24,13 +24,13 @@ async function verified(
   lab: Lab,
   { serviceOf, seconds = 0 }: { serviceOf?: () => ServerAdmin; seconds?: number } = {},
 ): Promise<Claim[]> {
-  const laboratory = await testLabSession([lab], { runtime: 'processes' }, () => {}, serviceOf);
+  const session = await testLabSession([lab], { runtime: 'processes' }, () => {}, serviceOf);
   try {
     const claims: Claim[] = [];
-    for await (const claim of verifyLab(lab, await describeLab(lab), laboratory, never, seconds)) claims.push(claim);
+    for await (const claim of verifyLab(lab, await describeLab(lab), session, never, seconds)) claims.push(claim);
     return claims;
   } finally {
-    await laboratory.close();
+    await session.close();
   }
 }
 

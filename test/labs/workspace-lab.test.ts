@@ -19,17 +19,17 @@ describe('the lab of a workspace', function () {
   this.timeout(400_000);
 
   describe('beside ours, of which it has the scenes', () => {
-    let laboratory: LabSession;
+    let session: LabSession;
     let lab: Lab;
 
     before(async () => {
       const { labs } = await findLabs([fixtureWorkspace], []);
       assert.ok(labs[0]);
       lab = labs[0].lab;
-      laboratory = await testLabSession([redisLock, lab], { runtime: 'processes' });
+      session = await testLabSession([redisLock, lab], { runtime: 'processes' });
     });
 
-    after(() => laboratory.close());
+    after(() => session.close());
 
     it('comes to the same verdicts', async () => {
       const said = ({ outcome, name, expected, line }: Verdict) => ({ outcome, name, expected, line: line?.line });
@@ -39,9 +39,9 @@ describe('the lab of a workspace', function () {
       const ours = all.flatMap(({ scene, client }) =>
         recorded(`${redisLock.id}/${client}/${scene}`).events.filter((event) => event.type === 'verdict'),
       );
-      await laboratory.open(lab.id, never, () => {});
+      await session.open(lab.id, never, () => {});
       const theirs = await Promise.all(
-        all.map(async (choice) => (await laboratory.runInBackground(choice, never)).verdict),
+        all.map(async (choice) => (await session.runInBackground(choice, never)).verdict),
       );
       assert.deepEqual(theirs.map(said), ours.map(said));
       const files = new Set(theirs.flatMap(({ line }) => line?.file ?? []));
@@ -54,20 +54,20 @@ describe('the lab of a workspace', function () {
       const offer = async (scenes: typeof data.scenes): Promise<void> => {
         await writeLab(workspace, 'changing', { ...data, scenes });
         const { labs } = await findLabs([workspace], []);
-        laboratory.setLabs(
+        session.setLabs(
           labs.map((found) => found.lab),
           labs.map((found) => found.info),
         );
       };
       await offer(data.scenes);
-      await laboratory.open('changing', never, () => {});
+      await session.open('changing', never, () => {});
       const crash = { scene: 'crash', client: 'reference' };
       await offer(data.scenes.slice(1));
-      const { verdict } = await laboratory.run(crash, never);
+      const { verdict } = await session.run(crash, never);
       assert.equal(verdict.name, 'recovered');
       await offer(data.scenes.slice(3));
-      await assert.rejects(laboratory.run(crash, never), { code: 'unknown-scene' });
-      const other = await laboratory.run({ ...crash, scene: 'lost-reply' }, never);
+      await assert.rejects(session.run(crash, never), { code: 'unknown-scene' });
+      const other = await session.run({ ...crash, scene: 'lost-reply' }, never);
       assert.equal(other.verdict.name, 'lost-reply-survived');
       await rm(workspace, { recursive: true });
     });

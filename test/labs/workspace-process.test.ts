@@ -47,8 +47,8 @@ describe('the lab process, told of a workspace', function () {
     await process.request({ method: 'open', lab: 'one' });
     await assert.rejects(readFile(proof), /ENOENT/);
 
-    const judged = (await process.request({ method: 'run', scene: 'lost-reply', client: 'naive' })) as Judged;
-    assert.equal(judged.verdict.outcome, 'violated');
+    const result = (await process.request({ method: 'run', scene: 'lost-reply', client: 'naive' })) as Judged;
+    assert.equal(result.verdict.outcome, 'violated');
     // Its parent is the lab process: it ran in a client.
     const started = logged.map((line) => /^The lab process (\d+) started/.exec(line)?.[1]).find(Boolean);
     assert.equal(await readFile(proof, 'utf8'), started);
@@ -58,8 +58,8 @@ describe('the lab process, told of a workspace', function () {
     const data = await fixtureWith('lost-reply');
     const scenes = data.scenes.map((scene) => ({ ...scene, play: [{ client: 'A', do: 'acquire' } as const] }));
     await writeLab(workspace, 'one', { ...data, scenes });
-    const judged = (await process.request({ method: 'run', scene: 'lost-reply', client: 'reference' })) as Judged;
-    assert.equal(judged.verdict.name, 'no-reply-lost');
+    const result = (await process.request({ method: 'run', scene: 'lost-reply', client: 'reference' })) as Judged;
+    assert.equal(result.verdict.name, 'no-reply-lost');
   });
 
   it('says why it does not run a lab that broke while it was open, and runs it when it is mended', async () => {
@@ -69,8 +69,8 @@ describe('the lab process, told of a workspace', function () {
     assert.equal((refusal as HumanError).code, 'broken-lab');
     assert.ok((refusal as HumanError).text.en.startsWith(`${file}:1:2: this is not JSON`));
     await writeLab(workspace, 'one', await fixtureWith('lost-reply'));
-    const judged = (await process.request(run)) as Judged;
-    assert.equal(judged.verdict.outcome, 'holds');
+    const result = (await process.request(run)) as Judged;
+    assert.equal(result.verdict.outcome, 'holds');
   });
 
   it('opens ours whatever is wrong there', async () => {

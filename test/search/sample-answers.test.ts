@@ -24,18 +24,18 @@ const sample = sampleOfAnswers(labs, commit.trim());
 for (const lab of labs) {
   describe(`the search in ${lab.id}`, function () {
     this.timeout((limits.seconds + 300) * 1000);
-    let laboratory: LabSession;
+    let session: LabSession;
 
     before(async () => {
       cleanUpWhenKilled();
-      laboratory = await testLabSession([lab], { runtime: 'processes', historyFolder });
+      session = await testLabSession([lab], { runtime: 'processes', historyFolder });
     });
-    beforeEach(() => laboratory.open(lab.id, signal, () => {}));
-    after(() => laboratory.close());
+    beforeEach(() => session.open(lab.id, signal, () => {}));
+    after(() => session.close());
 
     for (const code of searchCasesOf(lab).filter(({ file = '' }) => isFullSuite || sample.includes(file))) {
       it(`${code.kind === 'wrong' ? 'detects' : 'passes'} ${code.id}`, async () => {
-        const { result, inconclusive, lines } = await runSearch({ laboratory, signal }, lab, code, limits);
+        const { result, inconclusive, lines } = await runSearch({ session, signal }, lab, code, limits);
         const report = lines.join('\n      ');
         assert.equal(result.found, code.kind === 'wrong', report);
         if (result.found) return;

@@ -14,13 +14,13 @@ export async function testLabSession(
   serviceOf: typeof ours = ours,
   catalogue?: LabSessionOptions['catalogue'],
 ): Promise<LabSession> {
-  const laboratory = new LabSession({
+  const session = new LabSession({
     labs,
     catalogue: catalogue ?? (await catalogueOf(labs)),
     chooseRuntime: (chosen) => chooseRuntime(chosen, { window: `test-${process.pid}` }),
     serviceOf,
     onView,
   });
-  laboratory.configure({ images: standInImages, ...settings });
-  return laboratory;
+  session.configure({ images: standInImages, ...settings });
+  return session;
 }

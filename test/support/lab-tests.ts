@@ -22,31 +22,31 @@ export const labTestTimeout: number = isFullSuite ? 1_800_000 : 300_000;
 
 /** Call in a test file. One lab follows the other on the servers that are there, as for a learner. */
 export function defineLabTests(labs: readonly Lab[]): void {
-  let laboratory: LabSession;
+  let session: LabSession;
   before(async () => {
-    laboratory = await testLabSession(labs, { runtime: 'processes', historyFolder });
+    session = await testLabSession(labs, { runtime: 'processes', historyFolder });
   });
-  after(() => laboratory.close());
+  after(() => session.close());
 
   for (const lab of labs) {
     describe(lab.id, function () {
       this.timeout(labTestTimeout);
 
-      it('comes to what it says', () => assertExpected(laboratory, lab, representativeRuns(lab)));
+      it('comes to what it says', () => assertExpected(session, lab, representativeRuns(lab)));
 
       if (!isFullSuite) return;
 
       it('is what it says: guides, exercise, solution, outcomes, causes, answers, reset', async () => {
         const claims: Claim[] = [];
-        for await (const claim of verifyLab(lab, await describeLab(lab), withRetries(laboratory), never, 0))
+        for await (const claim of verifyLab(lab, await describeLab(lab), withRetries(session), never, 0))
           claims.push(claim);
         assert.deepEqual(failedClaims(claims), []);
         assert.equal(claims.filter(({ claim }) => claim === 'outcome').length, lab.scenes.length * lab.clients.length);
       });
 
       it(`has a reference that survives ${schedules} seeded schedules of faults`, async () => {
-        await laboratory.open(lab.id, never, () => {});
-        const { passed, report } = await runSchedules({ laboratory, signal: never }, lab, {
+        await session.open(lab.id, never, () => {});
+        const { passed, report } = await runSchedules({ session, signal: never }, lab, {
           count: schedules,
           seed: 7,
         });
@@ -58,13 +58,13 @@ export function defineLabTests(labs: readonly Lab[]): void {
 }
 
 /** Retries infrastructure failures, which are likely while other test files load the machine. */
-function withRetries(laboratory: LabSession): Parameters<typeof verifyLab>[2] {
+function withRetries(session: LabSession): Parameters<typeof verifyLab>[2] {
   return {
-    open: (...all) => laboratory.open(...all),
-    search: (...all) => laboratory.search(...all),
-    reset: () => laboratory.reset(),
-    fingerprint: () => laboratory.fingerprint(),
-    runInBackground: (...all) => retryInfrastructureFailures(() => laboratory.runInBackground(...all)),
+    open: (...all) => session.open(...all),
+    search: (...all) => session.search(...all),
+    reset: () => session.reset(),
+    fingerprint: () => session.fingerprint(),
+    runInBackground: (...all) => retryInfrastructureFailures(() => session.runInBackground(...all)),
   };
 }
 
@@ -105,12 +105,12 @@ function representativeRuns(lab: Lab): RunChoice[] {
 }
 
 /** Plays these, and fails with the words of each that did not come to what the lab says. */
-export async function assertExpected(laboratory: LabSession, lab: Lab, choices: readonly RunChoice[]): Promise<void> {
-  await laboratory.open(lab.id, never, () => {});
+export async function assertExpected(session: LabSession, lab: Lab, choices: readonly RunChoice[]): Promise<void> {
+  await session.open(lab.id, never, () => {});
   const unexpected: string[] = [];
   // Other tests go beside this one: more servers would cost more than they save.
   for (const choice of choices) {
-    const { verdict, file } = await retryInfrastructureFailures(() => laboratory.runInBackground(choice, never));
+    const { verdict, file } = await retryInfrastructureFailures(() => session.runInBackground(choice, never));
     const { expected, outcome, sentence, cause } = verdict;
     if (!expected)
       unexpected.push(`${choice.scene}, ${choice.client}: ${outcome}: ${sentence.en} ${cause?.en} ${file}`);

@@ -27,16 +27,16 @@ export function runLibrary(
 ): Promise<LibraryRuns> {
   const extended = { ...lab, scenes: [...lab.scenes, ...extraScenesOf(lab.id)] };
   const log = (line: string): void => console.log(`      ${library.id} · ${line}`);
-  return withLab(extended, async ({ laboratory, signal }) => {
+  return withLab(extended, async ({ session, signal }) => {
     const code = { client: library.id, program: await buildLibraryClient(library, ({ en }) => log(en), signal) };
     const scenes = new Map<string, SavedRun[]>();
     for (const { id: scene } of extended.scenes) {
-      const run = () => retryInfrastructureFailures(() => laboratory.runInBackground({ scene, ...code }, signal), log);
+      const run = () => retryInfrastructureFailures(() => session.runInBackground({ scene, ...code }, signal), log);
       const runs = await Promise.all(Array.from({ length: times }, run));
       log(`${scene}: ${runs.map(({ verdict }) => verdict.outcome).join(', ')}`);
       scenes.set(scene, runs);
     }
-    const search = await laboratory.search(
+    const search = await session.search(
       code,
       { seconds, seed: 1, extent: 'whole' },
       signal,

@@ -7,24 +7,24 @@ import { publishedNames } from '../../src/protocol/published-faults.ts';
 
 /** The lab with a search that tries only this at each place, and no situation or order: for tests whose subject is not the whole map. */
 export function narrowSearch(lab: Lab, ...names: readonly PublishedCaseName[]): Lab {
-  assert.ok(lab.search?.trials);
-  const { trials, race: _, situations: __, ...search } = lab.search;
-  const each = trials.each.filter(({ id }) => names.includes(publishedNames[id]));
+  assert.ok(lab.search?.faultCases);
+  const { faultCases, race: _, scenarios: __, ...search } = lab.search;
+  const each = faultCases.each.filter(({ id }) => names.includes(publishedNames[id]));
   const unknown = names.filter((name) => !each.some(({ id }) => publishedNames[id] === name));
   assert.deepEqual(unknown, [], `Lab ${lab.id} has no fault case '${unknown[0]}'.`);
-  return { ...lab, search: { ...search, trials: { ...trials, each } } };
+  return { ...lab, search: { ...search, faultCases: { ...faultCases, each } } };
 }
 
 /** The lab with a search that tries the places of these alone. */
 export function onlyAt(lab: Lab, ...visited: FaultCasePlan['visited']): Lab {
-  assert.ok(lab.search?.trials);
-  return { ...lab, search: { ...lab.search, trials: { ...lab.search.trials, visited } } };
+  assert.ok(lab.search?.faultCases);
+  return { ...lab, search: { ...lab.search, faultCases: { ...lab.search.faultCases, visited } } };
 }
 
 /** Looks up a scripted scenario by ID. Fails if the lab has no such scenario. */
 export function scenarioOf(lab: Lab, id: string): Scenario {
   return (
-    lab.search?.situations?.find((scenario) => scenario.id === id) ??
+    lab.search?.scenarios?.find((scenario) => scenario.id === id) ??
     assert.fail(`Lab ${lab.id} has no scenario '${id}'.`)
   );
 }

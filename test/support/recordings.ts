@@ -69,8 +69,8 @@ function runOf(lab: Lab, code: Code, scene: Scene): Run {
     .sort((a, b) => a.time - b.time || a.index - b.index);
   const last = events.findLast((event) => event.type === 'verdict');
   // A run that did not come to its end says nothing by what is missing.
-  const judgement = last?.outcome === 'aborted' ? last : scene.judge(events.filter(({ type }) => type !== 'verdict'));
-  return { code, scene, file, isCurrent: digest === digestOf(lab, code, scene), judgement };
+  const result = last?.outcome === 'aborted' ? last : scene.check(events.filter(({ type }) => type !== 'verdict'));
+  return { code, scene, file, isCurrent: digest === digestOf(lab, code, scene), judgement: result };
 }
 
 /** Whether a run came to what is said of its code; that of a wrong answer may hold as long as another does not. */
@@ -104,8 +104,8 @@ function withImports(lab: Lab, file: string, found = new Set<string>()): Readonl
   found.add(file);
   for (const [, path = ''] of codeIn(lab, file).matchAll(/\b(?:import|export) (?!type )[^;']*from '(\.[^']+)'/g)) {
     const next = join(dirname(file), path);
-    const isOurs = /[/\\]src[/\\](labs|patterns)[/\\]/.test(next);
-    if (isOurs && !found.has(next) && !/\/(check-result|workload)\.ts'/.test(codeIn(lab, next)))
+    const isOwned = /[/\\]src[/\\](labs|patterns)[/\\]/.test(next);
+    if (isOwned && !found.has(next) && !/\/(check-result|workload)\.ts'/.test(codeIn(lab, next)))
       withImports(lab, next, found);
   }
   return found;

@@ -16,7 +16,7 @@ import { isInfrastructureFailure } from './infrastructure-retry.ts';
 import type { SearchCase } from './search-cases.ts';
 import { historyFolder } from './with-labs.ts';
 
-type OpenLab = Pick<SessionContext, 'laboratory' | 'signal'>;
+type OpenLab = Pick<SessionContext, 'session' | 'signal'>;
 
 interface SearchReport {
   readonly result: SearchResult;
@@ -37,7 +37,7 @@ export function periodicProgress(label: string): (message: Text) => void {
 }
 
 export async function runSearch(
-  { laboratory, signal }: OpenLab,
+  { session, signal }: OpenLab,
   lab: Lab,
   { id, file }: SearchCase,
   limits: SearchLimits,
@@ -52,7 +52,7 @@ export async function runSearch(
     lines.push(`Inconclusive run (${verdict.reason ?? verdict.name}): ${saveHistory(run)}`);
   };
   const search = (code: CodeChoice): Promise<SearchResult> =>
-    laboratory.search(code, { ...limits, onRun }, signal, progress);
+    session.search(code, { ...limits, onRun }, signal, progress);
   const result = await (file
     ? withAnswerFile(lab, file, (own) => search({ client: mine, mine: own }))
     : search({ client: id }));

@@ -25,14 +25,14 @@ function nextSet(stage: Stage, process: string): Promise<unknown> {
 /** A holds the lock, B takes it over, and C tries to acquire it after A's release while B still holds it. */
 export function staleHolderSearch({ renews }: { readonly renews: boolean }): Lab {
   const { search } = narrowSearch(redisLock, 'stands-still');
-  assert.ok(search?.trials);
+  assert.ok(search?.faultCases);
   const [key = ''] = search.watch;
-  const each = search.trials.each.map((trial) => ({
+  const each = search.faultCases.each.map((trial) => ({
     ...trial,
     until: { ...trial.until, most: longLease },
-    tells: ({ command }: InjectionPoint) => command === 'GET',
+    appliesAt: ({ command }: InjectionPoint) => command === 'GET',
   }));
-  const play = async (stage: Stage): Promise<void> => {
+  const run = async (stage: Stage): Promise<void> => {
     const acquire = (name: string, lease: number) => stage.client(name).invoke('acquire', key, lease).done;
     const release = (name: string) => stage.client(name).invoke('release', key).done;
     await acquire('A', shortLease);
@@ -43,5 +43,5 @@ export function staleHolderSearch({ renews }: { readonly renews: boolean }): Lab
     await Promise.all([release('B'), acquired]);
     await release('C');
   };
-  return { ...redisLock, search: { ...search, play, trials: { visited: [{ process: 'A' }], each } } };
+  return { ...redisLock, search: { ...search, run, faultCases: { visited: [{ process: 'A' }], each } } };
 }

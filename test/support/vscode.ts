@@ -17,7 +17,7 @@ import { chromiumFlags, chromiumPath, frugal } from './chromium.ts';
 import { chores, oldest } from './code-server.ts';
 
 /** What a step of a test may take at the most, ms; a first start on a busy machine is slow. */
-const patience = 60_000;
+const waitLimit = 60_000;
 
 const launch = (...more: string[]): LaunchOptions => ({
   executablePath: chromiumPath(),
@@ -46,7 +46,7 @@ function optionsOf({ width = 1400, height = 800 }: Size = {}): BrowserContextOpt
 }
 
 async function prepared(context: BrowserContext): Promise<BrowserContext> {
-  context.setDefaultTimeout(patience);
+  context.setDefaultTimeout(waitLimit);
   await context.addInitScript(stillness);
   return context;
 }
@@ -88,7 +88,7 @@ export class Window {
 
   /** Waits for the workbench: its parts drawn and our view container there, so the extension is known. */
   async ready(): Promise<void> {
-    const timeout = 2 * patience;
+    const timeout = 2 * waitLimit;
     await this.page.locator('.monaco-workbench .part.statusbar').waitFor({ timeout });
     await this.page.locator('.activitybar [aria-label^="Distributed Lab"]').first().waitFor({ timeout });
   }
@@ -108,7 +108,7 @@ export class Window {
     for (let tries = 4; ; tries--) {
       await this.type(`>${title}`);
       const row = this.row(title).first();
-      const timeout = tries > 0 ? 8_000 : patience;
+      const timeout = tries > 0 ? 8_000 : waitLimit;
       try {
         await row.click({ timeout });
         for (const answer of answers) await this.pick(answer, timeout);
@@ -125,7 +125,7 @@ export class Window {
     for (let tries = 4; ; tries--) {
       await act();
       try {
-        return await taken.waitFor({ timeout: tries > 0 ? each : patience });
+        return await taken.waitFor({ timeout: tries > 0 ? each : waitLimit });
       } catch (error) {
         if (tries === 0) throw error;
       }
@@ -169,7 +169,7 @@ export class Window {
   }
 
   /** Picks a row of a quick pick. */
-  async pick(text: string, timeout = patience): Promise<void> {
+  async pick(text: string, timeout = waitLimit): Promise<void> {
     await this.find(text);
     await this.row(text).first().click({ timeout });
   }
@@ -219,7 +219,7 @@ export class Window {
 
   /** Waits until an expression in the page is truthy. Unlike `waitForFunction`, it awaits a promise before testing it. */
   async until<Value>(expression: string): Promise<Value> {
-    for (const deadline = Date.now() + patience; Date.now() < deadline; await this.page.waitForTimeout(100)) {
+    for (const deadline = Date.now() + waitLimit; Date.now() < deadline; await this.page.waitForTimeout(100)) {
       const value = await this.page.evaluate<Value>(expression);
       if (value) return value;
     }
@@ -370,7 +370,7 @@ export class Window {
   }
 
   async #frame(what: string, fits: (frame: Frame) => Promise<boolean>): Promise<Frame> {
-    const limit = Date.now() + patience;
+    const limit = Date.now() + waitLimit;
     for (;;) {
       const inner = this.page.frames().filter((frame) => frame.parentFrame() !== null);
       // A frame can go while it is asked.

@@ -35,7 +35,7 @@ export function relayed(link: ClientLink, use: (link: ClientLink) => Promise<unk
       tracer,
       service: link.kind,
       within: (_, act) => within(act),
-      tell: console.error,
+      log: console.error,
     });
     await use({ ...link, port });
   });

@@ -24,7 +24,7 @@ export async function withLabs<T>(
 /** Like {@link withLabs}, with the lab's servers already started. */
 export function withLab<T>(lab: Lab, work: (bench: SessionContext) => Promise<T>, runtime?: string): Promise<T> {
   const openFirst = async (bench: SessionContext): Promise<T> => {
-    await bench.laboratory.open(lab.id, bench.signal, () => {});
+    await bench.session.open(lab.id, bench.signal, () => {});
     return work(bench);
   };
   return withLabs([lab], openFirst, runtime);

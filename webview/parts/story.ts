@@ -33,19 +33,19 @@ export function storyCard(frame: Frame, model: RunModel): TemplateResult | typeo
   return html`<ol class="story ${frame.lanes === 'cramped' ? 'cramped' : ''}" aria-label=${t.story.title} @keydown=${keys}>
     ${moments.map((moment, i) => item(frame, model, moment, i, now))}
   </ol>
-  ${frame.lanes === 'cramped' ? html`<p class="story-now" aria-hidden="true">${inline(moments[Math.max(now, 0)]?.tell(t.story) ?? '')}</p>` : nothing}`;
+  ${frame.lanes === 'cramped' ? html`<p class="story-now" aria-hidden="true">${inline(moments[Math.max(now, 0)]?.describe(t.story) ?? '')}</p>` : nothing}`;
 }
 
 function item(frame: Frame, model: RunModel, moment: StoryStep, index: number, now: number): TemplateResult {
   const { t, act } = frame;
-  const { line, seen, time, isCause, tell } = moment;
+  const { line, seen, time, isCause, describe } = moment;
   const isNow = index === now;
   const known = model.verdict?.line;
   // The verdict leads to its own line already.
   const place = isNow && line && !(known?.file === line.file && known.line === line.line) ? line : undefined;
   return html`<li class="${isNow ? 'now' : ''} ${isCause ? 'cause' : ''} ${place ? 'has-place' : ''}">
     <button aria-current=${isNow ? 'step' : 'false'} tabindex=${index === Math.max(now, 0) ? 0 : -1}
-      @click=${() => act.seek(seen)}><i aria-hidden="true">${index + 1}</i><span>${inline(tell(t.story))}</span><time>${formatTime(time)}</time></button>
+      @click=${() => act.seek(seen)}><i aria-hidden="true">${index + 1}</i><span>${inline(describe(t.story))}</span><time>${formatTime(time)}</time></button>
     ${place ? sourceLink(frame, place) : nothing}
   </li>`;
 }

@@ -17,8 +17,8 @@ function wordBeats(model: RunModel): StoryEvent[] {
     const [word, about] = [`\`${taskText(command)}\``, fieldOf(args, 'key')];
     const common = { time: from, who: [process, service], ops: [op], about, weight: weights.next + 0.5 };
     return fieldOf(args, 'checks')
-      ? [{ ...common, tell: (t) => t.answersCheck(process, word, about) }]
-      : [{ ...common, tell: (t) => t.sends(process, word, serverName(service)) }];
+      ? [{ ...common, describe: (t) => t.answersCheck(process, word, about) }]
+      : [{ ...common, describe: (t) => t.sends(process, word, serverName(service)) }];
   });
 }
 
@@ -29,7 +29,7 @@ function deedBeats(model: RunModel): StoryEvent[] {
     const { service, time, value, cause } = event;
     const [about, broker] = [fieldOf(parseRow(value ?? undefined), 'key'), serverName(service)];
     const common = { time, who: [service], about, weight: weights.follows };
-    if (cause === 'given up') return [{ ...common, tell: (t) => t.stopsTrying(broker, about) }];
+    if (cause === 'given up') return [{ ...common, describe: (t) => t.stopsTrying(broker, about) }];
     const isAgain = delivered.has(about);
     delivered.add(about);
     // It is heard of a little later, and the consumer has it by then.
@@ -37,7 +37,7 @@ function deedBeats(model: RunModel): StoryEvent[] {
       ({ name, args, from }) => name.endsWith('.commit') && fieldOf(args, 'key') === about && from <= time,
     );
     return [
-      { ...common, time: (commit?.from ?? time) + 1, seen: time, tell: (t) => t.delivers(broker, about, isAgain) },
+      { ...common, time: (commit?.from ?? time) + 1, seen: time, describe: (t) => t.delivers(broker, about, isAgain) },
     ];
   });
 }

@@ -28,7 +28,7 @@ export function faultEvents(model: RunModel): StoryEvent[] {
         weight: weights.helps + 0.5,
         who: [process],
         fault: `back ${process}`,
-        tell: (t) => t.isBack(process),
+        describe: (t) => t.isBack(process),
       }),
     ),
   );
@@ -40,7 +40,7 @@ function rejoinBeats({ faults, operations }: RunModel): StoryEvent[] {
   return faults.flatMap(({ kind, target, to }): StoryEvent[] => {
     if (kind !== 'cut' || to === undefined) return [];
     const isAsked = [...operations.values()].some(({ service, from, line }) => service === target && from > to && line);
-    return isAsked ? [{ time: to, weight: weights.next, who: [target], tell: (t) => t.rejoins(target) }] : [];
+    return isAsked ? [{ time: to, weight: weights.next, who: [target], describe: (t) => t.rejoins(target) }] : [];
   });
 }
 
@@ -92,18 +92,21 @@ function isAlike(model: RunModel, a: FaultSpan, b: FaultSpan): boolean {
 const asked = 100e6;
 
 /** When databases told of what they had prepared just before `time`: until then the picture has nothing in doubt. */
-export function preparedBefore({ events: moments }: RunModel, time: number): number[] {
+export function preparedBefore({ events }: RunModel, time: number): number[] {
   const isPrepared = (service: string): boolean =>
-    moments.some(
+    events.some(
       (sent) =>
         sent.type === 'invoke' &&
         sent.service === service &&
         sent.time < time &&
         /PREPARE\b/.test(verbOf(String(sent.value))),
     );
-  return moments.flatMap((told) =>
-    told.type === 'state' && told.cause === 'prepared' && told.time < time + asked && isPrepared(told.service)
-      ? told.time
+  return events.flatMap((describe) =>
+    describe.type === 'state' &&
+    describe.cause === 'prepared' &&
+    describe.time < time + asked &&
+    isPrepared(describe.service)
+      ? describe.time
       : [],
   );
 }
@@ -113,23 +116,23 @@ function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
   const targets = [...new Set(group.map((fault) => fault.target))];
   const named = (names: readonly string[]): string => names.map(serverName).join(', ');
   const [sender = '', receiver] = target.split('>');
-  const victim = receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server';
-  const { describe: told, mild } = faultBehavior(kind === 'pause' ? 'freeze' : kind, victim);
-  const words = told({
-    who: victim === 'server' ? named(targets) : sender,
+  const targetKind = receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server';
+  const { describe, mild } = faultBehavior(kind === 'pause' ? 'freeze' : kind, targetKind);
+  const words = describe({
+    who: targetKind === 'server' ? named(targets) : sender,
     to: named(targets.map((link) => link.split('>')[1] ?? '')),
     many: targets.length > 1,
   });
   const { deaths = [], exit } = (kind === 'kill' && model.client(target)) || {};
   const death = deaths.find(({ time }) => time >= from) ?? exit;
   // Whoever stands still or is dead comes late: without that there is nothing to tell.
-  const weight = mild ? weights.next : victim === 'client' ? weights.fault + 0.5 : weights.fault;
+  const weight = mild ? weights.next : targetKind === 'client' ? weights.fault + 0.5 : weights.fault;
   return {
     time: from,
     seen: Math.max(...group.map((fault) => fault.from), ...preparedBefore(model, from), death?.time ?? 0),
     weight,
     who: [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,
-    tell: (t) => (kind === 'pause' && target === model.header.debugged ? t.atBreakpoint(target) : t.say(words)),
+    describe: (t) => (kind === 'pause' && target === model.header.debugged ? t.atBreakpoint(target) : t.say(words)),
   };
 }

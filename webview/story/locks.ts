@@ -24,7 +24,7 @@ function crowdBeat({ clients, faults, verdict }: RunModel): StoryEvent | undefin
   if (watches.length < 2 || !Number.isFinite(time)) return undefined;
   const nodes = new Set(watches.map(({ key }) => key)).size;
   const [who, ops] = [watches.map(({ process }) => process), watches.map(({ op }) => op)];
-  return { time, weight: weights.follows + 0.5, who, ops, tell: (t) => t.watch(watches.length, nodes) };
+  return { time, weight: weights.follows + 0.5, who, ops, describe: (t) => t.watch(watches.length, nodes) };
 }
 
 const setsWatch = ({ args }: Operation): boolean => Array.isArray(args) && args.includes('watch');
@@ -33,11 +33,11 @@ function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
   const who = [lane.process];
   const [name] = who as [string];
   const beats: StoryEvent[] = lane.acquires.map(({ op, from }) => ({
-    ...{ time: from, weight: weights.fills - 1, who, ops: [op], isBeginning: true, tell: (t) => t.asks(name) },
+    ...{ time: from, weight: weights.fills - 1, who, ops: [op], isBeginning: true, describe: (t) => t.asks(name) },
   }));
   for (const { op, to, outcome } of lane.acquires) {
     if (outcome === 'fail' && to !== undefined) {
-      beats.push({ time: to, weight: weights.next, who, ops: [op], tell: (t) => t.isRefused(name) });
+      beats.push({ time: to, weight: weights.next, who, ops: [op], describe: (t) => t.isRefused(name) });
     }
   }
   for (const acquire of lane.acquires) {
@@ -47,7 +47,12 @@ function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
       model.faults.length > 0 &&
       issuedBy(model, acquire.op).find((sent) => sent.from > woken.time && setsWatch(sent));
     if (again)
-      beats.push({ time: again.to ?? again.from, weight: weights.follows + 0.5, who, tell: (t) => t.looksAgain(name) });
+      beats.push({
+        time: again.to ?? again.from,
+        weight: weights.follows + 0.5,
+        who,
+        describe: (t) => t.looksAgain(name),
+      });
   }
   for (const hold of lane.holds) beats.push(holdBeat(model, hold));
   // What became of a late write says more than how its client heard of the loss.
@@ -56,12 +61,12 @@ function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
     if (outcome !== 'ok' || to === undefined) continue;
     if (reply === false && isLate) continue;
     if (reply === false)
-      beats.push({ time: to, weight: weights.follows + 0.5, who, ops: [op], tell: (t) => t.findsItLost(name) });
-    else beats.push({ time: from, weight: weights.fills + 1, who, ops: [op], tell: (t) => t.givesBack(name) });
+      beats.push({ time: to, weight: weights.follows + 0.5, who, ops: [op], describe: (t) => t.findsItLost(name) });
+    else beats.push({ time: from, weight: weights.fills + 1, who, ops: [op], describe: (t) => t.givesBack(name) });
   }
   for (const { op, to, reply } of lane.works) {
     if (reply === false && to !== undefined && !isLate) {
-      beats.push({ time: to, weight: weights.proof, who, ops: [op], tell: (t) => t.stopsWork(name) });
+      beats.push({ time: to, weight: weights.proof, who, ops: [op], describe: (t) => t.stopsWork(name) });
     }
   }
   for (const write of lane.commands) if (write.name === 'write') beats.push(...writeBeat(model, write));
@@ -88,7 +93,7 @@ function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   const isBelief = isProof && operations.length === 1 && model.operations.get(guilty ?? -1)?.parent === op;
   return {
     ...{ time: from, seen: toldBy(model, hold), weight: weights.follows, who: [process], ops: [op] },
-    tell: (t) => {
+    describe: (t) => {
       if (isBelief) return t.believes(process);
       return isProof && beside ? t.getsBeside(process, beside) : t.gets(process, tries);
     },
@@ -118,10 +123,10 @@ function writeBeat(model: RunModel, { op, process, to, outcome, reply }: Operati
     const { outcome: judged, operations = [] } = model.verdict ?? {};
     const [before, ...rest] = operations.filter((other) => other !== op).map((other) => model.operations.get(other));
     const isOver = judged === 'violated' && operations.at(-1) === op && before?.name === 'write' && rest.length === 0;
-    return [{ ...common, tell: (t) => (isOver ? t.writesOver(process, before.process) : t.writes(process)) }];
+    return [{ ...common, describe: (t) => (isOver ? t.writesOver(process, before.process) : t.writes(process)) }];
   }
   const sent = issuedBy(model, op).some(({ service = '' }) => isDatabase(model.service(service)?.kind));
-  return [{ ...common, tell: (t) => (sent ? t.storeRefuses(process) : t.isWithheld(process)) }];
+  return [{ ...common, describe: (t) => (sent ? t.storeRefuses(process) : t.isWithheld(process)) }];
 }
 
 /** When the store told that it took one of the two writes that the verdict is about, ns. */
@@ -155,16 +160,16 @@ function endBeat(model: RunModel, { owner, to, end }: Span): StoryEvent[] {
   );
   const after = Math.max(...next.map(({ from }) => from));
   const common = { time: to - after < together ? after - 1 : to, seen: to, who: [owner], weight: weights.follows };
-  if (end.cause === 'expired') return [{ ...common, tell: (t) => t.runsOut(owner) }];
+  if (end.cause === 'expired') return [{ ...common, describe: (t) => t.runsOut(owner) }];
   if (end.cause === 'closeSession') {
     const hold = model.client(owner)?.holds.findLast(({ from }) => from <= to);
     const isBusy = hold && (hold.release === undefined || hold.release.from > to);
-    return isBusy ? [{ ...common, tell: (t) => t.sessionEnds(owner) }] : [];
+    return isBusy ? [{ ...common, describe: (t) => t.sessionEnds(owner) }] : [];
   }
   const { by } = end;
   if (!by || by.process === owner || by.op !== model.verdict?.guilty) return [];
   const time = Math.max(common.time, by.from);
-  return [{ ...common, time, ops: [by.op], tell: (t) => t.removes(by.process, commandName(by.name), owner) }];
+  return [{ ...common, time, ops: [by.op], describe: (t) => t.removes(by.process, commandName(by.name), owner) }];
 }
 
 /** Many who are woken by one change. */
@@ -179,5 +184,10 @@ function wakeBeats(model: RunModel): StoryEvent[] {
   }
   return beats
     .filter(({ who }) => who.size > 1)
-    .map(({ from, who }) => ({ time: from, weight: weights.follows, who: [...who], tell: (t) => t.wakes(who.size) }));
+    .map(({ from, who }) => ({
+      time: from,
+      weight: weights.follows,
+      who: [...who],
+      describe: (t) => t.wakes(who.size),
+    }));
 }

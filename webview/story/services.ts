@@ -46,15 +46,15 @@ function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
   const about = requestIdOf(model, call);
   const common = { time: to, who: [process, service], ops: calls.map(({ op }) => op), about };
   if (outcome === 'info') {
-    return { ...common, weight: weights.follows, tell: (t) => t.hearsNothing(process, task, service, about) };
+    return { ...common, weight: weights.follows, describe: (t) => t.hearsNothing(process, task, service, about) };
   }
   if (outcome === 'fail')
-    return { ...common, weight: weights.follows, tell: (t) => t.fails(process, task, service, about) };
+    return { ...common, weight: weights.follows, describe: (t) => t.fails(process, task, service, about) };
   if (stateOf(call) === 'refused' || Number(fieldOf(reply, 'status')) >= 400) {
     const reason = fieldOf(reply, 'reason');
-    return { ...common, weight: weights.fault, tell: (t) => t.refuses(service, task, about, reason) };
+    return { ...common, weight: weights.fault, describe: (t) => t.refuses(service, task, about, reason) };
   }
-  if (isOld(reply)) return { ...common, weight: weights.follows, tell: (t) => t.ignores(service, task, about) };
+  if (isOld(reply)) return { ...common, weight: weights.follows, describe: (t) => t.ignores(service, task, about) };
   // Another instance of the same was asked in vain.
   const isInstead = issuedBy(model, call.parent ?? -1).some(
     ({ service: other = '', outcome: came }) =>
@@ -68,7 +68,7 @@ function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
   return {
     ...common,
     weight: isInstead ? weights.follows : isAfterTrouble ? weights.next : weights.helps,
-    tell: (t) => t.does(service, task, about, calls.length),
+    describe: (t) => t.does(service, task, about, calls.length),
   };
 }
 
@@ -90,7 +90,7 @@ function listBeat(model: RunModel, read: Operation): StoryEvent {
     about: requestIdOf(model, read),
     weight: weights.next,
   };
-  return { ...common, tell: (t) => t.lists(service, [reply].flat().join(', ')) };
+  return { ...common, describe: (t) => t.lists(service, [reply].flat().join(', ')) };
 }
 
 /** Whoever was asked had it already, or something newer. */
@@ -117,7 +117,7 @@ function stepBeat(model: RunModel, steps: readonly Operation[]): StoryEvent {
   const about = requestIdOf(model, first);
   const common = { time: to, who: [process], ops: steps.map(({ op }) => op), about, weight: weights.helps + 1 };
   const seen = Math.max(to, ...preparedBefore(model, to));
-  return { ...common, seen, tell: (t) => t.sends(process, `\`${stepOf(first)}\``, databases) };
+  return { ...common, seen, describe: (t) => t.sends(process, `\`${stepOf(first)}\``, databases) };
 }
 
 /** That something was asked for, and what whoever asked was told. */
@@ -128,7 +128,7 @@ function rootBeats(model: RunModel, root: Operation): StoryEvent[] {
   const task = taskOf(root);
   const asked: StoryEvent = {
     ...{ ...common, time: from, weight: weights.fills - 1, isBeginning: true },
-    tell: (t) => t.isAsked(process, task, about),
+    describe: (t) => t.isAsked(process, task, about),
   };
   const begins = to === undefined || root.name === 'run' ? [] : [asked];
   if (to === undefined || outcome !== 'ok' || fieldOf(root.args, 'address')) return begins;
@@ -136,9 +136,9 @@ function rootBeats(model: RunModel, root: Operation): StoryEvent[] {
     names.map((name) => fieldOf(reply, name)).find(Boolean),
   );
   const end = { ...common, time: to, weight: weights.helps + 1 };
-  if (state) return [...begins, { ...end, tell: (t) => t.answers(process, `“${fieldText(state)}”`, about) }];
-  if (address) return [...begins, { ...end, tell: (t) => t.isTold(process, `“${fieldText(address)}”`) }];
-  if (unknown) return [...begins, { ...end, weight: weights.fault, tell: (t) => t.knowsNot(process) }];
+  if (state) return [...begins, { ...end, describe: (t) => t.answers(process, `“${fieldText(state)}”`, about) }];
+  if (address) return [...begins, { ...end, describe: (t) => t.isTold(process, `“${fieldText(address)}”`) }];
+  if (unknown) return [...begins, { ...end, weight: weights.fault, describe: (t) => t.knowsNot(process) }];
   return begins;
 }
 
@@ -170,13 +170,14 @@ function changeBeats(model: RunModel): StoryEvent[] {
     const weight = isProof ? weights.proof : event.cause === 'insert' ? inserted : weights.fills;
     const common = { time, seen, weight, who: [by ?? service, service], about: isProof ? '' : order };
     const row = `\`${key}\`${key.includes(order) ? '' : ` (${order})`}`;
-    if (by && isGivenUp(value)) return [{ ...common, weight: weights.follows, tell: (t) => t.stopsTrying(by, row) }];
+    if (by && isGivenUp(value))
+      return [{ ...common, weight: weights.follows, describe: (t) => t.stopsTrying(by, row) }];
     // What is written again and again is how the services go about their work, and not what it is.
     if (by && !isProof && (changes.get(key) ?? 0) > few) return [];
-    if (value === null) return by ? [{ ...common, tell: (t) => t.deletes(by, row, service) }] : [];
-    if (by) return [{ ...common, tell: (t) => t.changes(by, row, service, stateIn(value)) }];
+    if (value === null) return by ? [{ ...common, describe: (t) => t.deletes(by, row, service) }] : [];
+    if (by) return [{ ...common, describe: (t) => t.changes(by, row, service, stateIn(value)) }];
     // A document says nothing in a line.
-    return isProof && !/^[{[]/.test(value) ? [{ ...common, tell: (t) => t.knows(service, `“${value}”`, row) }] : [];
+    return isProof && !/^[{[]/.test(value) ? [{ ...common, describe: (t) => t.knows(service, `“${value}”`, row) }] : [];
   });
 }
 
@@ -192,7 +193,7 @@ function waitBeats(model: RunModel): StoryEvent[] {
     known.add(process + target);
     const { time, service, since = time } = event;
     const common = { time: since, seen: time, weight: weights.fault, who: [process, service] };
-    return [{ ...common, tell: (t) => t.waits(process, `\`${target}\``) }];
+    return [{ ...common, describe: (t) => t.waits(process, `\`${target}\``) }];
   });
 }
 
@@ -209,7 +210,7 @@ function missingBeats(model: RunModel, calls: readonly Operation[]): StoryEvent[
   if (!left) return [];
   const { service = '', process } = left;
   const common = { time: interval?.to ?? model.end, weight: weights.proof, who: [service, process], about };
-  return [{ ...common, tell: (t) => t.isLeft(service, `\`${taskText(left)}\``, about) }];
+  return [{ ...common, describe: (t) => t.isLeft(service, `\`${taskText(left)}\``, about) }];
 }
 
 /** What a row has come to, where it says so. */

@@ -20,7 +20,7 @@ export interface StoryEvent {
   readonly fault?: string;
   /** The order or the request that it is about. */
   readonly about?: string;
-  readonly tell: (t: StoryStrings) => string;
+  readonly describe: (t: StoryStrings) => string;
 }
 
 /** How much a moment carries. */

@@ -30,7 +30,7 @@ export interface StoryStep {
   readonly who: readonly string[];
   /** The order or the request that it is about; empty: it has none. */
   readonly about: string;
-  readonly tell: (t: StoryStrings) => string;
+  readonly describe: (t: StoryStrings) => string;
 }
 
 /** How many moments there may be before one of a weight has no place any more. */
@@ -64,13 +64,22 @@ export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
   let last = -1;
   return chosen
     .sort((a, b) => a.time - b.time)
-    .map(({ time, seen: shown = time, ops = [], weight, who, about = '', tell }) => {
+    .map(({ time, seen: shown = time, ops = [], weight, who, about = '', describe }) => {
       const isCause = weight === weights.guilty;
       // Each moment has a place of its own for the playhead, and in their order.
       const seen = Math.max(shown, last + 1);
       last = seen;
       const place = verdict.places?.find(({ op }) => ops.includes(op))?.line;
-      return { time, seen, isCause, line: isCause ? verdict.line : place, did: lineOf(model, ops), who, about, tell };
+      return {
+        time,
+        seen,
+        isCause,
+        line: isCause ? verdict.line : place,
+        did: lineOf(model, ops),
+        who,
+        about,
+        describe,
+      };
     });
 });
 
@@ -184,7 +193,7 @@ function commandBeat(model: RunModel, guilty: Operation): StoryEvent {
     weight: weights.guilty,
     who: [process],
     ops: [op],
-    tell: (t) => t[words](process, command, serverName(service), about),
+    describe: (t) => t[words](process, command, serverName(service), about),
   };
 }
 

@@ -27,11 +27,11 @@ export function shownLanes(frame: Frame, model: RunModel): LaneSelection | undef
 
 /** Stands in the corner under the lanes' names. */
 export function moreLanes(frame: Frame, model: RunModel): TemplateResult | typeof nothing {
-  const cast = shownLanes(frame, model);
+  const selection = shownLanes(frame, model);
   const all = frame.folds.isOpen(fold) === true;
-  if (!cast && !all) return nothing;
-  const rows = model.services.reduce((sum, { keys }) => sum + keys.length, 0) - (cast?.rows.size ?? 0);
-  const hidden = model.clients.length - (cast?.clients.size ?? 0) + rows;
+  if (!selection && !all) return nothing;
+  const rows = model.services.reduce((sum, { keys }) => sum + keys.length, 0) - (selection?.rows.size ?? 0);
+  const hidden = model.clients.length - (selection?.clients.size ?? 0) + rows;
   if (hidden === 0 && !all) return nothing;
   const words = frame.t.moreLanes(hidden);
   const name = all ? frame.t.fewerLanes : words.whole;

@@ -16,9 +16,9 @@ const captionHeight = 16;
 const mostKeys = 8;
 
 /** @param width of the whole drawing, px */
-export function layoutOfServices(model: RunModel, width: number, cast: LaneSelection | undefined): Layout {
+export function layoutOfServices(model: RunModel, width: number, selection: LaneSelection | undefined): Layout {
   let y = axisHeight;
-  const lanes = model.clients.filter((lane) => cast?.clients.has(lane) ?? true);
+  const lanes = model.clients.filter((lane) => selection?.clients.has(lane) ?? true);
   const labelled = lanes.findIndex(({ process }) => isInViolation(model, process));
   const clients = lanes.map((lane, i): ClientRow => {
     if (i === labelled) y += label.gap;
@@ -29,11 +29,11 @@ export function layoutOfServices(model: RunModel, width: number, cast: LaneSelec
     const strip = bar + clientRow.bar + 2;
     return { lane, top, bottom: y, bar, barHeight: clientRow.bar, strip, labels: y - 2 };
   });
-  const servers = model.services.filter((service) => cast?.servers.has(service) ?? true);
-  const shownKeys = new Set([...(cast?.rows ?? [])].map(({ key }) => key));
+  const servers = model.services.filter((service) => selection?.servers.has(service) ?? true);
+  const shownKeys = new Set([...(selection?.rows ?? [])].map(({ key }) => key));
   const services = servers.flatMap((service): ServiceGroup[] => {
     const keys = service.keys.map((lane, index) => ({ lane, index }));
-    const told = keys.filter(({ lane }) => cast?.rows.has(lane) ?? true).slice(0, mostKeys);
+    const told = keys.filter(({ lane }) => selection?.rows.has(lane) ?? true).slice(0, mostKeys);
     if (told.length === 0 && service.down.length === 0) return [];
     // What was done to a server is told in its first row: of what the others are shown with, if it has that.
     const alike = keys.find(({ lane }) => shownKeys.has(lane.key)) ?? keys[0];

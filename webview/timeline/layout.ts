@@ -79,9 +79,9 @@ const mostKeys = 4;
 const mostServers = 3;
 const flatRow = { height: 17, bar: 12 } as const;
 
-/** @param width of the whole drawing, px; @param cast those that are drawn; undefined: all */
-export function layoutOfClients(model: RunModel, width: number, cast: LaneSelection | undefined): Layout {
-  const lanes = model.clients.filter((lane) => cast?.clients.has(lane) ?? true);
+/** @param width of the whole drawing, px; @param selection those that are drawn; undefined: all */
+export function layoutOfClients(model: RunModel, width: number, selection: LaneSelection | undefined): Layout {
+  const lanes = model.clients.filter((lane) => selection?.clients.has(lane) ?? true);
   const size = heights.find((h) => lanes.length <= h.most) ?? heights[2];
   let y = axisHeight + (lanes.length > 0 ? captionHeight : 0);
   const labelled = lanes.findIndex(({ process }) => isInViolation(model, process));
@@ -95,7 +95,7 @@ export function layoutOfClients(model: RunModel, width: number, cast: LaneSelect
   });
   y += 4;
   const flat = model.services.length > mostServers;
-  const servers = model.services.filter((service) => cast?.servers.has(service) ?? true);
+  const servers = model.services.filter((service) => selection?.servers.has(service) ?? true);
   const services = servers.map((service, i): ServiceGroup => {
     if (flat) {
       const caption = i === 0 ? y + 13 : undefined;
@@ -108,7 +108,7 @@ export function layoutOfClients(model: RunModel, width: number, cast: LaneSelect
     }
     const caption = y + 13;
     y += captionHeight + 2;
-    const keys = service.keys.filter((lane) => cast?.rows.has(lane) ?? true).slice(0, mostKeys);
+    const keys = service.keys.filter((lane) => selection?.rows.has(lane) ?? true).slice(0, mostKeys);
     const rows = (keys.length > 0 ? keys : [undefined]).map((lane, place): KeyRow => {
       const index = lane ? service.keys.indexOf(lane) : 0;
       // What a lock is called has room beside the server's name; other names stand above their rows.

@@ -49,8 +49,8 @@ export function timeline(frame: Frame, model: RunModel, parts?: number): Templat
 }
 
 function pictureOf(frame: Frame, model: RunModel): Picture {
-  const cast = shownLanes(frame, model);
-  const layout = (model.header.parts ? layoutOfServices : layoutOfClients)(model, frame.width, cast);
+  const selection = shownLanes(frame, model);
+  const layout = (model.header.parts ? layoutOfServices : layoutOfClients)(model, frame.width, selection);
   return {
     frame,
     model,

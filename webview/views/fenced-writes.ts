@@ -17,18 +17,20 @@ function card(frame: Frame, model: RunModel, { key, fence, writes }: RowState): 
   const body =
     (): TemplateResult => html`${writes.length === 0 ? html`<p class="dim store-empty">${words.empty}</p>` : nothing}
     <ol class="writes">${writes.map((write) => line(frame, model, write))}</ol>`;
-  const now = writes.map(({ process, fate, isStale }) => `${process} ${isStale ? words.stale : words.fates[fate]}`);
+  const now = writes.map(
+    ({ process, outcome, isStale }) => `${process} ${isStale ? words.stale : words.fates[outcome]}`,
+  );
   return { id: 'store', title: words.title(key), now: now.join(' · ') || words.empty, aside, body };
 }
 
 function line(frame: Frame, model: RunModel, write: WriteState): TemplateResult {
   const words = frame.t.store;
-  const { process, value, token, fate, at, isLast, isStale } = write;
-  const style = `${colourClass(model, process)} is-${fate} ${isLast ? 'is-last' : ''} ${isStale ? 'is-stale' : ''}`;
+  const { process, value, token, outcome, at, isLast, isStale } = write;
+  const style = `${colourClass(model, process)} is-${outcome} ${isLast ? 'is-last' : ''} ${isStale ? 'is-stale' : ''}`;
   return html`<li class="write ${style}">
     <b class="chip-html">${process}</b><span class="mono value">${value}</span>
     <span class="dim token">${token === undefined ? words.noToken : words.token(token)}</span>
-    <span class="fate">${isStale ? words.stale : words.fates[fate]}${isLast ? html` <span class="dim">· ${words.last}</span>` : nothing}</span>
+    <span class="fate">${isStale ? words.stale : words.fates[outcome]}${isLast ? html` <span class="dim">· ${words.last}</span>` : nothing}</span>
     <span class="dim time">${formatTime(at)}</span>
   </li>`;
 }

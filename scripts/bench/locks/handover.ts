@@ -9,7 +9,7 @@ import type { Done, Task } from './worker.ts';
 
 /** How long each contender is used in a round, ms, and how much longer a wait that was begun may take. */
 const length = 700;
-const patience = 6000;
+const timeout = 6000;
 
 interface Measured {
   readonly p50: number;
@@ -61,7 +61,7 @@ export async function handover(
     `${waiters} waiters, each holds it for 1 ms; an idle round trip takes ${digits(trip / 1e3, 0)} µs\n`,
   );
   const rows = locks.map(({ name }) => {
-    if (hung.has(name)) return [name, `cut off after ${patience / 1000} s`];
+    if (hung.has(name)) return [name, `cut off after ${timeout / 1000} s`];
     const of = (field: keyof Measured): number => median((measured.get(name) ?? []).map((one) => one[field]));
     const ms = (field: keyof Measured): string => `${digits(of(field) / 1e6, 2)} ms`;
     const inTrips = digits(of('p50') / trip, 1);
@@ -87,7 +87,7 @@ async function ask(crew: readonly ChildProcess[], task: Pick<Task, 'contender' |
   const done = crew.map((one) => new Promise<Done>((resolve) => one.once('message', resolve)));
   for (const [place, one] of crew.entries()) one.send({ ...task, place, of: crew.length } satisfies Task);
   const over = new AbortController();
-  const late = pause(task.ms + patience, undefined, { signal: over.signal }).catch(() => undefined);
+  const late = pause(task.ms + timeout, undefined, { signal: over.signal }).catch(() => undefined);
   const all = await Promise.race([Promise.all(done), late]);
   over.abort();
   return all ?? undefined;

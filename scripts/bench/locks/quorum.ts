@@ -105,14 +105,14 @@ const troubles = [
 
 /** Pairs of acquire and release in a go, enough for the median to be one of compiled code; and how long one may take before its lock is cut off, ms. */
 const pairs = 400;
-const patience = 2000;
+const timeout = 2000;
 
 /** Prints the time of acquire and of release, and what three frozen servers come to. */
 export async function quorum(nodes: readonly ServerNode[], rounds: number): Promise<void> {
   process.stdout.write('RedLock on five servers: acquire + release (p50); with 3 frozen, until it is refused\n');
   const columns = new Map<string, string[]>(contenders.map(({ name }) => [name, []]));
-  for (const trouble of troubles) {
-    const struck = nodes.slice(0, trouble.count);
+  for (const fault of troubles) {
+    const targets = nodes.slice(0, fault.count);
     const figures = new Map<string, number[][]>(contenders.map(({ name }) => [name, []]));
     const wrong = new Map<string, string>();
     for (let round = 0; round < rounds; round++) {
@@ -123,14 +123,14 @@ export async function quorum(nodes: readonly ServerNode[], rounds: number): Prom
           await Promise.all(masters.map((redis) => redis.flushall()));
           const acquire = contender.open(masters);
           await pair(acquire);
-          await Promise.all(struck.map((node) => node[trouble.strike]()));
-          if (trouble.count === 3) figures.get(contender.name)?.push([await refusal(acquire, masters.slice(3))]);
+          await Promise.all(targets.map((node) => node[fault.strike]()));
+          if (fault.count === 3) figures.get(contender.name)?.push([await refusal(acquire, masters.slice(3))]);
           else figures.get(contender.name)?.push(await pairsOf(acquire));
         } catch (error) {
           wrong.set(contender.name, (error as Error).message.slice(0, 40));
         } finally {
           for (const redis of masters) redis.disconnect();
-          await Promise.all(struck.map((node) => (trouble.strike === 'kill' ? node.restart() : node.resume())));
+          await Promise.all(targets.map((node) => (fault.strike === 'kill' ? node.restart() : node.resume())));
         }
       }
     }
@@ -164,7 +164,7 @@ async function pair(acquire: Acquire): Promise<[acquired: number, released: numb
 
 async function pairsOf(acquire: Acquire): Promise<number[]> {
   const times: [number, number][] = [];
-  const end = performance.now() + patience;
+  const end = performance.now() + timeout;
   while (times.length < pairs && performance.now() < end) times.push(await pair(acquire));
   return [median(times.map(([acquired]) => acquired)), median(times.map(([, released]) => released))];
 }
@@ -187,8 +187,8 @@ async function refusal(acquire: Acquire, answering: readonly Redis[]): Promise<n
 
 async function inTime<T>(work: Promise<T>): Promise<T> {
   const over = new AbortController();
-  const late = pause(patience, undefined, { signal: over.signal }).then(() => {
-    throw new Error(`no answer in ${patience / 1000} s`);
+  const late = pause(timeout, undefined, { signal: over.signal }).then(() => {
+    throw new Error(`no answer in ${timeout / 1000} s`);
   });
   late.catch(() => {});
   work.catch(() => {});

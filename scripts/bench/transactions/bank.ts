@@ -64,12 +64,12 @@ export class Bank {
     return redis;
   }
 
-  /** Calls `heard` at each NOTIFY on a channel of one of the two, from a session of its own. */
-  async listen(where: Side, channel: string, heard: () => void): Promise<void> {
+  /** Calls `notify` at each NOTIFY on a channel of one of the two, from a session of its own. */
+  async listen(where: Side, channel: string, notify: () => void): Promise<void> {
     const client = new pg.Client({ ...this.#nodes?.[where].endpoint });
     this.#closed.push(() => client.end());
     await client.connect();
-    client.on('notification', heard);
+    client.on('notification', notify);
     await client.query(`LISTEN ${channel}`);
   }
 

@@ -24,7 +24,7 @@ export const messageTable: Contender = {
     const failed = (error: unknown): void => {
       if (!signal.aborted) process.stderr.write(`message table: ${error}\n`);
     };
-    const listen = (channel: string, heard: () => void) => world.listen('north', channel, heard).then(() => () => {});
+    const listen = (channel: string, notify: () => void) => world.listen('north', channel, notify).then(() => () => {});
     const relaying = relay(relayed, await world.redis(), { stream, listen, failed, signal });
     const change: Handle = (session, { payload }) => credit(session, JSON.parse(payload));
     const inbox = new Inbox(south, change, { failed });

@@ -103,10 +103,10 @@ async function latency(world: Bank, north: TestDatabase): Promise<Record<'heard'
   await north.query('TRUNCATE outbox');
   const ends = new AbortController();
   const [publisher, reader] = [await world.redis(), await world.redis()];
-  const listen = (channel: string, heard: () => void) => world.listen('north', channel, heard).then(() => () => {});
+  const listen = (channel: string, notify: () => void) => world.listen('north', channel, notify).then(() => () => {});
   const relaying = relay(world.database('north'), publisher, { stream: 'woken', listen, signal: ends.signal });
   const announce = announcer(database);
-  const heard: number[] = [];
+  const notify: number[] = [];
   const commit: number[] = [];
   for (let i = 0; i < 300; i += 1) {
     commit.push(await timed(() => database.query('UPDATE accounts SET balance = balance WHERE id = $1', [1 + i])));
@@ -115,11 +115,11 @@ async function latency(world: Bank, north: TestDatabase): Promise<Record<'heard'
     await database.transaction((session) => enqueue(session, `account-${i}`, '{}'));
     const committed = performance.now();
     announce();
-    heard.push((await arrives) - committed);
+    notify.push((await arrives) - committed);
   }
   ends.abort();
   await relaying;
-  return { heard, commit };
+  return { heard: notify, commit };
 }
 
 async function idleQueries(world: Bank): Promise<number> {

@@ -7,28 +7,28 @@ import { joinSentences } from './message-formatting.ts';
  * One judgement of several on one run: the first violation, else the first that is unknown; where all hold, what each of
  * them says, under the name of the first: put that first which the scene is about.
  */
-export function allOf(...judgements: readonly [CheckResult, ...CheckResult[]]): CheckResult {
-  const [first] = judgements;
+export function allOf(...results: readonly [CheckResult, ...CheckResult[]]): CheckResult {
+  const [first] = results;
   const decisive =
-    judgements.find(({ outcome }) => outcome === 'violated') ?? judgements.find(({ outcome }) => outcome === 'unknown');
+    results.find(({ outcome }) => outcome === 'violated') ?? results.find(({ outcome }) => outcome === 'unknown');
   if (decisive) return decisive;
-  const figures = Object.assign({}, ...judgements.map((judgement) => judgement.figures));
+  const figures = Object.assign({}, ...results.map((result) => result.figures));
   return {
     ...first,
-    sentence: joinSentences(judgements.map(({ sentence }) => sentence)),
-    operations: [...new Set(judgements.flatMap(({ operations }) => operations))],
+    sentence: joinSentences(results.map(({ sentence }) => sentence)),
+    operations: [...new Set(results.flatMap(({ operations }) => operations))],
     ...(Object.keys(figures).length > 0 ? { figures } : {}),
   };
 }
 
 /** Several judges one after the other: the first violation counts, else the last one's word. */
-export function inSequence(...judges: readonly [LockChecker, ...LockChecker[]]): LockChecker {
+export function inSequence(...checks: readonly [LockChecker, ...LockChecker[]]): LockChecker {
   return (events, key) => {
-    let judgement = judges[0](events, key);
-    for (const judge of judges.slice(1)) {
-      if (judgement.outcome === 'violated') return judgement;
-      judgement = judge(events, key);
+    let result = checks[0](events, key);
+    for (const check of checks.slice(1)) {
+      if (result.outcome === 'violated') return result;
+      result = check(events, key);
     }
-    return judgement;
+    return result;
   };
 }

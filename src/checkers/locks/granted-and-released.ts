@@ -15,25 +15,25 @@ import { type Acquisition, acquisitionsOf, type Grant, withGrantedLeases } from 
 const slack = 100e6;
 
 /**
- * Judges a lock by the server's word: first by `judge`, on leases as the server gave them; and where that finds nothing
+ * Judges a lock by the server's word: first by `check`, on leases as the server gave them; and where that finds nothing
  * wrong, whether the server had granted each lock that a client thought it had, was given back each that was released, and
  * would let go of one whose holder stands still.
  */
-export function checkLock(history: readonly HistoryEvent[], key: string, judge: LockChecker): CheckResult {
+export function checkLock(history: readonly HistoryEvent[], key: string, check: LockChecker): CheckResult {
   const events = withInferredOwners(history, key);
   const acquisitions = acquisitionsOf(events, key);
-  const judgement = judge(withGrantedLeases(events, acquisitions), key);
-  if (judgement.outcome === 'violated') {
-    const [op] = judgement.operations.slice(-1);
+  const result = check(withGrantedLeases(events, acquisitions), key);
+  if (result.outcome === 'violated') {
+    const [op] = result.operations.slice(-1);
     // A lock that no server has ever heard of is in nobody's memory but its clients'.
     const isUnheard = op !== undefined && acquisitions.length > 0 && statesOf(events, key).length === 0;
-    return isUnheard ? { ...judgement, ...explainResponse(operationsOf(events), op) } : judgement;
+    return isUnheard ? { ...result, ...explainResponse(operationsOf(events), op) } : result;
   }
   return (
     checkGranted(events, key, acquisitions) ??
     checkReleased(events, key, acquisitions) ??
     checkMissingLease(events, key, acquisitions) ??
-    judgement
+    result
   );
 }
 

@@ -27,14 +27,14 @@ export interface WaitLimits {
 }
 
 /** In this order: two at once, a lock that no server gave, a wait for oneself, a wait in vain, a lease that is counted too long. */
-export function checkLockUnderFaults(history: readonly HistoryEvent[], key: string, patience: WaitLimits): CheckResult {
+export function checkLockUnderFaults(history: readonly HistoryEvent[], key: string, limits: WaitLimits): CheckResult {
   const events = withInferredOwners(history, key);
   const exclusion = checkExclusion(withGrantedLeases(events, acquisitionsOf(events, key)), key);
   if (exclusion.outcome === 'violated') return exclusion;
   return (
     unfounded(events, key) ??
-    (patience.toFindItself === undefined ? undefined : waitedForItself(events, key, patience.toFindItself * 1e6)) ??
-    checkLiveness(events, key, patience.quiet) ??
+    (limits.toFindItself === undefined ? undefined : waitedForItself(events, key, limits.toFindItself * 1e6)) ??
+    checkLiveness(events, key, limits.quiet) ??
     checkLeaseValidity(events, key) ??
     exclusion
   );
@@ -42,21 +42,21 @@ export function checkLockUnderFaults(history: readonly HistoryEvent[], key: stri
 
 /** A lock that no server gave, or that is kept after its release; and no fault explains it. */
 function unfounded(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
-  const judgement = checkLock(events, key, checkExclusion);
-  if (judgement.outcome !== 'violated') return undefined;
-  if (!events.some(({ type }) => type === 'fault')) return judgement;
+  const result = checkLock(events, key, checkExclusion);
+  if (result.outcome !== 'violated') return undefined;
+  if (!events.some(({ type }) => type === 'fault')) return result;
   const operations = operationsOf(events);
-  const op = judgement.operations.at(-1) ?? -1;
+  const op = result.operations.at(-1) ?? -1;
   const accused = operations.get(op);
   if (!accused?.completion) return undefined;
   if (accused.invoke.operation === 'acquire') {
     const { invoke, completion } = accused;
-    return wasItsOwn(events, key, invoke.process, invoke.time, completion.time) ? undefined : judgement;
+    return wasItsOwn(events, key, invoke.process, invoke.time, completion.time) ? undefined : result;
   }
   // A release that lost a reply, or that sends nothing since the lease is over by its own clock, leaves the key to its lease.
   const commands = childrenOf(operations, op);
   const answered = commands.length > 0 && commands.every(({ completion }) => completion?.type === 'ok');
-  return answered && accused.completion.value !== false ? judgement : undefined;
+  return answered && accused.completion.value !== false ? result : undefined;
 }
 
 /** Whether the key was the process's then, perhaps since an acquire before that was never heard of; or nobody was there to see it. */
@@ -79,7 +79,7 @@ function wasItsOwn(events: readonly HistoryEvent[], key: string, process: string
 }
 
 /** A client that waited for a lock of its own, though it had had the time to find that out. */
-function waitedForItself(events: readonly HistoryEvent[], key: string, patience: number): CheckResult | undefined {
+function waitedForItself(events: readonly HistoryEvent[], key: string, limits: number): CheckResult | undefined {
   const operations = operationsOf(events);
   const states = indexStates(events, key);
   const disturbances = faultsByProcess(events);
@@ -90,7 +90,7 @@ function waitedForItself(events: readonly HistoryEvent[], key: string, patience:
       if (heard === undefined) return false;
       const gone = states.find({ from: grantedAt }, ({ time, owner }) => time > grantedAt && owner !== process);
       const wait = { from: heard, to: gone?.time ?? grantedAt };
-      return longestFaultFree(wait, disturbances(process).filter(wait)) >= patience;
+      return longestFaultFree(wait, disturbances(process).filter(wait)) >= limits;
     });
   return wrong && selfWaitViolation(operations, key, wrong);
 }

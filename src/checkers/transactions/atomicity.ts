@@ -83,11 +83,11 @@ function reportedOutcome(operations: readonly Operation[], { said }: Transaction
  * never by half. 'unknown' when there was no transaction.
  */
 export function checkAtomicity(events: readonly HistoryEvent[], transactions: Transactions): CheckResult {
-  const fates = transactionOutcomes(events, transactions);
-  const wrong = fates.find(isPartial) ?? fates.find(isContradicted);
+  const outcomes = transactionOutcomes(events, transactions);
+  const wrong = outcomes.find(isPartial) ?? outcomes.find(isContradicted);
   if (!wrong) {
-    const sentence = wholeSentence(fates);
-    return fates.length > 0 ? passed('all-or-nothing', sentence) : inconclusive('no-transaction', sentence);
+    const sentence = wholeSentence(outcomes);
+    return outcomes.length > 0 ? passed('all-or-nothing', sentence) : inconclusive('no-transaction', sentence);
   }
   const asked = isPartial(wrong) ? wrong.asked.at(-1) : wrong.said?.by;
   const operations = operationsOf(events);
@@ -168,11 +168,11 @@ function contradiction({ transaction, done, said }: TransactionOutcome): Text {
 /** How it came to be left by half: who was ended in the middle of it, and what is prepared still. */
 function causeOf(
   events: readonly HistoryEvent[],
-  fate: TransactionOutcome,
+  outcome: TransactionOutcome,
   asked: Operation,
   recovery: Operation | undefined,
 ): Text | undefined {
-  const all = [endedIn(events, asked), recovery && leftBy(recovery), preparedStill(events, fate)];
+  const all = [endedIn(events, asked), recovery && leftBy(recovery), preparedStill(events, outcome)];
   const causes = all.filter((cause) => cause !== undefined);
   return causes.length > 0 ? joinSentences(causes) : undefined;
 }
@@ -215,36 +215,44 @@ function preparedStill(events: readonly HistoryEvent[], { undone }: TransactionO
   return text(`${where.en} still ${one ? 'has' : 'have'} it prepared.`, `${where['zh-cn']} 里还留着它的预备事务。`);
 }
 
-function wholeSentence(fates: readonly TransactionOutcome[]): Text {
-  const [one, another] = fates;
+function wholeSentence(outcomes: readonly TransactionOutcome[]): Text {
+  const [one, another] = outcomes;
   if (!one) return text('There was no transaction.', '从头到尾没有事务。');
-  const silent = fates.filter(({ asked, said }) => !said && asked.every(({ completion }) => completion?.type !== 'ok'));
+  const silent = outcomes.filter(
+    ({ asked, said }) => !said && asked.every(({ completion }) => completion?.type !== 'ok'),
+  );
   if (another) {
-    const done = fates.filter((fate) => fate.done.length > 0).length;
-    const undone = fates.length - done;
-    const all = fates.length === 2 ? 'Both' : `All ${fates.length}`;
+    const done = outcomes.filter((outcome) => outcome.done.length > 0).length;
+    const undone = outcomes.length - done;
+    const all = outcomes.length === 2 ? 'Both' : `All ${outcomes.length}`;
     const words =
       undone === 0
         ? text(`${all} transactions are done`, '各库都已提交')
         : done === 0
           ? text(`${all} transactions were undone`, '都已撤销')
           : text(
-              `Of ${fates.length} transactions ${done} ${done === 1 ? 'is' : 'are'} done and ${undone} undone`,
+              `Of ${outcomes.length} transactions ${done} ${done === 1 ? 'is' : 'are'} done and ${undone} undone`,
               `${done} 笔各库都已提交，${undone} 笔已撤销`,
             );
     const [told, zh] =
       silent.length > 0
         ? [`, though nobody got a reply for ${silent.length}`, `，其中 ${silent.length} 笔没有等到回复`]
         : ['', ''];
-    return text(`${words.en}, in every database alike${told}.`, `共 ${fates.length} 笔事务${zh}：${words['zh-cn']}。`);
+    return text(
+      `${words.en}, in every database alike${told}.`,
+      `共 ${outcomes.length} 笔事务${zh}：${words['zh-cn']}。`,
+    );
   }
   const { transaction, done } = one;
   const where = formatList(done);
-  const fate =
+  const outcome =
     done.length > 0
       ? text(`is done in ${where.en}`, `在 ${where['zh-cn']} 都已提交`)
       : text('was undone in every database', '在各库都已撤销');
   return silent.length > 0
-    ? text(`${transaction} ${fate.en}, though nobody got a reply.`, `${transaction} 虽然没等到回复，${fate['zh-cn']}。`)
-    : text(`${transaction} ${fate.en}.`, `${transaction} ${fate['zh-cn']}。`);
+    ? text(
+        `${transaction} ${outcome.en}, though nobody got a reply.`,
+        `${transaction} 虽然没等到回复，${outcome['zh-cn']}。`,
+      )
+    : text(`${transaction} ${outcome.en}.`, `${transaction} ${outcome['zh-cn']}。`);
 }

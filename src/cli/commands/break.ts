@@ -17,7 +17,7 @@ export function breakCommand({ values, positionals: [id = ''] }: Arguments<'brea
     if (!lab.search) throw noSearch(id);
     const code = await resolveClient(lab, values, settings);
     await withLabSession(all, settings, async (bench) => {
-      await bench.laboratory.open(id, bench.signal, ({ text }) => progress.update(text));
+      await bench.session.open(id, bench.signal, ({ text }) => progress.update(text));
       await search(bench, { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds }, report);
     });
   });

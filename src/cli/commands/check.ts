@@ -34,10 +34,10 @@ async function checkFile(file: string): Promise<Result> {
   }
   const scene = storedScene(lab, sceneId);
   const recorded = history.events.findLast((event) => event.type === 'verdict');
-  const judgement = checkStored(file, () => judged(scene, history.events, recorded));
-  const expected = isExpected(scene, history.header, judgement.outcome);
+  const result = checkStored(file, () => checkScene(scene, history.events, recorded));
+  const expected = isExpected(scene, history.header, result.outcome);
   const name = `${sceneId} · ${client}`;
-  const message = judgement.sentence[language];
+  const message = result.sentence[language];
   const truncation = text(
     'The file ends in the middle of a line. Only the events before that line were checked.',
     '文件在一行中间截断；以上结论只依据截断之前的内容。',
@@ -45,19 +45,23 @@ async function checkFile(file: string): Promise<Result> {
   return {
     suite: id,
     name,
-    status: verdictStatus(judgement.outcome, expected),
+    status: verdictStatus(result.outcome, expected),
     message,
-    json: { lab: id, scene: sceneId, client, ...verdictJson(judgement), expected, truncated, history: resolve(file) },
+    json: { lab: id, scene: sceneId, client, ...verdictJson(result), expected, truncated, history: resolve(file) },
     lines: [
-      `${verdictSigns[judgement.outcome]} ${id} · ${name}`,
-      ...indented(message, judgement.cause?.[language], truncated ? truncation[language] : undefined),
+      `${verdictSigns[result.outcome]} ${id} · ${name}`,
+      ...indented(message, result.cause?.[language], truncated ? truncation[language] : undefined),
     ],
   };
 }
 
 /** Missing events prove nothing, so an aborted or size-limited history keeps its recorded verdict. */
-function judged(scene: Scene, events: readonly HistoryEvent[], recorded: Verdict | undefined): CheckResult | Verdict {
+function checkScene(
+  scene: Scene,
+  events: readonly HistoryEvent[],
+  recorded: Verdict | undefined,
+): CheckResult | Verdict {
   if (recorded?.outcome === 'aborted' || recorded?.omittedEvents) return recorded;
-  const judgement = scene.judge(events);
-  return recorded ? judgement : checkInterruptedRun(judgement);
+  const result = scene.check(events);
+  return recorded ? result : checkInterruptedRun(result);
 }

@@ -49,18 +49,18 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
       );
     }
     await withLabSession(all, settings, async (bench) => {
-      await bench.laboratory.open(id, bench.signal, (step) => progress.update(step.text));
+      await bench.session.open(id, bench.signal, (step) => progress.update(step.text));
       let holds = true;
-      for await (const [{ scene, client, mine: file }, judged] of runScenes(bench, planned)) {
-        holds &&= judged.verdict.outcome === 'holds';
+      for await (const [{ scene, client, mine: file }, result] of runScenes(bench, planned)) {
+        holds &&= result.verdict.outcome === 'holds';
         const subject = { lab: id, scene, client: client === mine ? label : client, runtime: bench.runtime() };
         try {
-          if (page) await writePage(judged.file, page, lab, info, file);
+          if (page) await writePage(result.file, page, lab, info, file);
         } catch (error) {
-          report(formatScene({ ...subject, page: undefined }, judged));
+          report(formatScene({ ...subject, page: undefined }, result));
           throw error;
         }
-        report(formatScene({ ...subject, page }, judged));
+        report(formatScene({ ...subject, page }, result));
       }
       if (!values.places || !code) return;
       if (holds) {
@@ -82,14 +82,14 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
 
 /** Runs scenes in parallel and yields them in order. After an interruption, it yields the finished ones and then throws. */
 async function* runScenes(
-  { laboratory, signal }: SessionContext,
+  { session, signal }: SessionContext,
   planned: readonly SceneRun[],
 ): AsyncGenerator<[SceneRun, SavedRun]> {
   const done = new AbortController();
   const stopped = AbortSignal.any([signal, done.signal]);
   const runs = planned.map((choice) => {
-    const running = laboratory.runInBackground(choice, stopped).then(
-      (judged) => (signal.aborted && judged.verdict.outcome === 'aborted' ? undefined : judged),
+    const running = session.runInBackground(choice, stopped).then(
+      (result) => (signal.aborted && result.verdict.outcome === 'aborted' ? undefined : result),
       (error: unknown) => (signal.aborted ? undefined : Promise.reject(error)),
     );
     running.catch(() => {});
@@ -100,8 +100,8 @@ async function* runScenes(
       const position = `${i + 1}/${runs.length}`;
       if (!signal.aborted)
         progress.step(text(`Running ${position}: ${choice.scene}`, `正在运行 ${position}：${choice.scene}`));
-      const judged = await running;
-      if (judged) yield [choice, judged];
+      const result = await running;
+      if (result) yield [choice, result];
     }
     signal.throwIfAborted();
   } finally {

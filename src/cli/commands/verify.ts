@@ -36,11 +36,11 @@ export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): 
     const labs = all.labs.filter(isWanted);
     if (labs.length === 0) return;
     const options = { seed, progress: progress.update, onAborted: warnOfAbortedSearch };
-    await withLabSession(all, settings, async ({ laboratory, signal }) => {
+    await withLabSession(all, settings, async ({ session, signal }) => {
       for (const lab of labs) {
         progress.step(text(`Verifying ${lab.id}`, `正在验证 ${lab.id}`));
         const { info } = knownLab(all, lab.id);
-        for await (const claim of verifyLab(lab, info, laboratory, signal, seconds, options)) {
+        for await (const claim of verifyLab(lab, info, session, signal, seconds, options)) {
           report(formatClaim(lab.id, claim, requireComplete));
         }
       }

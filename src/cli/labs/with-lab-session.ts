@@ -11,7 +11,7 @@ import type { AllLabs } from '../find-labs.ts';
 import { interruptible } from '../signals.ts';
 
 export interface SessionContext {
-  readonly laboratory: LabSession;
+  readonly session: LabSession;
   /** Aborts when the call is interrupted. */
   readonly signal: AbortSignal;
   /** What the servers run on; empty before the first lab is open. */
@@ -38,7 +38,7 @@ async function withLabSessionUntil<T>(
   bypassProxyForLoopback();
   cleanUpWhenKilled();
   let runtime = '';
-  const laboratory = new LabSession({
+  const session = new LabSession({
     labs,
     catalogue,
     chooseRuntime: async (chosen) => {
@@ -49,11 +49,11 @@ async function withLabSessionUntil<T>(
     },
     withInterpreter: (file, ends) => withInterpreter(file, ends, { setting: settings.pythonPath }),
   });
-  laboratory.configure(resolved);
+  session.configure(resolved);
   try {
-    return await work({ laboratory, signal, runtime: () => runtime });
+    return await work({ session, signal, runtime: () => runtime });
   } finally {
-    await laboratory.close();
+    await session.close();
     await releaseAll();
   }
 }

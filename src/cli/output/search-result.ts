@@ -46,7 +46,7 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
     lines: [
       `${found ? '✗' : complete ? '✓' : '?'} ${summary}`,
       ...indented(found?.verdict.cause?.[language], verbatim(line && `${line.file}:${line.line}`), caveat),
-      ...placeLines(result.places),
+      ...pointLines(result.places),
       ...indented(`--seed ${result.seed}`, verbatim(found?.file)),
     ],
   };
@@ -54,7 +54,7 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
 
 function searchJson(result: SearchResult): object {
   const { found, seed, tries, ms, orders } = result;
-  const common = { found, seed, tries, ms, orders, places: result.places?.map(placeJson) };
+  const common = { found, seed, tries, ms, orders, places: result.places?.map(pointJson) };
   if (!result.found) return { ...common, untriedSituations: result.untriedSituations?.map((words) => words[language]) };
   const { verdict, shrunk, faults, playbacks, file } = result;
   return {
@@ -67,23 +67,23 @@ function searchJson(result: SearchResult): object {
   };
 }
 
-function placeJson({ trials, behind, ...place }: PointResult): object {
+function pointJson({ trials, behind, ...point }: PointResult): object {
   return {
-    ...place,
+    ...point,
     behind: behind?.[language],
     trials: trials.map((trial) => ({ ...trial, sentence: trial.sentence?.[language] })),
   };
 }
 
 /** One line per injection point, with the outcome of each fault. */
-function placeLines(places: readonly PointResult[] = []): Line[] {
+function pointLines(places: readonly PointResult[] = []): Line[] {
   const signs = { holds: '✓', broke: '✗', unknown: '?', untried: '·', unreached: '–' } as const;
-  return places.flatMap((place, i) => {
-    const way = place.behind?.en === places[i - 1]?.behind?.en ? undefined : place.behind;
-    const trials = place.trials.map(({ name, outcome }) => `${signs[outcome]} ${caseLabels[name][language]}`);
+  return places.flatMap((point, i) => {
+    const way = point.behind?.en === places[i - 1]?.behind?.en ? undefined : point.behind;
+    const trials = point.trials.map(({ name, outcome }) => `${signs[outcome]} ${caseLabels[name][language]}`);
     return [
       ...(way ? [`  ${describePrecondition(way)[language]}`] : []),
-      ...indented(`${place.process} ${describePoint(place)[language]}: ${trials.join('  ')}`),
+      ...indented(`${point.process} ${describePoint(point)[language]}: ${trials.join('  ')}`),
     ];
   });
 }

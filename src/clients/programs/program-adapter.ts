@@ -31,7 +31,7 @@ export async function adaptProgram(
       tracer,
       service,
       within: tasks.within.bind(tasks),
-      tell: console.error,
+      log: console.error,
     });
     const isAlone = Object.values(links).filter(({ kind }) => kind === link.kind).length === 1;
     for (const [ending, address] of Object.entries(wire.addresses({ ...link, port }, name))) {

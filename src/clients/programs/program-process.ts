@@ -44,8 +44,8 @@ export class ProgramProcess {
     this.#child.stdin.on('error', () => {
       // It has ended, which tells.
     });
-    this.#read(this.#child.stdout, (line) => this.#hear(line));
-    this.#read(this.#child.stderr, (line) => this.#tell(line));
+    this.#read(this.#child.stdout, (line) => this.#receive(line));
+    this.#read(this.#child.stderr, (line) => this.#log(line));
     this.#child.once('error', (error) => this.#end(new InvalidClientError(notStarted(program, file, error))));
     // Not before all that it has written is read.
     this.#child.once('close', (code, signal) =>
@@ -84,20 +84,20 @@ export class ProgramProcess {
     }
   }
 
-  #read(stream: Readable, heard: (line: string) => void): void {
+  #read(stream: Readable, onLine: (line: string) => void): void {
     let unended = 0;
     stream.on('data', (bytes: Buffer) => {
       unended = bytes.includes('\n') ? 0 : unended + bytes.length;
       if (unended > longestLine) this.#end(new Error('The program wrote more than 1 MB in one line, and was ended.'));
     });
-    createInterface({ input: stream }).on('line', heard);
+    createInterface({ input: stream }).on('line', onLine);
   }
 
   /** What is no answer is a word of the program's to its reader, as what it writes to stderr. */
-  #hear(line: string): void {
+  #receive(line: string): void {
     try {
       const said = readLine(line);
-      if (said === undefined) this.#tell(line);
+      if (said === undefined) this.#log(line);
       else if (said === 'lost') {
         this.#lost.abort();
         this.#lost = new AbortController();
@@ -108,7 +108,7 @@ export class ProgramProcess {
     }
   }
 
-  #tell(line: string): void {
+  #log(line: string): void {
     if (line.trim() !== '') this.#lastWords = line.trim();
     process.stderr.write(`${line}\n`);
   }

@@ -123,9 +123,9 @@ export async function ensureTypes(workspace: string, folder: string, types: stri
 export async function restoreStarter(workspace: string, lab: LabInfo, given: ExerciseSources): Promise<string> {
   const { file } = await ensureExercise(workspace, lab, given);
   try {
-    const anew = exerciseOf(file, lab, given);
+    const fresh = exerciseOf(file, lab, given);
     const kept = await keep(file);
-    await writeFile(file, anew);
+    await writeFile(file, fresh);
     return kept;
   } catch (error) {
     throw error instanceof HumanError ? error : notWritable(exerciseFolder(workspace), error);

@@ -4,7 +4,7 @@ import { cp, mkdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /** The one folder of node_modules that is ours: all that it needs is nested in it, so that it hides no package of the learner's. */
-const ours = 'distributed-lab';
+const packageName = 'distributed-lab';
 
 /**
  * Makes `<folder>/node_modules/distributed-lab` the same as the package's own; nothing is done when it is that already.
@@ -12,7 +12,7 @@ const ours = 'distributed-lab';
  * @param types the package's folder of types; its package.json says which ones they are
  */
 export async function refreshTypes(folder: string, types: string): Promise<void> {
-  const target = join(folder, 'node_modules', ours);
+  const target = join(folder, 'node_modules', packageName);
   const [here, wanted] = await Promise.all([stamp(target), readFile(join(types, 'package.json'), 'utf8')]);
   if (here === wanted) return;
   const made = `${target}.${randomBytes(4).toString('hex')}`;

@@ -33,17 +33,21 @@ interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progr
 /** Timing varies between runs, so a failure may need several replays to recur. */
 const maxReplays = 8;
 
-export async function breakMyCode(runner: PlanRunner, player: RunPresenter, options: Options): Promise<SearchResult> {
+export async function breakMyCode(
+  runner: PlanRunner,
+  presenter: RunPresenter,
+  options: Options,
+): Promise<SearchResult> {
   const { lab, search, code, extent, signal } = options;
   const plan = searchPlanOf(lab, search, code);
   const label = { lab: lab.id, scene: searchSceneId, client: code.id };
   const map = coverageFor(plan);
   options.onStart(map);
   const onAborted = async (partial: SearchReport): Promise<void> =>
-    options.onAborted?.(await replay(player, options, partial, 0));
+    options.onAborted?.(await replay(presenter, options, partial, 0));
   const report = await runSearch(runner, { ...options, plan, label, map, onAborted });
   try {
-    return await replay(player, options, report, extent === 'brief' ? 0 : maxReplays);
+    return await replay(presenter, options, report, extent === 'brief' ? 0 : maxReplays);
   } catch (error) {
     if (signal.aborted) await onAborted(report);
     throw error;
@@ -52,7 +56,7 @@ export async function breakMyCode(runner: PlanRunner, player: RunPresenter, opti
 
 /** Stops at the first replay that fails. If none does, shows and saves the search's own failing run. */
 async function replay(
-  player: RunPresenter,
+  presenter: RunPresenter,
   options: Options,
   report: SearchReport,
   times: number,
@@ -64,13 +68,13 @@ async function replay(
   options.onFound(scene, failureSceneInfo(namesOf(scene.processes), result.shrunk));
   for (let of = 1; of <= times; of++) {
     progress?.(text(`Playback ${of}.`, `第 ${of} 次重放。`), 1);
-    const { verdict, file } = await player.runLive({ ...runRequestOf(lab, scene, code), signal });
+    const { verdict, file } = await presenter.runLive({ ...runRequestOf(lab, scene, code), signal });
     if (!isFailure(verdict)) await rm(file, { force: true });
     signal.throwIfAborted();
     if (verdict.reason === 'cancelled') throw new HumanError('cancelled', verdict.sentence);
     if (isFailure(verdict)) return { ...result, playbacks: { of, failed: 1 }, verdict, file };
   }
-  player.show(run);
-  const { file } = await player.save(run);
+  presenter.show(run);
+  const { file } = await presenter.save(run);
   return { ...result, playbacks: { of: times, failed: 0 }, verdict: run.verdict, file };
 }

@@ -52,7 +52,7 @@ export class LabSession {
   #options: LabSessionOptions;
   readonly #publisher: ViewPublisher;
   readonly #servers: LabServers;
-  readonly #player: RunPresenter;
+  readonly #presenter: RunPresenter;
   /** The open lab, with the fault cases of its last search and the scene that the search added. */
   #open: { readonly lab: Lab; readonly info: LabInfo; map?: InjectionCoverage; found?: Scene } | undefined;
   #cancellation = new AbortController();
@@ -63,10 +63,10 @@ export class LabSession {
   constructor(options: LabSessionOptions) {
     const { onView = () => {}, log = () => {} } = options;
     this.#options = options;
-    this.#publisher = new ViewPublisher(() => this.#player.now(), onView);
+    this.#publisher = new ViewPublisher(() => this.#presenter.now(), onView);
     this.#servers = new LabServers({ ...options, log, changed: (services) => this.#publisher.update({ services }) });
     const historyFolder = (): string => this.#servers.settings.historyFolder;
-    this.#player = new RunPresenter(this.#publisher, { services: this.#servers.runner.servers, log, historyFolder });
+    this.#presenter = new RunPresenter(this.#publisher, { services: this.#servers.runner.servers, log, historyFolder });
   }
 
   /**
@@ -144,7 +144,7 @@ export class LabSession {
     const names = namesOf(scene.processes);
     if (debug && !names.includes(debug.process)) throw unknownId('client', debug.process, names);
     return this.#start(code, signal, (runnable, ends) =>
-      this.#player.runLive({ ...runRequestOf(lab, scene, runnable, choice.faultless), signal: ends, debug }),
+      this.#presenter.runLive({ ...runRequestOf(lab, scene, runnable, choice.faultless), signal: ends, debug }),
     );
   }
 
@@ -153,7 +153,7 @@ export class LabSession {
    * @throws HumanError as {@link run}, and 'cancelled' when aborted; the signal's reason
    */
   async runInBackground(choice: RunChoice, signal: AbortSignal): Promise<SavedRun> {
-    if (this.#player.busy) await this.abort();
+    if (this.#presenter.busy) await this.abort();
     const { lab, scene, code } = this.#resolve(choice);
     return this.#startInBackground(code, signal, async (runnable, ends) => {
       const request = runRequestOf(lab, scene, runnable, choice.faultless);
@@ -161,9 +161,9 @@ export class LabSession {
       ends.throwIfAborted();
       if (!run.verdict.expected && !this.#shown) {
         this.#shown = true;
-        this.#player.show(run);
+        this.#presenter.show(run);
       }
-      return { ...(await this.#player.save(run)), duration: run.duration, output: run.events.filter(isOutput) };
+      return { ...(await this.#presenter.save(run)), duration: run.duration, output: run.events.filter(isOutput) };
     });
   }
 
@@ -187,18 +187,18 @@ export class LabSession {
     };
     const options = { ...limits, lab, search, progress, onStart, onFound: this.#addScene.bind(this) };
     return this.#startInBackground(codeOf(lab, client, program), signal, (code, ends) =>
-      breakMyCode(this.#servers.runner, this.#player, { ...options, code, signal: ends }),
+      breakMyCode(this.#servers.runner, this.#presenter, { ...options, code, signal: ends }),
     );
   }
 
   /**
    * Turns a fault case of the last search into a scene.
-   * @param place the index of the injection point in {@link SearchResult}
+   * @param index the index of the injection point in {@link SearchResult}
    * @throws HumanError 'no-search' if the search did not run that case
    */
-  selectFaultCase(place: number, trial: PublishedCaseName): void {
+  selectFaultCase(index: number, caseName: PublishedCaseName): void {
     const lab = this.#lab();
-    const schedule = this.#open?.map?.scheduleOf(place, trial);
+    const schedule = this.#open?.map?.scheduleOf(index, caseName);
     if (!lab.search || !schedule) throw noSearch(lab.id);
     const info = faultCaseSceneInfo(namesOf(lab.search.processes), schedule.faults.map(describeFault));
     this.#addScene(scheduledScene(lab.search, schedule), info);
@@ -213,7 +213,7 @@ export class LabSession {
 
   /** @throws HumanError 'no-such-fault' */
   async fault(fault: FaultKind, target: string, on: boolean): Promise<void> {
-    await this.#player.fault(fault, target, on);
+    await this.#presenter.fault(fault, target, on);
   }
 
   /** Aborts all runs, empties the servers and clears the results. */

@@ -58,11 +58,11 @@ export class RunPresenter {
   async runLive(request: RunRequest): Promise<SavedRun> {
     const began = performance.now();
     for (let attempt = 1; ; attempt++) {
-      const { starved, ...played } = await this.#runLive(request, attempt > 1);
+      const { starved, ...running } = await this.#runLive(request, attempt > 1);
       if (!starved || attempt === attempts || request.signal.aborted) {
-        return { ...played, duration: Math.round(performance.now() - began) };
+        return { ...running, duration: Math.round(performance.now() - began) };
       }
-      await rm(played.file, { force: true });
+      await rm(running.file, { force: true });
     }
   }
 

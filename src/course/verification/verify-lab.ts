@@ -25,30 +25,30 @@ interface VerifyOptions extends Partial<Pick<SearchLimits, 'seed' | 'onAborted'>
 
 /**
  * Plays the lab with all code that it has, side by side, and tells claim by claim what came of it.
- * @param laboratory one that offers the lab; it is opened here, and left open
+ * @param session one that offers the lab; it is opened here, and left open
  * @param seconds so long at the most each code is struck between its commands, where the lab can be searched; 0: not at all
  * @throws HumanError when the lab cannot be opened at all; the signal's reason when aborted
  */
 export async function* verifyLab(
   lab: Lab,
   info: LabInfo,
-  laboratory: Pick<LabSession, 'open' | 'runInBackground' | 'search' | 'reset' | 'fingerprint'>,
+  session: Pick<LabSession, 'open' | 'runInBackground' | 'search' | 'reset' | 'fingerprint'>,
   signal: AbortSignal,
   seconds: number,
   { seed = 1, progress = () => {}, onAborted }: VerifyOptions = {},
 ): AsyncGenerator<Claim> {
   yield guides(info);
-  await laboratory.open(lab.id, signal, (step) => progress(step.text));
+  await session.open(lab.id, signal, (step) => progress(step.text));
   // The servers may be those of the lab before.
-  await laboratory.reset();
-  const before = await laboratory.fingerprint();
+  await session.reset();
+  const before = await session.fingerprint();
   const over = new AbortController();
   const ends = AbortSignal.any([signal, over.signal]);
-  const play = (scene: Scene, code: { client: string; mine?: string; faultless?: boolean }): Promise<SavedRun> =>
-    laboratory.runInBackground({ scene: scene.id, ...code }, ends);
+  const run = (scene: Scene, code: { client: string; mine?: string; faultless?: boolean }): Promise<SavedRun> =>
+    session.runInBackground({ scene: scene.id, ...code }, ends);
   const refuted = new Set<string | undefined>();
   try {
-    const claims = claimsOf(lab, play);
+    const claims = claimsOf(lab, run);
     for (const claim of claims) claim.catch(() => {});
     for (const coming of claims) {
       const claim = await coming;
@@ -59,16 +59,16 @@ export async function* verifyLab(
     }
     // By itself, so on the servers that are looked at: what it leaves there a reset has to take.
     const [scene, client] = [lab.scenes.at(-1), lab.clients.at(-1)];
-    if (scene && client) await play(scene, { client: client.id });
+    if (scene && client) await run(scene, { client: client.id });
   } finally {
     over.abort();
   }
   if (lab.search && seconds > 0) {
     const limits = { seconds, seed, onAborted, extent: 'brief' } as const;
-    yield* verifySearch(lab, (code) => laboratory.search(code, limits, signal, progress), refuted);
+    yield* verifySearch(lab, (code) => session.search(code, limits, signal, progress), refuted);
   }
-  await laboratory.reset();
-  const same = (await laboratory.fingerprint()) === before;
+  await session.reset();
+  const same = (await session.fingerprint()) === before;
   yield {
     claim: 'reset',
     proven: same,
@@ -87,23 +87,23 @@ export async function* verifyLab(
 /** All that is proven by playing; each begins at once, and is played in its turn. */
 function claimsOf(
   lab: Lab,
-  play: (scene: Scene, code: { client: string; mine?: string; faultless?: boolean }) => Promise<SavedRun>,
+  run: (scene: Scene, code: { client: string; mine?: string; faultless?: boolean }) => Promise<SavedRun>,
 ): Promise<Claim>[] {
   const own = (file: string): { client: string; mine: string } => ({ client: mine, mine: resolve(labsFolder, file) });
-  const given = exercise(lab, (scene) => play(scene, own(lab.exercise.file)));
+  const given = exercise(lab, (scene) => run(scene, own(lab.exercise.file)));
   const solved = lab.scenes
     .filter(isInExercise)
-    .map(async (scene) => solution(scene, await play(scene, own(lab.exercise.solution))));
+    .map(async (scene) => solution(scene, await run(scene, own(lab.exercise.solution))));
   const outcomes = lab.scenes.flatMap((scene) =>
     lab.clients.flatMap(({ id: client }) => {
       const expected = scene.expect[client];
       if (expected === undefined) return [];
-      const told = play(scene, { client }).then((judged) => outcome(scene, client, expected, judged));
+      const told = run(scene, { client }).then((result) => outcome(scene, client, expected, result));
       if (expected !== 'violated' || scene.faults === false) return [told];
-      return [told, play(scene, { client, faultless: true }).then((judged) => cause(scene, client, judged))];
+      return [told, run(scene, { client, faultless: true }).then((result) => cause(scene, client, result))];
     }),
   );
-  const answers = answersOf(lab).map((one) => answer(lab, one, (scene, file) => play(scene, own(file))));
+  const answers = answersOf(lab).map((one) => answer(lab, one, (scene, file) => run(scene, own(file))));
   return [given, ...solved, ...outcomes, ...answers];
 }
 
@@ -121,9 +121,9 @@ function guides({ scenes, exercise: { hints } }: LabInfo): Claim {
 }
 
 /** Played until it breaks: first where the lab says that its clients do. */
-async function exercise(lab: Lab, play: (scene: Scene) => Promise<SavedRun>): Promise<Claim> {
+async function exercise(lab: Lab, run: (scene: Scene) => Promise<SavedRun>): Promise<Claim> {
   for (const scene of hardestFirst(lab)) {
-    const { verdict, file } = await play(scene);
+    const { verdict, file } = await run(scene);
     const { outcome: came, reason = '', sentence } = verdict;
     const about = { claim: 'exercise', scene: scene.id, history: file } as const;
     if (came === 'violated' || unfinished.includes(reason)) {
@@ -152,19 +152,19 @@ async function exercise(lab: Lab, play: (scene: Scene) => Promise<SavedRun>): Pr
 async function answer(
   lab: Lab,
   { id, kind, file }: Answer,
-  play: (scene: Scene, file: string) => Promise<SavedRun>,
+  run: (scene: Scene, file: string) => Promise<SavedRun>,
 ): Promise<Claim> {
   const about = { claim: 'answer', client: id } as const;
-  const played = withAnswerFile(lab, file, async (whole): Promise<Claim> => {
+  const running = withAnswerFile(lab, file, async (whole): Promise<Claim> => {
     for (const scene of hardestFirst(lab)) {
-      const { verdict, file: history } = await play(scene, whole);
+      const { verdict, file: history } = await run(scene, whole);
       if (verdict.outcome === 'holds' || (kind === 'wrong' && verdict.outcome === 'unknown')) continue;
       const broke = verdict.outcome === 'violated' || unfinished.includes(verdict.reason ?? '');
       return { ...about, scene: scene.id, proven: kind === 'wrong' && broke, sentence: told(verdict), history };
     }
     return { ...about, proven: kind === 'right', sentence: text('No scene breaks it.', '每个场景它都守住了。') };
   });
-  return refuteIfPatchFails(about, played);
+  return refuteIfPatchFails(about, running);
 }
 
 function solution(scene: Scene, { verdict, file }: SavedRun): Claim {

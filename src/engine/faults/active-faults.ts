@@ -40,7 +40,7 @@ export class ActiveFaults {
    */
   async begin(fault: FaultKind, target: string, by: Fault['by']): Promise<void> {
     if (this.#over || this.isActive(fault, target)) return;
-    const [victim, effect] = effectOf(fault, target, this.#targets);
+    const [resolved, effect] = effectOf(fault, target, this.#targets);
     if (!effect) throw noSuchFault(fault, target);
     const active = { fault, target, by, id: this.#ids++, effect };
     // A fault injected during a restart takes effect after it, so the restart does not end it.
@@ -51,7 +51,7 @@ export class ActiveFaults {
     this.#record(active, 'begin');
     if (fault !== 'freeze') await this.#recorder.suspendTimeouts(effect.inject());
     for (const other of over) this.#end(other);
-    if (faults[fault][victim]?.duration === 'instant') this.#end(active);
+    if (faults[fault][resolved]?.duration === 'instant') this.#end(active);
   }
 
   /**

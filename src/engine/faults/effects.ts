@@ -39,7 +39,7 @@ export interface Effect {
 
 /** An effect that is undefined cannot be had with this victim. */
 type Effects<V extends TargetKind, Body> = Readonly<
-  Record<FaultOn<V>, (victim: Body, name: string, targets: FaultTargets) => Effect | undefined>
+  Record<FaultOn<V>, (target: Body, name: string, targets: FaultTargets) => Effect | undefined>
 >;
 
 const onClient: Effects<'client', ClientProcess> = {

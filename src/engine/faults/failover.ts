@@ -46,7 +46,7 @@ export class Failover {
    */
   promotions(links: ReadonlyMap<string, Link>, observers: FaultTargets['observers']): Map<string, Effect> {
     const effects = [...this.#firsts].map(([id, first]): [string, Effect] => {
-      const strike = async (): Promise<void> => {
+      const inject = async (): Promise<void> => {
         const running = this.#services.get(id);
         await running?.service.promote?.(running.node.endpoint);
         this.#promoted.set(first, id);
@@ -56,7 +56,7 @@ export class Failover {
         this.#promoted.delete(first);
         await observers.duringRestart(id, async () => this.#services.get(id)?.node.restart({ empty: true }));
       };
-      return [id, { inject: strike, heal }];
+      return [id, { inject, heal }];
     });
     return new Map(effects);
   }

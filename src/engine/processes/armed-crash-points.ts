@@ -10,7 +10,7 @@ interface Placed {
 }
 
 export class ArmedCrashPoints {
-  readonly #placed = new Map<number, Placed>();
+  readonly #armed = new Map<number, Placed>();
   #last = 0;
 
   /**
@@ -18,7 +18,7 @@ export class ArmedCrashPoints {
    * @param stands called when it stands there, with what lets it go
    * @returns what takes the crash point away; without effect on what stands there
    */
-  async place(
+  async arm(
     client: ClientProcess,
     name: string,
     boundary: Boundary,
@@ -27,20 +27,20 @@ export class ArmedCrashPoints {
     const id = this.#last++;
     const { promise: armed, resolve } = Promise.withResolvers<void>();
     const go = (): void => client.send({ type: 'go', name, id });
-    this.#placed.set(id, { name, armed: resolve, stands: (at) => stands(at, go) });
+    this.#armed.set(id, { name, armed: resolve, stands: (at) => stands(at, go) });
     client.send({ type: 'arm', name, id, boundary });
     await Promise.race([armed, client.exited]);
     return () => {
-      if (this.#placed.delete(id)) go();
+      if (this.#armed.delete(id)) go();
     };
   }
 
   /** A client speaks of a crash point: one that was placed on it, and that it reaches for the first time. */
   receive(name: string, message: Extract<FromClient, { type: 'armed' | 'stands' }>): void {
-    const point = this.#placed.get(message.id);
+    const point = this.#armed.get(message.id);
     if (point?.name !== name) return;
     if (message.type === 'armed') return point.armed();
-    this.#placed.delete(message.id);
+    this.#armed.delete(message.id);
     point.stands(message.at);
   }
 }

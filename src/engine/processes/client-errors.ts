@@ -38,9 +38,9 @@ export class ClientError extends HumanError {
   }
 }
 
-export function clientError(trouble: ClientFailure): ClientError {
-  const { sentence, next } = messages[trouble.kind]({ ...trouble, error: redactOutput(trouble.error) });
-  return new ClientError(trouble, sentence, next);
+export function clientError(failure: ClientFailure): ClientError {
+  const { sentence, next } = messages[failure.kind]({ ...failure, error: redactOutput(failure.error) });
+  return new ClientError(failure, sentence, next);
 }
 
 /** ' at redis-lock.ts:12', where the line is known. */
@@ -64,7 +64,7 @@ function nextOfUnloaded(error: string): Text {
   return text('Mend that, save, and run it again.', '改好后保存，再运行一次。');
 }
 
-const messages: Readonly<Record<ClientFailureKind, (trouble: ClientFailure) => { sentence: Text; next: Text }>> = {
+const messages: Readonly<Record<ClientFailureKind, (failure: ClientFailure) => { sentence: Text; next: Text }>> = {
   'does-not-compile': ({ error }) => ({
     sentence: text(`The code does not compile: ${error}`, `代码无法编译：${error}`),
     next: nextOfUnloaded(error),
@@ -73,27 +73,27 @@ const messages: Readonly<Record<ClientFailureKind, (trouble: ClientFailure) => {
     sentence: text(`The code does not fit its role: ${error}`, `代码不符合角色的要求：${error}`),
     next: text('Compare what it exports with what the exercise came with.', '请对照练习文件最初的导出检查你的代码。'),
   }),
-  threw: (trouble) => ({
-    sentence: trouble.operation
+  threw: (failure) => ({
+    sentence: failure.operation
       ? text(
-          `${trouble.process}'s ${trouble.operation} threw${at(trouble).en}: ${trouble.error}`,
-          `${trouble.process} 的 ${trouble.operation} 抛出了异常${at(trouble)['zh-cn']}：${trouble.error}`,
+          `${failure.process}'s ${failure.operation} threw${at(failure).en}: ${failure.error}`,
+          `${failure.process} 的 ${failure.operation} 抛出了异常${at(failure)['zh-cn']}：${failure.error}`,
         )
       : text(
-          `${trouble.process}'s code threw${at(trouble).en}: ${trouble.error}`,
-          `${trouble.process} 的代码抛出了异常${at(trouble)['zh-cn']}：${trouble.error}`,
+          `${failure.process}'s code threw${at(failure).en}: ${failure.error}`,
+          `${failure.process} 的代码抛出了异常${at(failure)['zh-cn']}：${failure.error}`,
         ),
-    next: adviceFor(trouble.error),
+    next: adviceFor(failure.error),
   }),
-  hung: (trouble) => ({
-    sentence: trouble.operation
+  hung: (failure) => ({
+    sentence: failure.operation
       ? text(
-          `${trouble.process}'s ${trouble.operation} did not come to its end.`,
-          `${trouble.process} 的 ${trouble.operation} 一直没有结束。`,
+          `${failure.process}'s ${failure.operation} did not come to its end.`,
+          `${failure.process} 的 ${failure.operation} 一直没有结束。`,
         )
       : text(
-          `${trouble.process} hangs: its main thread has not been free for 5 s${at(trouble).en}.`,
-          `${trouble.process} 卡住了：主线程已有 5 秒没有空闲${at(trouble)['zh-cn']}。`,
+          `${failure.process} hangs: its main thread has not been free for 5 s${at(failure).en}.`,
+          `${failure.process} 卡住了：主线程已有 5 秒没有空闲${at(failure)['zh-cn']}。`,
         ),
     next: text(
       'Look for a loop without an await, or a wait for something that does not come.',

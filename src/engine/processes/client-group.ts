@@ -20,7 +20,7 @@ import { namesOf, type ProcessSpec } from './process-spec.ts';
 
 interface ClientGroupOptions extends LoadOptions, ProcessOptions {
   /** A client's code has failed in a way that is no outcome of an operation. */
-  onTrouble(error: HumanError): void;
+  onFailure(error: HumanError): void;
   /** A client got a turn so much too late, ms, and not for what it was doing itself. */
   onLate(ms: number): void;
 }
@@ -118,11 +118,11 @@ export class ClientGroup {
     return asked.op;
   }
 
-  /** Has a client stand at a boundary: as {@link ArmedCrashPoints.place}. */
-  crashPoint(name: string, ...where: RestOf<Parameters<ArmedCrashPoints['place']>>): Promise<() => void> {
+  /** Has a client stand at a boundary: as {@link ArmedCrashPoints.arm}. */
+  crashPoint(name: string, ...where: RestOf<Parameters<ArmedCrashPoints['arm']>>): Promise<() => void> {
     const client = this.clients.get(name);
     if (!client) throw new Error(`The scene has no client ${name}.`);
-    return this.#points.place(client, name, ...where);
+    return this.#points.arm(client, name, ...where);
   }
 
   /** Where a process can be called at present; while it cannot be, where nobody listens. */
@@ -188,7 +188,7 @@ export class ClientGroup {
   #late(): void {
     for (const name of this.#waiting.keys()) {
       if (this.#loaded.has(name)) continue;
-      this.#trouble({ kind: 'hung', process: name, error: '', stack: '', operation: 'import' });
+      this.#onFailure({ kind: 'hung', process: name, error: '', stack: '', operation: 'import' });
     }
   }
 
@@ -201,7 +201,7 @@ export class ClientGroup {
         break;
       case 'unfit': {
         const kinds = { compile: 'does-not-compile', shape: 'does-not-fit', threw: 'threw' } as const;
-        this.#trouble({ ...message, kind: kinds[message.why], process: name });
+        this.#onFailure({ ...message, kind: kinds[message.why], process: name });
         break;
       }
       case 'crashed':
@@ -234,11 +234,11 @@ export class ClientGroup {
     }
   }
 
-  #crashed(trouble: ClientFailure): void {
-    const { process, error } = trouble;
+  #crashed(failure: ClientFailure): void {
+    const { process, error } = failure;
     const crashed = this.#excused.get(process);
     this.#excused.delete(process);
-    if (!crashed) return this.#trouble(trouble);
+    if (!crashed) return this.#onFailure(failure);
     this.#record((time) => ({ type: 'log', time, of: process, text: error }));
     void this.clients.get(process)?.kill();
     crashed();
@@ -253,10 +253,10 @@ export class ClientGroup {
     this.#record((time) => ({ type: 'life', time, of: name, phase: paused ? 'paused' : 'resumed' }));
     this.#hanging.get(name)?.();
     const client = this.clients.get(name);
-    if (!paused || !client || this.#options.debug || this.#options.plan.standstill) return;
+    if (!paused || !client || this.#options.debug || this.#options.plan.allowBlocking) return;
     const hung = (line: SourceLine | undefined): void => {
       if (!this.#recorder && !this.#waiting.has(name)) return;
-      this.#trouble({ kind: 'hung', process: name, error: '', stack: '', line });
+      this.#onFailure({ kind: 'hung', process: name, error: '', stack: '', line });
     };
     this.#hanging.set(name, watchForHang(client, sourceRootOf(this.#options.plan), hung));
   }
@@ -266,17 +266,17 @@ export class ClientGroup {
     this.#ports.delete(name);
     const kinds = { output: 'flooded', memory: 'out-of-memory' } as const;
     if (why !== 'ours') {
-      this.#trouble({ kind: why ? kinds[why] : 'ended-early', process: name, error: reason, stack: '' });
+      this.#onFailure({ kind: why ? kinds[why] : 'ended-early', process: name, error: reason, stack: '' });
     }
     this.#record((time) => ({ type: 'life', time, of: name, phase: 'exit', reason }));
     this.#operations.died(name);
   }
 
-  #trouble(trouble: ClientFailure): void {
-    const error = clientError(trouble);
-    this.#options.log(`${trouble.process}: ${trouble.stack || error.text.en}`);
-    this.#waiting.get(trouble.process)?.(error);
-    this.#options.onTrouble(error);
+  #onFailure(failure: ClientFailure): void {
+    const error = clientError(failure);
+    this.#options.log(`${failure.process}: ${failure.stack || error.text.en}`);
+    this.#waiting.get(failure.process)?.(error);
+    this.#options.onFailure(error);
   }
 
   #record(event: (time: number) => Parameters<Recorder['record']>[0]): void {

@@ -10,7 +10,7 @@ import type { ProcessSpec } from './process-spec.ts';
 
 export interface ProcessOptions extends Pick<LoadOptions, 'plan' | 'debug'> {
   /** Pools of reusable processes, for trusted code and for the code being searched. Other processes are forked for this run. */
-  readonly kept?: { readonly ours: ProcessPool; readonly searched?: ProcessPool | undefined } | undefined;
+  readonly kept?: { readonly trusted: ProcessPool; readonly searched?: ProcessPool | undefined } | undefined;
   /** Ends the run at once. Its reason becomes the verdict. */
   readonly signal: AbortSignal;
   log(line: string): void;
@@ -22,7 +22,7 @@ export class ProcessAllocator {
   /** Each with where it is kept afterwards, if it is. */
   readonly #all = new Map<ClientProcess, ProcessPool | undefined>();
   /** Whether code that is not ours runs under this run's mark. */
-  #mayHaveStrays = false;
+  #mayHaveOrphans = false;
   #isOver = false;
 
   constructor(options: ProcessOptions) {
@@ -35,11 +35,11 @@ export class ProcessAllocator {
     const watchdog = debug !== undefined || participants.some(({ trusted }) => !trusted);
     const isProgram = plan.processes.some(({ file }) => !isModule(file));
     const isUnderTest = participants.every(({ fixture }) => !fixture);
-    const keeper = watchdog ? (isUnderTest ? kept?.searched : undefined) : isProgram ? undefined : kept?.ours;
+    const keeper = watchdog ? (isUnderTest ? kept?.searched : undefined) : isProgram ? undefined : kept?.trusted;
     const mark = keeper?.mark ?? this.#mark + randomBytes(4).toString('hex');
     const taken = keeper?.take() ?? new ClientProcess(mark, watchdog);
     this.#all.set(taken, keeper);
-    this.#mayHaveStrays ||= !keeper && (watchdog || isProgram);
+    this.#mayHaveOrphans ||= !keeper && (watchdog || isProgram);
     // A program dies with its client; what is left after that goes with the run.
     if (isProgram) taken.exited.then(() => (this.#isOver ? undefined : killOrphanProcesses(mark))).catch(() => {});
     return taken;
@@ -52,7 +52,7 @@ export class ProcessAllocator {
     await Promise.all(
       [...this.#all].map(([one, keeper]) => (keeper && !signal.aborted ? void keeper.keep(one) : one.kill())),
     );
-    if (!this.#mayHaveStrays) return;
+    if (!this.#mayHaveOrphans) return;
     await killOrphanProcesses(this.#mark).catch((error) => log(`what clients started could not be ended: ${error}`));
   }
 }

@@ -26,9 +26,9 @@ export function canMonitor(): boolean {
 export function monitorProcess(
   pid: number,
   at: () => { readonly turns: number; readonly frozen: boolean } | undefined,
-  told: ConstructorParameters<typeof HealthCheck>[0],
+  notify: ConstructorParameters<typeof HealthCheck>[0],
 ): () => void {
-  const watch = new HealthCheck(told);
+  const watch = new HealthCheck(notify);
   const timer = setInterval(() => {
     const now = at();
     if (now) watch.sample(now.turns, now.frozen, memoryOf(pid));

@@ -32,7 +32,7 @@ export interface ProcessLayout {
   /** Groups that share one operating system process, and thus its faults. Each member has its own sessions and links. */
   readonly sharing?: readonly (readonly string[])[] | undefined;
   /** Processes block their main thread on purpose, so that is not reported as a hang. */
-  readonly standstill?: boolean | undefined;
+  readonly allowBlocking?: boolean | undefined;
   /** The folder of the trusted code. Histories name its source files relative to this folder. */
   readonly sourceRoot?: string;
 }

@@ -42,8 +42,8 @@ export function outcomeOf(
 function abortedOutcome(failure: unknown, check: () => CheckResult): Outcome {
   const { code: reason, text: sentence, next: cause } = reportOf(failure);
   if (consequences.includes(reason)) {
-    const judgement = check();
-    if (judgement.outcome === 'violated') return judgement;
+    const result = check();
+    if (result.outcome === 'violated') return result;
   }
   const line = failure instanceof ClientError ? failure.line : undefined;
   return { outcome: 'aborted', reason, sentence, cause, operations: [], line };

@@ -35,7 +35,7 @@ export class PlanRunner {
    * @throws HumanError if the servers cannot start; the signal's reason if it aborts before the run begins
    */
   run(request: RunRequest, company?: Parallelism, searched?: ProcessPool): Promise<RunResult & { duration: number }> {
-    const options = { ...request, kept: { ours: this.#trusted, searched }, log: this.#log };
+    const options = { ...request, kept: { trusted: this.#trusted, searched }, log: this.#log };
     return this.scheduler.schedule(
       request.plan.servers,
       request.signal,

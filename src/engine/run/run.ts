@@ -105,30 +105,30 @@ export class Run {
   async execute(): Promise<Verdict> {
     const { plan, log, alone = false } = this.#options;
     const services = this.#servers;
-    const patient = this.#options.debug !== undefined;
+    const debugging = this.#options.debug !== undefined;
     const late = (ms: number): void => {
       this.#late = Math.max(this.#late, ms);
     };
     const signal = AbortSignal.any([this.#options.signal, this.#stopped.signal]);
     const links = this.#links;
-    const cast = new ClientGroup({
+    const group = new ClientGroup({
       ...this.#options,
       services,
       links,
       logins: this.#logins,
       signal,
-      onTrouble: (error) => this.abort(error),
-      onLate: alone || patient ? () => {} : late,
+      onFailure: (error) => this.abort(error),
+      onLate: alone || debugging ? () => {} : late,
     });
-    const overdue = patient ? undefined : setTimeout(() => this.abort(timeout()), limit);
+    const overdue = debugging ? undefined : setTimeout(() => this.abort(timeout()), limit);
     let failure: unknown;
     try {
-      await this.#open(cast);
-      await cast.start();
-      const recorder = await this.#begin(cast);
-      cast.begin(recorder);
-      if (!patient) this.#turns = new LagMonitor(late);
-      const observers = new Observers({ services, watch: plan.watch, log }, recorder, cast.owners);
+      await this.#open(group);
+      await group.start();
+      const recorder = await this.#begin(group);
+      group.begin(recorder);
+      if (!debugging) this.#turns = new LagMonitor(late);
+      const observers = new Observers({ services, watch: plan.watch, log }, recorder, group.owners);
       this.#observers = observers;
       for (const [id, { node }] of services) {
         node.onDown((reason) => this.#down(id, reason));
@@ -137,17 +137,17 @@ export class Run {
       const nodes = new Map([...services].map(([id, { node }]) => [id, node]));
       this.#faults = new ActiveFaults(
         {
-          clients: cast.clients,
+          clients: group.clients,
           nodes,
           links,
           promotions: this.#leaders.promotions(links, observers),
-          revivals: new Map(Object.keys(partsOf(plan.processes)).map((name) => [name, () => cast.restart(name)])),
+          revivals: new Map(Object.keys(partsOf(plan.processes)).map((name) => [name, () => group.restart(name)])),
           observers,
           catchUp: async (id) => (this.#faults?.isActive('freeze', id) ? undefined : observers.catchUp(id)),
         },
         recorder,
       );
-      await unlessAborted(signal, this.#runWorkload(cast, recorder, signal));
+      await unlessAborted(signal, this.#runWorkload(group, recorder, signal));
       await unlessAborted(signal, this.#look());
     } catch (error) {
       failure = (await this.#serviceGone()) ?? error;
@@ -158,7 +158,7 @@ export class Run {
       clearTimeout(overdue);
       await this.#faults?.endAll().catch((error) => log(`a fault could not be undone: ${error}`));
       // In one turn: a client that is kept closes its sessions, and no server is to hear of that.
-      await Promise.all([cast.stop(), ...[...links.values()].map((link) => link.close())]);
+      await Promise.all([group.stop(), ...[...links.values()].map((link) => link.close())]);
       await this.#observers?.close();
       failure = (await this.#endClaimedRuns()) ?? failure;
     }
@@ -177,15 +177,15 @@ export class Run {
     return reason;
   }
 
-  async #runWorkload(cast: ClientGroup, recorder: Recorder, signal: AbortSignal): Promise<void> {
+  async #runWorkload(group: ClientGroup, recorder: Recorder, signal: AbortSignal): Promise<void> {
     const { plan, debug, faultless } = this.#options;
     const stage = new Stage({
-      cast,
+      group,
       faults: faultless ? undefined : this.#faults,
       recorder,
       signal,
       look: () => this.#look(),
-      patient: debug !== undefined,
+      debugging: debug !== undefined,
       debugged: debug?.process,
     });
     const injectors: { stop(): Promise<void> }[] = [];
@@ -202,12 +202,12 @@ export class Run {
     await this.#observers?.refresh((id) => this.#faults?.isSilenced(id) ?? false);
   }
 
-  async #open(cast: ClientGroup): Promise<void> {
+  async #open(group: ClientGroup): Promise<void> {
     const leaders = this.#leaders;
     const served = [...this.#servers.keys()].filter((id) => !leaders.isFollower(id));
     for (const { name, to, kind } of connectionsOf(this.#options.plan.processes, served)) {
       const target =
-        kind === 'process' ? () => cast.addressOf(to) : () => this.#claimed.get(to)?.address ?? leaders.endpoint(to);
+        kind === 'process' ? () => group.addressOf(to) : () => this.#claimed.get(to)?.address ?? leaders.endpoint(to);
       const admits = (): boolean =>
         kind === 'process' || (this.#observers?.admitsClients(leaders.leaderOf(to)) ?? true);
       this.#links.set(name, await Link.open(name, target, admits));
@@ -229,7 +229,7 @@ export class Run {
     if (content !== undefined) await running.service.fill?.(running.node.endpoint, content);
   }
 
-  async #begin(cast: ClientGroup | undefined): Promise<Recorder> {
+  async #begin(clients: ClientGroup | undefined): Promise<Recorder> {
     const { plan, label, faultless, debug, services, onHeader, onEvents } = this.#options;
     const parts = partsOf(plan.processes);
     await onHeader({
@@ -247,7 +247,7 @@ export class Run {
       services: [...this.#servers].map(([id, { node, sessionTimeout, group }]) => {
         const session = sessionTimeout === undefined ? {} : { sessionTimeout: sessionTimeout * 1e6 };
         const grouped = group === undefined ? {} : { group };
-        const library = cast?.libraries.get(id);
+        const library = clients?.libraries.get(id);
         return { id, kind: node.kind, version: node.version, ...grouped, ...session, ...(library ? { library } : {}) };
       }),
     });

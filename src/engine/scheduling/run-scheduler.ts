@@ -61,13 +61,13 @@ export class RunScheduler {
   /**
    * Has a run played when its turn comes, on servers that nobody else uses meanwhile. One that was starved is played again, by
    * itself if need be.
-   * @param play is told whether the run has the machine to itself
-   * @throws what `play` throws; what a runtime throws that cannot start the servers even once; the signal's reason
+   * @param run is told whether the run has the machine to itself
+   * @throws what `run` throws; what a runtime throws that cannot start the servers even once; the signal's reason
    */
   async schedule<T extends RunTiming>(
     specs: readonly ServerSpec[],
     signal: AbortSignal,
-    play: (services: ServerSet, alone: boolean) => Promise<T>,
+    run: (services: ServerSet, alone: boolean) => Promise<T>,
     company: Parallelism = 'beside-others',
   ): Promise<T> {
     for (let times = 1; ; times++) {
@@ -75,7 +75,7 @@ export class RunScheduler {
       const ended = await this.#inTurn(alone, alone || times > 1, signal, async () => {
         const services = await this.#pool.take(specs, signal);
         try {
-          return await play(services, alone);
+          return await run(services, alone);
         } finally {
           this.#pool.release(services);
         }

@@ -8,7 +8,7 @@ import type { Stage } from '../stage/stage.ts';
  * Runs a workload. A fault, or a command without a response, excuses all errors in it.
  * @throws TroubleError 'threw' if an operation was called several times and threw every time
  */
-export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, play: () => Promise<void>): Promise<void> {
+export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, run: () => Promise<void>): Promise<void> {
   const calls: string[] = [];
   const errors: Unrecorded<Completion>[] = [];
   let excused = false;
@@ -22,7 +22,7 @@ export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, play: () 
   });
   const failure = (): ClientError | undefined => (excused ? undefined : persistentError(calls, errors));
   try {
-    await play();
+    await run();
   } catch (error) {
     // The workload may be waiting for an effect of the operation that threw.
     throw (isWaitTimeout(error) && failure()) || error;

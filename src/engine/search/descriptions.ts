@@ -39,12 +39,12 @@ export function describeFault(fault: PlannedFault): Text {
 }
 
 /** 'The commands go in this order: A GET, B GET, A SET, B SET.' */
-export function describeInterleaving({ contenders: rivals }: Race, steps: readonly Step[]): Text {
-  const told = steps.map(({ contender: rival, operation, words }) => {
+export function describeInterleaving({ contenders }: Race, steps: readonly Step[]): Text {
+  const phrases = steps.map(({ contender, operation, words }) => {
     const command = isStatement(operation) ? verbOf(words) : commandName(operation);
-    return `${rivals[rival][rivals[0].process === rivals[1].process ? 'during' : 'process']} ${command}`;
+    return `${contenders[contender][contenders[0].process === contenders[1].process ? 'during' : 'process']} ${command}`;
   });
-  return text(`The commands go in this order: ${told.join(', ')}.`, `命令按这个顺序发出：${told.join('、')}。`);
+  return text(`The commands go in this order: ${phrases.join(', ')}.`, `命令按这个顺序发出：${phrases.join('、')}。`);
 }
 
 /** A fault that strikes at a place between two commands. */

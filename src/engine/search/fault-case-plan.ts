@@ -11,7 +11,7 @@ export interface FaultCase {
   /** The processes, servers or links ('A>redis') that it may be injected into. Default: all. */
   readonly targets?: readonly string[];
   /** Excludes injection points where another case has the same effect. */
-  tells?(point: InjectionPoint): boolean;
+  appliesAt?(point: InjectionPoint): boolean;
   /** When the fault ends. Its trigger refers to the process at the injection point. Default: never. */
   readonly until?: Omit<FaultEnd, 'moment' | 'sever'> & { readonly moment?: Omit<Trigger, 'process'> };
 }
@@ -24,7 +24,7 @@ export interface FaultCasePlan {
 
 /** One fault case at one injection point. */
 export interface Injection {
-  readonly place: InjectionPoint;
+  readonly point: InjectionPoint;
   readonly caseId: FaultCaseId;
   readonly fault: PlannedFault;
   /** The earlier fault that leads the code to this point. */
@@ -37,7 +37,7 @@ export function injectionsAt(points: readonly InjectionPoint[], { each }: FaultC
   return each.flatMap((faultCase) =>
     (faultCases[faultCase.id].wholeRun ? first : points).flatMap((point) => {
       const fault = faultAt(point, faultCase);
-      return fault ? [{ place: point, caseId: faultCase.id, fault }] : [];
+      return fault ? [{ point, caseId: faultCase.id, fault }] : [];
     }),
   );
 }
@@ -65,7 +65,7 @@ function faultAt(point: InjectionPoint, faultCase: FaultCase): PlannedFault | un
   const kind = faultKindOf(id);
   const target = { client: process, server: service, link: `${process}>${service}` }[on];
   if (on === 'link' && side === 'before') return undefined;
-  if (targets?.includes(target) === false || faultCase.tells?.(point) === false) return undefined;
+  if (targets?.includes(target) === false || faultCase.appliesAt?.(point) === false) return undefined;
   if (wholeRun) return { kind, target, from: { when: 'start', process, nth: 1 } };
   // A link fault is reported after its command, but must begin before the command is sent.
   const at: InjectionPoint = on === 'link' ? { ...point, side: 'before' } : point;

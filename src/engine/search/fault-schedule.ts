@@ -35,7 +35,7 @@ export interface Schedule {
   /** The workload's race is played in this order, in the place of its usual work. */
   readonly order?: Interleaving;
   /** Or this is. */
-  readonly situation?: Scenario;
+  readonly scenario?: Scenario;
 }
 
 /** A moment without its process and its number. */

@@ -36,41 +36,41 @@ interface Entry extends Omit<Injection, 'behind'> {
 }
 
 export class InjectionCoverage {
-  readonly #trials: FaultCasePlan;
+  readonly #cases: FaultCasePlan;
   /** By their names: first those of the run without faults, in the order of the code. */
-  readonly #places = new Map<string, InjectionPoint>();
+  readonly #points = new Map<string, InjectionPoint>();
   readonly #entries: Entry[] = [];
   /** The places of a run whose only fault was that Redis had forgotten its scripts. */
   #forgetful: readonly InjectionPoint[] = [];
 
   constructor(trials: FaultCasePlan = { visited: [], each: [] }) {
-    this.#trials = trials;
+    this.#cases = trials;
   }
 
   /** Takes note of a run: the first one, which had no fault, shows the places. */
   record(schedule: Schedule, run: Run): void {
-    const { visited } = this.#trials;
+    const { visited } = this.#cases;
     const entry = this.#entries.find((one) => one.schedule === schedule);
     if (entry && (!entry.end || isOpen(entry))) {
       entry.end = endOf(schedule.faults, run);
       entry.idle =
         entry.end.outcome === 'holds' &&
         !schedule.faults.some(isCacheFlush) &&
-        hitUnknownScript(entry.place, run.events);
+        hitUnknownScript(entry.point, run.events);
       entry.passed = findPoints(run.events, visited);
       entry.unharmed = findPoints(beforeFirstFault(run.events), visited);
     }
-    if (!schedule.faults.every(isCacheFlush) || schedule.order || schedule.situation) return;
+    if (!schedule.faults.every(isCacheFlush) || schedule.order || schedule.scenario) return;
     if (schedule.faults.length > 0) this.#forgetful = findPoints(run.events, visited);
-    else if (this.#places.size === 0) this.#learn(findPoints(run.events, visited));
+    else if (this.#points.size === 0) this.#learn(findPoints(run.events, visited));
   }
 
   /** A schedule for each trial at each place of the run without faults, and one in which Redis has forgotten the code's scripts. */
   schedules(seed: number): readonly Schedule[] {
-    const places = [...this.#places.values()];
-    const faults = cacheFlushesAt(places);
+    const points = [...this.#points.values()];
+    const faults = cacheFlushesAt(points);
     const forgetting = faults.length > 0 ? [{ seed: seedAt(seed, 0), faults }] : [];
-    return [...forgetting, ...this.#plan(seed, injectionsAt(places, this.#trials))];
+    return [...forgetting, ...this.#plan(seed, injectionsAt(points, this.#cases))];
   }
 
   /** The rounds after {@link schedules}: each is asked for when the one before is heard, and is empty once a fault has broken the code. */
@@ -84,10 +84,10 @@ export class InjectionCoverage {
 
   /** Each trial at the places that the run without faults happened not to come by, and another run did before its fault. */
   #missed(seed: number): readonly Schedule[] {
-    const known = [...this.#places.values()];
+    const known = [...this.#points.values()];
     const late = this.#learn([...this.#forgetful, ...this.#entries.flatMap(({ unharmed = [] }) => unharmed)]);
     // Among all, since a clock is set wrong at a process's first place only.
-    const attempts = injectionsAt([...known, ...late], this.#trials).filter(({ place }) => late.includes(place));
+    const attempts = injectionsAt([...known, ...late], this.#cases).filter(({ point }) => late.includes(point));
     return this.#plan(seed, attempts);
   }
 
@@ -97,7 +97,7 @@ export class InjectionCoverage {
    */
   #behind(seed: number): readonly Schedule[] {
     const attempts = this.#entries.flatMap(({ fault, end, passed = [] }) =>
-      end?.outcome === 'holds' ? injectionsAfter(fault, this.#learn(passed), this.#trials) : [],
+      end?.outcome === 'holds' ? injectionsAfter(fault, this.#learn(passed), this.#cases) : [],
     );
     return this.#plan(seed, attempts);
   }
@@ -110,8 +110,8 @@ export class InjectionCoverage {
     const leading = this.#entries.filter(({ behind, end }) => !behind && end?.outcome === 'holds');
     return this.#entries.filter(isOpen).flatMap((entry) => {
       if (entry.end?.outcome === 'unknown') return round < retries.unknown ? entry.schedule : [];
-      const has = (places: readonly InjectionPoint[] = []): boolean =>
-        places.some((one) => pointKey(one) === pointKey(entry.place));
+      const has = (points: readonly InjectionPoint[] = []): boolean =>
+        points.some((one) => pointKey(one) === pointKey(entry.point));
       const leads = leading.filter(({ passed, unharmed }) => has(passed) && !has(unharmed)).map(({ fault }) => fault);
       const others = leads.filter((lead) => lead !== entry.planned);
       const ways = [entry.planned, ...(entry.idle ? [] : shuffled(randomFrom(seed), others))];
@@ -130,32 +130,32 @@ export class InjectionCoverage {
   }
 
   /** What was tried at a place, by its number in what is {@link result}. */
-  scheduleOf(place: number, name: PublishedCaseName): Schedule | undefined {
-    return this.#tried()[place]?.find(({ caseId }) => publishedNames[caseId] === name)?.schedule;
+  scheduleOf(point: number, name: PublishedCaseName): Schedule | undefined {
+    return this.#tried()[point]?.find(({ caseId }) => publishedNames[caseId] === name)?.schedule;
   }
 
   /** What is told of it; nothing where no place was tried. */
   get result(): Pick<SearchResult, 'places'> {
-    const places = this.#tried().map((entries): PointResult => {
-      const [{ place }] = entries;
-      const struck = entries.filter(({ end }) => end && end.outcome !== 'unreached');
-      const ways = struck.length > 0 ? struck.map(({ behind }) => behind) : entries.map(({ planned }) => planned);
-      const behind = ways.includes(undefined) ? cacheFlushesFor([place])[0] : ways[0];
-      const { process, during, side, command, line } = place;
+    const points = this.#tried().map((entries): PointResult => {
+      const [{ point }] = entries;
+      const injected = entries.filter(({ end }) => end && end.outcome !== 'unreached');
+      const ways = injected.length > 0 ? injected.map(({ behind }) => behind) : entries.map(({ planned }) => planned);
+      const behind = ways.includes(undefined) ? cacheFlushesFor([point])[0] : ways[0];
+      const { process, during, side, command, line } = point;
       const trials = entries.map(
         ({ caseId, end }): CaseResult => ({ name: publishedNames[caseId], outcome: 'untried', ...end }),
       );
       const more = { ...(line ? { line } : {}), ...(behind ? { behind: describeFault(behind) } : {}) };
       return { process, during, side, command, ...more, trials };
     });
-    return places.length > 0 ? { places } : {};
+    return points.length > 0 ? { places: points } : {};
   }
 
   /** Returns those that are new. */
-  #learn(places: readonly InjectionPoint[]): readonly InjectionPoint[] {
-    const known = this.#places.size;
-    for (const place of places) if (!this.#places.has(pointKey(place))) this.#places.set(pointKey(place), place);
-    return [...this.#places.values()].slice(known);
+  #learn(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
+    const known = this.#points.size;
+    for (const point of points) if (!this.#points.has(pointKey(point))) this.#points.set(pointKey(point), point);
+    return [...this.#points.values()].slice(known);
   }
 
   #plan(seed: number, attempts: readonly Injection[]): readonly Schedule[] {
@@ -166,9 +166,9 @@ export class InjectionCoverage {
 
   /** What was planned at each place. */
   #tried(): readonly (readonly [Entry, ...Entry[]])[] {
-    const byPlace = Map.groupBy(this.#entries, ({ place }) => place);
-    return [...this.#places.values()].flatMap((place) => {
-      const [first, ...others] = byPlace.get(place) ?? [];
+    const byPoint = Map.groupBy(this.#entries, ({ point }) => point);
+    return [...this.#points.values()].flatMap((point) => {
+      const [first, ...others] = byPoint.get(point) ?? [];
       return first ? [[first, ...others] as const] : [];
     });
   }
@@ -180,8 +180,8 @@ function isOpen({ end, idle = false }: Entry): boolean {
 }
 
 /** The same work in all of them, so that they differ by their faults. */
-function scheduleFor(seed: number, { place, behind, fault }: Pick<Entry, 'place' | 'behind' | 'fault'>): Schedule {
-  const forgetting = cacheFlushesFor(behind?.from.at ? [behind.from.at, place] : [place]);
+function scheduleFor(seed: number, { point, behind, fault }: Pick<Entry, 'point' | 'behind' | 'fault'>): Schedule {
+  const forgetting = cacheFlushesFor(behind?.from.at ? [behind.from.at, point] : [point]);
   return { seed: seedAt(seed, 0), faults: [...forgetting, ...(behind ? [behind] : []), fault] };
 }
 
@@ -197,10 +197,10 @@ function beforeFirstFault(events: readonly HistoryEvent[]): readonly HistoryEven
 function endOf(faults: readonly PlannedFault[], { verdict, events }: Run): Omit<CaseResult, 'name'> {
   if (isFailure(verdict)) return { outcome: 'broke', sentence: verdict.sentence };
   if (verdict.outcome !== 'holds') return { outcome: 'unknown' };
-  const struck = events.flatMap((one) =>
+  const injected = events.flatMap((one) =>
     one.type === 'fault' && one.phase === 'begin' ? [`${one.fault} ${one.target}`] : [],
   );
   const planned = faults.map(({ kind, target }) => `${kind} ${target}`);
   const times = (all: readonly string[]): number => all.filter((one) => one === planned.at(-1)).length;
-  return { outcome: times(struck) >= times(planned) ? 'holds' : 'unreached' };
+  return { outcome: times(injected) >= times(planned) ? 'holds' : 'unreached' };
 }

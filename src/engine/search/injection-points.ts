@@ -49,7 +49,7 @@ export function findPoints(
   visited: readonly PointFilter[],
 ): readonly InjectionPoint[] {
   const operations = new Map(events.flatMap((event) => (event.type === 'invoke' ? [[event.op, event]] : [])));
-  const places = new Map<string, InjectionPoint>();
+  const points = new Map<string, InjectionPoint>();
   const begun = new Set<string>();
   const over = new Set<number>();
   const uncommitted = uncommittedOf(operations.values());
@@ -64,19 +64,19 @@ export function findPoints(
     if (!after || !visited.some((one) => includes(one, after))) continue;
     const operation = `${event.process} ${during}`;
     const before = { ...after, side: 'before' as const };
-    for (const place of begun.has(operation) ? [after] : [before, after]) {
-      const name = pointKey(place);
+    for (const point of begun.has(operation) ? [after] : [before, after]) {
+      const name = pointKey(point);
       if (!refused.has(event.parent) || isCallByHash(event.operation)) usual.add(name);
-      if (places.has(name)) continue;
-      places.set(name, {
-        ...place,
+      if (points.has(name)) continue;
+      points.set(name, {
+        ...point,
         ...(over.has(event.parent) && { background: true }),
         ...(uncommitted.has(event.op) && { uncommitted: true }),
       });
     }
     begun.add(operation);
   }
-  return [...places].map(([name, place]) => (usual.has(name) ? place : { ...place, scriptUnknown: true }));
+  return [...points].map(([name, point]) => (usual.has(name) ? point : { ...point, scriptUnknown: true }));
 }
 
 /** The statements after which their operation has a transaction open at that database. */
@@ -98,15 +98,15 @@ export function isDisruptive(event: HistoryEvent): boolean {
   return event.type === 'fault' && event.fault !== 'stop';
 }
 
-function includes({ process, during, services }: PointFilter, place: InjectionPoint): boolean {
+function includes({ process, during, services }: PointFilter, point: InjectionPoint): boolean {
   return (
-    process === place.process && (during?.includes(place.during) ?? true) && (services?.includes(place.service) ?? true)
+    process === point.process && (during?.includes(point.during) ?? true) && (services?.includes(point.service) ?? true)
   );
 }
 
 /** Whether this is the command that a place lies before or after. */
-export function isCommandOf(place: InjectionPoint, command: Unrecorded<Invoke>): boolean {
-  return pointKey({ ...pointAfter(command, place.during), side: place.side }) === pointKey(place);
+export function isCommandOf(point: InjectionPoint, command: Unrecorded<Invoke>): boolean {
+  return pointKey({ ...pointAfter(command, point.during), side: point.side }) === pointKey(point);
 }
 
 function pointAfter(command: Unrecorded<Invoke>, during: string): InjectionPoint {

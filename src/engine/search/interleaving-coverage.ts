@@ -9,7 +9,7 @@ export class InterleavingCoverage {
   readonly #race: Race;
   readonly #all: number;
   readonly #left: Set<Interleaving>;
-  readonly #played = new Set<Interleaving>();
+  readonly #tried = new Set<Interleaving>();
 
   constructor(race: Race) {
     this.#race = race;
@@ -24,7 +24,7 @@ export class InterleavingCoverage {
 
   record({ order }: Schedule, { verdict, events }: { verdict: Verdict; events: readonly HistoryEvent[] }): void {
     if (!order || verdict.outcome === 'aborted') return;
-    this.#played.add(order);
+    this.#tried.add(order);
     this.#left.delete(order);
     const steps = stepsOf(events, this.#race);
     for (const other of this.#left) if (isCovered(other, steps)) this.#left.delete(other);
@@ -32,7 +32,7 @@ export class InterleavingCoverage {
 
   get result(): Pick<SearchResult, 'orders'> {
     return {
-      orders: { commands: this.#race.commands, all: this.#all, played: this.#played.size, untried: this.#left.size },
+      orders: { commands: this.#race.commands, all: this.#all, played: this.#tried.size, untried: this.#left.size },
     };
   }
 }

@@ -23,10 +23,10 @@ export interface Race {
    * Has both begin, and comes to its end whatever they do.
    * @param started resolves when the second may begin; never, when the first does not come to the start
    */
-  play(stage: Stage, started: Promise<void>): Promise<void>;
+  run(stage: Stage, started: Promise<void>): Promise<void>;
 }
 
-/** Whose turn it is, one after the other, by their places in `rivals`. */
+/** Whose turn it is, one after the other, by their places in `contenders`. */
 export type Interleaving = readonly (0 | 1)[];
 
 /** A command that was let go in its turn. */
@@ -35,7 +35,7 @@ export interface Step extends Pick<CommandBoundary, 'operation' | 'service' | 'w
 }
 
 /** All orders of a race; first those in which the turn changes least often, as they are the easiest to understand. */
-export function allInterleavings({ commands, symmetric: alike }: Pick<Race, 'commands' | 'symmetric'>): Interleaving[] {
+export function allInterleavings({ commands, symmetric }: Pick<Race, 'commands' | 'symmetric'>): Interleaving[] {
   const from = (first: number, second: number): Interleaving[] =>
     first + second === 0
       ? [[]]
@@ -43,9 +43,9 @@ export function allInterleavings({ commands, symmetric: alike }: Pick<Race, 'com
           ...(first > 0 ? from(first - 1, second) : []).map((rest): Interleaving => [0, ...rest]),
           ...(second > 0 ? from(first, second - 1) : []).map((rest): Interleaving => [1, ...rest]),
         ];
-  const changes = (order: Interleaving): number => order.filter((rival, i) => rival !== order[i - 1]).length;
+  const changes = (order: Interleaving): number => order.filter((contender, i) => contender !== order[i - 1]).length;
   return from(commands, commands)
-    .filter(([first]) => !alike || first === 0)
+    .filter(([first]) => !symmetric || first === 0)
     .sort((a, b) => changes(a) - changes(b));
 }
 
@@ -54,7 +54,7 @@ export function allInterleavings({ commands, symmetric: alike }: Pick<Race, 'com
  * Source: P. Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems", LNCS 1032, chapter 3.
  */
 export function isCovered(order: Interleaving, steps: readonly Step[]): boolean {
-  const turns = [0, 1].map((rival) => order.flatMap((one, turn) => (one === rival ? turn : [])));
+  const turns = [0, 1].map((contender) => order.flatMap((one, turn) => (one === contender ? turn : [])));
   const placed = steps.map((step) => ({ ...step, turn: turns[step.contender]?.shift() ?? 0 }));
   return placed.every((a, i) => placed.slice(i + 1).every((b) => a.turn < b.turn || !conflict(a, b)));
 }

@@ -16,46 +16,47 @@ const toJoin = 1000;
 interface LineUp {
   /** Where the commands of each will stand. */
   readonly left: readonly [CrashPoint[], CrashPoint[]];
-  readonly playing: Promise<void>;
+  readonly running: Promise<void>;
 }
 
-async function lineUp(stage: Stage, { contenders: rivals, commands, start, play }: Race): Promise<LineUp> {
+async function lineUp(stage: Stage, { contenders, commands, start, run }: Race): Promise<LineUp> {
   const pointsOf = ({ process, ...where }: Contender): Promise<CrashPoint[]> =>
     Promise.all(
       Array.from({ length: commands + beyond }, (_, i) =>
         stage.crashPoint(process, { ...where, side: 'before', nth: i + 1 }),
       ),
     );
-  const points = (): Promise<LineUp['left']> => Promise.all([pointsOf(rivals[0]), pointsOf(rivals[1])]);
-  if (!start) return { left: await points(), playing: play(stage, Promise.resolve()) };
-  const line = await stage.crashPoint(rivals[0].process, start);
+  const points = (): Promise<LineUp['left']> => Promise.all([pointsOf(contenders[0]), pointsOf(contenders[1])]);
+  if (!start) return { left: await points(), running: run(stage, Promise.resolve()) };
+  const line = await stage.crashPoint(contenders[0].process, start);
   const started = Promise.withResolvers<void>();
-  const playing = play(stage, started.promise);
-  await Promise.race([playing, line.hit]);
+  const running = run(stage, started.promise);
+  await Promise.race([running, line.hit]);
   const left = await points();
   line.release();
   started.resolve();
-  return { left, playing };
+  return { left, running };
 }
 
 export async function runInterleaving(stage: Stage, race: Race, order: Interleaving): Promise<void> {
-  const { left, playing } = await lineUp(stage, race);
+  const { left, running } = await lineUp(stage, race);
   const there = left.map(([first]) => first?.hit);
-  await Promise.race([playing, ...there]);
-  await Promise.race([playing, Promise.all(there), delay(toJoin)]);
+  await Promise.race([running, ...there]);
+  await Promise.race([running, Promise.all(there), delay(toJoin)]);
   const turns = [...order];
-  const stands = (rival: 0 | 1): Promise<unknown> => Promise.race([playing, left[rival][0]?.hit, delay(turnTimeout)]);
+  const stands = (contender: 0 | 1): Promise<unknown> =>
+    Promise.race([running, left[contender][0]?.hit, delay(turnTimeout)]);
   for (let [wanted] = turns; wanted !== undefined; [wanted] = turns) {
     // Who cannot go keeps its turn, and the other goes before it.
-    const rival = (await stands(wanted)) ? wanted : turns.find((other) => other !== wanted);
-    if (rival === undefined || !(await stands(rival))) break;
-    turns.splice(turns.indexOf(rival), 1);
-    const answered = nextReply(stage, race.contenders[rival].process);
-    left[rival].shift()?.release();
+    const contender = (await stands(wanted)) ? wanted : turns.find((other) => other !== wanted);
+    if (contender === undefined || !(await stands(contender))) break;
+    turns.splice(turns.indexOf(contender), 1);
+    const answered = nextReply(stage, race.contenders[contender].process);
+    left[contender].shift()?.release();
     await answered;
   }
   for (const point of left.flat()) point.release();
-  await playing;
+  await running;
 }
 
 async function nextReply(stage: Stage, process: string): Promise<void> {
@@ -70,17 +71,19 @@ async function nextReply(stage: Stage, process: string): Promise<void> {
 }
 
 /** The commands of a race within its bound, in the order in which they were really sent. */
-export function stepsOf(events: readonly HistoryEvent[], { contenders: rivals, commands }: Race): Step[] {
+export function stepsOf(events: readonly HistoryEvent[], { contenders, commands }: Race): Step[] {
   const invokes = events.filter((event) => event.type === 'invoke');
   const names = new Map(invokes.map(({ op, operation }) => [op, operation]));
   const steps: Step[] = [];
   const start = events.find((event) => event.type === 'fault' && event.fault === 'stop')?.time ?? 0;
   for (const { process, operation, service, value, parent = -1 } of invokes.filter(({ time }) => time >= start)) {
     const asked = names.get(parent);
-    const rival = ([0, 1] as const).find((i) => rivals[i].process === process && (rivals[i].during ?? asked) === asked);
-    if (service === undefined || rival === undefined) continue;
-    if (steps.filter((step) => step.contender === rival).length < commands)
-      steps.push({ contender: rival, operation, service, words: String(value) });
+    const contender = ([0, 1] as const).find(
+      (i) => contenders[i].process === process && (contenders[i].during ?? asked) === asked,
+    );
+    if (service === undefined || contender === undefined) continue;
+    if (steps.filter((step) => step.contender === contender).length < commands)
+      steps.push({ contender, operation, service, words: String(value) });
   }
   return steps;
 }

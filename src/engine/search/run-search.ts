@@ -47,8 +47,10 @@ export type SearchReport = SearchFailure | Extract<SearchResult, { found: false 
 type Runner = Pick<PlanRunner, 'run'> & { readonly scheduler: Capacity };
 
 /** An empty map of the fault cases that apply to the plan's code. */
-export function coverageFor({ space: { trials }, processes }: SearchPlan): InjectionCoverage {
-  return new InjectionCoverage(trials && processes.reduce((cases, { file }) => casesForFile(cases, file), trials));
+export function coverageFor({ space: { faultCases }, processes }: SearchPlan): InjectionCoverage {
+  return new InjectionCoverage(
+    faultCases && processes.reduce((cases, { file }) => casesForFile(cases, file), faultCases),
+  );
 }
 
 /** @throws HumanError if the code cannot run at all or a server is down; the signal's reason when aborted */
@@ -71,14 +73,14 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   /** The runs that broke the code, by their verdicts. */
   const broke = new Map<Verdict, RunResult>();
   const orders = space.race && new InterleavingCoverage(space.race);
-  const situations = (space.situations ?? []).map((situation) => ({ seed, faults: [], situation }));
-  const untried = new Set(space.situations);
+  const scenarios = (space.scenarios ?? []).map((scenario) => ({ seed, faults: [], scenario }));
+  const untried = new Set(space.scenarios);
   const began = performance.now();
   let runs = 0;
   let firstFailure: Found | undefined;
   const strategy: SearchOptions = {
     faults: space.faults,
-    rounds: [() => [...situations, ...map.schedules(seed)], ...map.followUps(seed)],
+    rounds: [() => [...scenarios, ...map.schedules(seed)], ...map.followUps(seed)],
     orders: () => orders?.schedules(seed) ?? [],
     pairs: () => map.pairs(seed),
     seed,
@@ -104,7 +106,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
         firstFailure ??= { found: true, tries: runs, ms, schedule, shrunk: schedule, verdict: tried.verdict };
       }
       const cameAbout = tried.verdict.outcome !== 'aborted' && replaysFor(schedule, tried) === 0;
-      if (schedule.situation && cameAbout) untried.delete(schedule.situation);
+      if (schedule.scenario && cameAbout) untried.delete(schedule.scenario);
       map.record(schedule, tried);
       orders?.record(schedule, tried);
       return tried.verdict;
@@ -115,7 +117,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     const evidence = outcome.found ? broke.get(outcome.verdict) : undefined;
     const common = { seed, ms, ...map.result, ...orders?.result };
     if (!outcome.found || !evidence) {
-      const left = untried.size > 0 ? { untriedSituations: [...untried].map(({ words }) => words) } : {};
+      const left = untried.size > 0 ? { untriedSituations: [...untried].map(({ description }) => description) } : {};
       return { found: false, tries: outcome.tries, ...common, ...left };
     }
     const { tries, schedule, shrunk } = outcome;
@@ -138,11 +140,11 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
 }
 
 /** So often a situation is played again, alone, whose run was like this one; 0: it came to its moment. */
-function replaysFor({ situation }: Schedule, { events }: RunResult): number {
-  if (!situation) return 0;
+function replaysFor({ scenario }: Schedule, { events }: RunResult): number {
+  if (!scenario) return 0;
   // A busy moment passes; a server that restarts too slowly for a situation does so each time.
   if (wasHindered(events)) return 3;
-  return situation.missed?.(events) ? 1 : 0;
+  return scenario.missed?.(events) ? 1 : 0;
 }
 
 /** Whether a process gave up a call to another before anything was struck: the play has gone another way than it was meant to. */
@@ -151,12 +153,8 @@ function wasHindered(events: readonly HistoryEvent[]): boolean {
   return first?.type === 'info';
 }
 
-function describeSchedule(
-  { faults, order, situation }: Schedule,
-  { race }: SearchSpace,
-  { events }: RunResult,
-): Text[] {
-  if (situation) return [situation.words];
+function describeSchedule({ faults, order, scenario }: Schedule, { race }: SearchSpace, { events }: RunResult): Text[] {
+  if (scenario) return [scenario.description];
   if (!race || !order) return faults.map(describeFault);
   const steps = stepsOf(events, race);
   // Code that sends no command breaks in any order.

@@ -8,11 +8,11 @@ export interface Scenario {
   /** Stable, kebab-case and unique within a lab. Tests select scenarios by ID. */
   readonly id: string;
   /** What happens, in a sentence. */
-  readonly words: Text;
+  readonly description: Text;
   /** Comes to its end whatever the clients do. */
-  play(stage: Stage): Promise<void>;
+  run(stage: Stage): Promise<void>;
   /** Whether a run came too late for the moment that it is about; it is played once more then, with the machine to itself. */
   missed?(events: readonly HistoryEvent[]): boolean;
   /** What is asked beyond what the workload's judge asks; undefined: nothing is wrong. */
-  judge?(events: readonly HistoryEvent[]): CheckResult | undefined;
+  check?(events: readonly HistoryEvent[]): CheckResult | undefined;
 }

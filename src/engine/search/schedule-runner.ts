@@ -134,8 +134,10 @@ export function isFailure({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 'r
   return outcome === 'violated' || (outcome === 'aborted' && clientFailures.has(reason));
 }
 
-function trying(tries: number, { faults, order, situation }: Schedule): Text {
-  const instead = order ? text('The commands of two, in another order.', '把两边的命令换一种顺序。') : situation?.words;
+function trying(tries: number, { faults, order, scenario }: Schedule): Text {
+  const instead = order
+    ? text('The commands of two, in another order.', '把两边的命令换一种顺序。')
+    : scenario?.description;
   const words = instead ? [instead] : faults.map(describeFault);
   if (words.length === 0) words.push(text('No fault at all.', '不加任何故障。'));
   return text(

@@ -8,13 +8,13 @@ import type { PlannedFault } from './fault-schedule.ts';
 import { type InjectionPoint, isCommandOf } from './injection-points.ts';
 
 /** The restarts, before anything is asked for, that show what the code does when its scripts are gone. */
-export function cacheFlushesAt(places: readonly InjectionPoint[]): readonly PlannedFault[] {
-  return restartsOf(places.filter(({ operation }) => isCallByHash(operation)));
+export function cacheFlushesAt(points: readonly InjectionPoint[]): readonly PlannedFault[] {
+  return restartsOf(points.filter(({ operation }) => isCallByHash(operation)));
 }
 
 /** The restarts without which the code would not come to these places. */
-export function cacheFlushesFor(places: readonly InjectionPoint[]): readonly PlannedFault[] {
-  return restartsOf(places.filter(({ scriptUnknown }) => scriptUnknown));
+export function cacheFlushesFor(points: readonly InjectionPoint[]): readonly PlannedFault[] {
+  return restartsOf(points.filter(({ scriptUnknown }) => scriptUnknown));
 }
 
 export function isCacheFlush({ kind, from }: PlannedFault): boolean {
@@ -22,17 +22,17 @@ export function isCacheFlush({ kind, from }: PlannedFault): boolean {
 }
 
 /** Whether a fault at this place has struck a call that did nothing, since the server had yet to learn the script. */
-export function hitUnknownScript(place: InjectionPoint, events: readonly HistoryEvent[]): boolean {
-  if (!isCallByHash(place.operation)) return false;
+export function hitUnknownScript(point: InjectionPoint, events: readonly HistoryEvent[]): boolean {
+  if (!isCallByHash(point.operation)) return false;
   const calls = events.filter((event) => event.type === 'invoke');
   const hashOf = (op: number | undefined): unknown => [calls.find((call) => call.op === op)?.value].flat()[0];
-  const during = (op: number | undefined): boolean => calls.find((call) => call.op === op)?.operation === place.during;
-  const struck = hashOf(calls.find((call) => isCommandOf(place, call) && during(call.parent))?.op);
-  return events.some((event) => isUnknownScript(event) && hashOf(event.op) === struck);
+  const during = (op: number | undefined): boolean => calls.find((call) => call.op === op)?.operation === point.during;
+  const hash = hashOf(calls.find((call) => isCommandOf(point, call) && during(call.parent))?.op);
+  return events.some((event) => isUnknownScript(event) && hashOf(event.op) === hash);
 }
 
-function restartsOf(places: readonly InjectionPoint[]): readonly PlannedFault[] {
-  const askers = new Map(places.map(({ service, process }) => [service, process]));
+function restartsOf(points: readonly InjectionPoint[]): readonly PlannedFault[] {
+  const askers = new Map(points.map(({ service, process }) => [service, process]));
   return [...askers].map(([target, process]) => ({
     kind: 'restart',
     target,

@@ -121,7 +121,7 @@ async function* breaking(tries: ScheduleRunner, options: SearchOptions): AsyncGe
     }
     // A place has a line to point to, which a situation has not.
     const rankOf = ({ schedule }: FailedRun): number =>
-      planned.includes(schedule) ? Number(Boolean(schedule.situation)) : 2;
+      planned.includes(schedule) ? Number(Boolean(schedule.scenario)) : 2;
     if (!planned.includes(calm)) yield* broke.splice(0).sort((a, b) => rankOf(a) - rankOf(b));
     planned = next();
   }

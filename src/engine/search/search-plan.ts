@@ -15,15 +15,15 @@ import { injectorOf } from './schedule-injector.ts';
 
 export interface SearchSpace {
   /** Scripted scenarios. They run first, once each. */
-  readonly situations?: readonly Scenario[];
+  readonly scenarios?: readonly Scenario[];
   /** The fault cases to run at each injection point. */
-  readonly trials?: FaultCasePlan;
+  readonly faultCases?: FaultCasePlan;
   /** Two concurrent clients whose commands run in every interleaving. */
   readonly race?: Race;
   /** The faults of random schedules. List only those that the code must tolerate. */
   readonly faults: readonly FaultRange[];
   /** Fixtures into which the plan or the race injects faults, whatever the schedule. */
-  readonly struck?: readonly string[];
+  readonly faultTargets?: readonly string[];
   /** Processes that may crash after losing a connection, and are then restarted. */
   readonly supervised?: readonly string[];
 }
@@ -46,14 +46,14 @@ export function applySchedule(
     checkers,
     space: { race, supervised },
   }: Pick<SearchPlan, 'workload' | 'faults' | 'checkers' | 'space'>,
-  { seed, faults: scheduled, situation, order }: Schedule,
+  { seed, faults: scheduled, scenario, order }: Schedule,
 ): Pick<TestPlan, 'workload' | 'faults' | 'checkers'> {
-  if (situation) {
+  if (scenario) {
     const check: Checker<CheckResult | undefined> = (events) => {
-      const result = situation.judge?.(events);
+      const result = scenario.check?.(events);
       return result?.outcome === 'violated' ? result : undefined;
     };
-    return { workload: (stage) => situation.play(stage), faults, checkers: [...checkers, check] };
+    return { workload: (stage) => scenario.run(stage), faults, checkers: [...checkers, check] };
   }
   if (race && order) return { workload: (stage) => runInterleaving(stage, race, order), faults, checkers };
   const seeded = (stage: Stage): Promise<void> => workload(stage, randomFrom(seed), scheduled);
@@ -64,7 +64,7 @@ export function applySchedule(
 
 /** The plan of one search run. Fixtures that no fault targets share a process, except in a scenario, which may target any. */
 export function scheduledPlan(plan: SearchPlan, schedule: Schedule): TestPlan {
-  const targets = [...(plan.space.struck ?? []), ...schedule.faults.map(({ target }) => target)];
+  const targets = [...(plan.space.faultTargets ?? []), ...schedule.faults.map(({ target }) => target)];
   const spared = plan.processes.filter(({ name, fixture }) => fixture && !targets.includes(name));
-  return { ...plan, ...applySchedule(plan, schedule), sharing: schedule.situation ? plan.sharing : [namesOf(spared)] };
+  return { ...plan, ...applySchedule(plan, schedule), sharing: schedule.scenario ? plan.sharing : [namesOf(spared)] };
 }

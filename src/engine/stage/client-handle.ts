@@ -7,13 +7,13 @@ type StageState = { readonly bounds: WaitBounds; readonly faultless: boolean };
 
 export class ClientHandle {
   readonly name: string;
-  readonly #cast: ClientGroup;
+  readonly #group: ClientGroup;
   readonly #stage: StageState;
   readonly #recorder: Recorder;
 
-  constructor(name: string, cast: ClientGroup, stage: StageState, recorder: Recorder) {
+  constructor(name: string, group: ClientGroup, stage: StageState, recorder: Recorder) {
     this.name = name;
-    this.#cast = cast;
+    this.#group = group;
     this.#stage = stage;
     this.#recorder = recorder;
   }
@@ -40,7 +40,7 @@ export class ClientHandle {
   }
 
   #begin(operation: string, key: string | undefined, value: unknown): Operation {
-    const op = this.#cast.invoke(this.name, operation, key, value);
+    const op = this.#group.invoke(this.name, operation, key, value);
     return new Operation({ op, operation, process: this.name }, this.#stage.bounds, this.#recorder);
   }
 
@@ -56,7 +56,7 @@ export class ClientHandle {
     const wait = { what: `${this.name} connects to ${service}`, limit, signal: AbortSignal.any([signal, over.signal]) };
     // No event tells of a connection, but the limit is the recorder's: that leaves out the time of a server's start.
     const late = this.#recorder.until(() => false, wait).then(() => {});
-    const back = Promise.race([this.#cast.connects(this.name, service), late]).finally(() => over.abort());
+    const back = Promise.race([this.#group.connects(this.name, service), late]).finally(() => over.abort());
     // A scene may end, or fail, before it looks at this.
     back.catch(() => {});
     return back;

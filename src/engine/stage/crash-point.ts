@@ -27,12 +27,12 @@ export class CrashPoint {
   static async arm(
     process: string,
     where: CrashPointFilter,
-    cast: ClientGroup,
+    group: ClientGroup,
     faults: ActiveFaults | undefined,
   ): Promise<CrashPoint> {
     const point = new CrashPoint();
     if (!faults) return point;
-    point.#takeAway = await cast.crashPoint(process, { nth: 1, ...where }, (at, go) => {
+    point.#takeAway = await group.crashPoint(process, { nth: 1, ...where }, (at, go) => {
       point.#letGo = faults.recordInjected({ fault: 'stop', target: process, by: 'scene', at }, go);
       point.#comes();
     });

@@ -18,7 +18,7 @@ export { type ClientHandle as Actor, isCompletion, type Operation };
 const waitTimeout = 15_000;
 
 export interface StageOptions {
-  readonly cast: ClientGroup;
+  readonly group: ClientGroup;
   /** undefined: the scene's faults are left out. */
   readonly faults: ActiveFaults | undefined;
   readonly recorder: Recorder;
@@ -26,7 +26,7 @@ export interface StageOptions {
   /** Has every service say now what it holds. */
   readonly look: () => Promise<void>;
   /** No wait has a limit. */
-  readonly patient: boolean;
+  readonly debugging: boolean;
   /** The client that has a debugger. */
   readonly debugged?: string | undefined;
 }
@@ -39,19 +39,19 @@ export class Stage {
   readonly #look: () => Promise<void>;
   readonly #recorder: Recorder;
   readonly #faults: ActiveFaults | undefined;
-  readonly #cast: ClientGroup;
+  readonly #group: ClientGroup;
   readonly #actors: ReadonlyMap<string, ClientHandle>;
 
-  constructor({ cast, faults, recorder, signal, look, patient, debugged }: StageOptions) {
+  constructor({ group, faults, recorder, signal, look, debugging, debugged }: StageOptions) {
     this.#look = look;
     this.signal = signal;
     this.debugged = debugged;
-    this.#limit = patient ? debugTimeout : waitTimeout;
+    this.#limit = debugging ? debugTimeout : waitTimeout;
     this.#recorder = recorder;
     this.#faults = faults;
-    this.#cast = cast;
+    this.#group = group;
     this.#actors = new Map(
-      [...cast.clients.keys()].map((name) => [name, new ClientHandle(name, cast, this, recorder)]),
+      [...group.clients.keys()].map((name) => [name, new ClientHandle(name, group, this, recorder)]),
     );
   }
 
@@ -76,7 +76,7 @@ export class Stage {
    * reply has come. Only what comes there stands; the process serves others meanwhile. Resolves once the process knows.
    */
   async crashPoint(process: string, where: CrashPointFilter): Promise<CrashPoint> {
-    return CrashPoint.arm(process, where, this.#cast, this.#faults);
+    return CrashPoint.arm(process, where, this.#group, this.#faults);
   }
 
   /** Undoes a fault. */
@@ -86,7 +86,7 @@ export class Stage {
 
   /** Has the run go on when a process crashes the next time: as {@link ClientGroup.tolerateCrash}. */
   tolerateCrash(process: string, crashed: () => void): void {
-    this.#cast.tolerateCrash(process, crashed);
+    this.#group.tolerateCrash(process, crashed);
   }
 
   /** Resolves when a reply, or a request, on a link ('A>redis') is held back. */
@@ -110,7 +110,7 @@ export class Stage {
     await this.#look();
     if (this.latestValue(service, key) !== null) return;
     const seen = { key, value: null, left: null, cause: 'seen' };
-    this.#recorder.record(stateEvent(service, seen, this.#recorder.now(), this.#cast.owners));
+    this.#recorder.record(stateEvent(service, seen, this.#recorder.now(), this.#group.owners));
   }
 
   /** Loses the reply by which `service` tells a client that it has `key`: it never arrives, and the connection breaks. */

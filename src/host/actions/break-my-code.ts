@@ -47,11 +47,11 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
   }
 }
 
-const trialArgument = v.object({ place: v.number(), trial: v.picklist(publishedCaseNames) });
+const caseArgument = v.object({ place: v.number(), trial: v.picklist(publishedCaseNames) });
 
 /** Plays one of the trials of the last search, in sight. @param argument a link of {@link FaultMap} */
 export async function runFaultCase(host: Host, argument: unknown): Promise<void> {
-  const trial = v.parse(trialArgument, argument);
+  const trial = v.parse(caseArgument, argument);
   await host.process.request({ method: 'take', ...trial });
   await runScene(host, { scene: searchSceneId, client: mine });
 }
@@ -77,7 +77,7 @@ function blamedBy(result: SearchResult): SourceLine | undefined {
   return result.found ? (result.verdict.line ?? result.verdict.places?.[0]?.line) : undefined;
 }
 
-function showResult(result: SearchResult, { viewer: code, session, log }: Host): void {
+function showResult(result: SearchResult, { viewer, session, log }: Host): void {
   const summary = localize(searchSummary(result));
   if (!result.found) {
     void vscode.window.showInformationMessage(summary);
@@ -89,7 +89,7 @@ function showResult(result: SearchResult, { viewer: code, session, log }: Host):
   void vscode.window.showWarningMessage(summary, open, ...(line ? [show] : [])).then((chosen) =>
     showingErrors(log, async () => {
       if (chosen === open) await vscode.commands.executeCommand(commands.openPanel);
-      if (chosen === show && line) await code.showLine(line, session.state.mine);
+      if (chosen === show && line) await viewer.showLine(line, session.state.mine);
     }),
   );
 }

@@ -45,10 +45,10 @@ export async function debugScene(
   const attached = new Attached(name, (error) => ended.abort(error));
   const onReady = (_: string, port: number): void => attached.attach(vscode.Uri.file(folder), port, host.dist);
   underWay++;
-  let judged: RunResponse | undefined;
+  let result: RunResponse | undefined;
   try {
     const debug = { process, onReady };
-    judged = await runScene(host, { lab: lab.id, scene: scene.id, client: mine }, { ...options, signal, debug });
+    result = await runScene(host, { lab: lab.id, scene: scene.id, client: mine }, { ...options, signal, debug });
   } finally {
     underWay--;
     await attached.detach();
@@ -56,7 +56,7 @@ export async function debugScene(
   // The verdict only says that the run was stopped.
   const reason: unknown = ended.signal.reason;
   if (reason instanceof HumanError && reason.code === 'no-debugger') throw reason;
-  return judged;
+  return result;
 }
 
 /** The debug session of one run. */
@@ -76,7 +76,7 @@ class Attached {
   }
 
   attach(folder: vscode.Uri, port: number, dist: string): void {
-    const isOurs = (session: vscode.DebugSession): boolean => rootOf(session).configuration['port'] === port;
+    const isOwned = (session: vscode.DebugSession): boolean => rootOf(session).configuration['port'] === port;
     const tracker: vscode.DebugAdapterTracker = {
       onWillReceiveMessage: ({ type, command }: Message) => {
         const leaves = type === 'request' && (command === 'disconnect' || command === 'terminate');
@@ -88,10 +88,10 @@ class Attached {
     };
     this.#disposables = vscode.Disposable.from(
       vscode.debug.registerDebugAdapterTrackerFactory('*', {
-        createDebugAdapterTracker: (session) => (isOurs(session) ? tracker : undefined),
+        createDebugAdapterTracker: (session) => (isOwned(session) ? tracker : undefined),
       }),
       vscode.debug.onDidStartDebugSession((session) => {
-        if (isOurs(session) && !session.parentSession) this.#session = session;
+        if (isOwned(session) && !session.parentSession) this.#session = session;
       }),
     );
     const configuration: vscode.DebugConfiguration = {

@@ -11,15 +11,18 @@ import { doctorPage } from './doctor-page.ts';
 import type { Host } from './host.ts';
 
 /** Asks the lab process what this machine has and shows the report as a page; a wrong setting is part of it. */
-export async function runDoctor({ starter: opening, process, viewer: code }: Host): Promise<void> {
+export async function runDoctor({ starter, process, viewer }: Host): Promise<void> {
   const title = vscode.l10n.t('Looking at this machine');
   const findings = await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
-    const wrong = await wrongSetting(opening);
+    const wrong = await wrongSetting(starter);
     const found = v.parse(v.array(doctorFinding), await process.request({ method: 'doctor' }, options));
     // After a refused setting, the lab process still reports its readiness under the previous settings.
     return [...wrong, ...found.filter(({ id }) => wrong.length === 0 || id !== 'chosen')];
   });
-  await code.showMarkdown('Doctor.md', doctorPage(processRedactor().json(findings, ['id', 'mend']), displayLanguage()));
+  await viewer.showMarkdown(
+    'Doctor.md',
+    doctorPage(processRedactor().json(findings, ['id', 'mend']), displayLanguage()),
+  );
 }
 
 async function wrongSetting(opening: LabStarter): Promise<DoctorFinding[]> {

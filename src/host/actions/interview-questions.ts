@@ -11,8 +11,8 @@ import { runScene } from './run-scene.ts';
 const yours = text('Your answer', '你的回答');
 const ours = text('Half a minute', '半分钟怎么答');
 
-export async function showQuestions({ catalogue, viewer: code }: Host): Promise<void> {
-  await code.showMarkdown('Interview.md', questionsPage(await catalogue(), displayLanguage()));
+export async function showQuestions({ catalogue, viewer }: Host): Promise<void> {
+  await viewer.showMarkdown('Interview.md', questionsPage(await catalogue(), displayLanguage()));
 }
 
 /** Asks the question of a lab, or of any; shows the person's answer beside ours, and plays the scene that they pick. */

@@ -61,10 +61,10 @@ export async function openGuide(host: Host, id?: string): Promise<void> {
   if (lab) await host.viewer.showGuide(lab);
 }
 
-export async function startServers({ starter: opening, panel }: Host, lab: LabInfo): Promise<void> {
+export async function startServers({ starter, panel }: Host, lab: LabInfo): Promise<void> {
   // In a browser, starting a container aborts the loading of the panel.
-  if (opening.mayUseContainers) await panel.page.loaded();
-  await opening.open(lab);
+  if (starter.mayUseContainers) await panel.page.loaded();
+  await starter.open(lab);
 }
 
 export async function stopServers({ process }: Host): Promise<void> {
@@ -130,9 +130,9 @@ export async function showLab(host: Host, lab: LabInfo, client = host.session.ch
   host.panel.page.show();
 }
 
-async function showCode({ viewer: code, exercises }: Host, lab: LabInfo, client: string): Promise<void> {
-  if (client === mine) await code.showFile(await exercises.ensure(lab));
-  else await code.showClient(lab, client);
+async function showCode({ viewer, exercises }: Host, lab: LabInfo, client: string): Promise<void> {
+  if (client === mine) await viewer.showFile(await exercises.ensure(lab));
+  else await viewer.showClient(lab, client);
 }
 
 export async function openPanel(host: Host): Promise<void> {
@@ -157,9 +157,9 @@ export async function leaveReplay(host: Host): Promise<Target> {
 }
 
 /** If no lab is selected, selects the most recently used one, or else the first. */
-async function selectLastLab({ catalogue, session, workspaceState: memory }: Host): Promise<void> {
+async function selectLastLab({ catalogue, session, workspaceState }: Host): Promise<void> {
   const labs = session.state.lab ? [] : await catalogue();
-  const lab = labs.find(({ id }) => id === memory.get(lastLabKey)) ?? labs[0];
+  const lab = labs.find(({ id }) => id === workspaceState.get(lastLabKey)) ?? labs[0];
   // A lab may have been opened while the catalogue loaded.
   if (lab && !session.state.lab) session.choose({ lab });
 }

@@ -7,11 +7,11 @@ import { leaveReplay, openGuide, refreshPanel, resetLab, selectAndShow } from '.
 import { abortScene, runScene } from './run-scene.ts';
 
 export async function handlePanelMessage(host: Host, message: FromPanel): Promise<unknown> {
-  const { process, viewer: code, session, progress: learning, pastRuns } = host;
+  const { process, viewer, session, progress, pastRuns } = host;
   switch (message.type) {
     case 'ready':
       await refreshPanel(host);
-      await learning.refresh();
+      await progress.refresh();
       return pastRuns.refresh();
     case 'choose':
       await leaveReplay(host);
@@ -32,7 +32,7 @@ export async function handlePanelMessage(host: Host, message: FromPanel): Promis
     case 'fault':
       return process.request({ method: 'fault', fault: message.fault, target: message.target, on: message.on });
     case 'goto':
-      await code.showLine(message.line, session.state.mine);
+      await viewer.showLine(message.line, session.state.mine);
       return vscode.commands.executeCommand('setContext', contexts.sawLine, true);
   }
 }

@@ -26,7 +26,7 @@ export async function openHistory({ session }: Host): Promise<void> {
 }
 
 /** Shows a stored run in the panel. @throws HumanError 'no-history', 'damaged-history', 'foreign-history', 'unknown-lab' */
-export async function replayHistory({ catalogue, panel, viewer: code }: Host): Promise<void> {
+export async function replayHistory({ catalogue, panel, viewer }: Host): Promise<void> {
   const file = await chooseHistory();
   if (!file) return;
   const shared = await readShared(file);
@@ -41,16 +41,16 @@ export async function replayHistory({ catalogue, panel, viewer: code }: Host): P
   const { scene, client } = header;
   // Only the shared page describes a lab from someone else's workspace.
   const lab = labOf(header, shared && !labs.some(({ id }) => id === shared.lab.id) ? [shared.lab] : labs);
-  if (shared) code.addSharedFiles(shared.files);
-  await code.showClient(lab, client);
+  if (shared) viewer.addSharedFiles(shared.files);
+  await viewer.showClient(lab, client);
   panel.replay(file, { ...emptyView, lab, scene, client, run: { header, events: [...events] } });
   panel.page.show();
 }
 
 /** Saves the panel's run as a page. @throws HumanError 'no-history', 'damaged-history', 'unknown-lab', 'page-unwritable' */
 export async function shareRun({ catalogue, session, process, panel, dist }: Host): Promise<void> {
-  const { state: standing } = session;
-  const selected = standing.results.find(({ scene, client }) => scene === standing.scene && client === standing.client);
+  const { state } = session;
+  const selected = state.results.find(({ scene, client }) => scene === state.scene && client === state.client);
   const file = panel.replayed?.file ?? selected?.file ?? session.latestHistory;
   if (!file) throw noHistory();
   const { history } = await readHistory(file);

@@ -89,12 +89,8 @@ async function prepareLibrary(host: Host, lab: LabInfo, client: string): Promise
   return { program };
 }
 
-async function build(
-  { starter: opening, process }: Host,
-  title: string,
-  request: () => Promise<LabRequest>,
-): Promise<string> {
-  await opening.configure();
+async function build({ starter, process }: Host, title: string, request: () => Promise<LabRequest>): Promise<string> {
+  await starter.configure();
   return withProgress(title, vscode.ProgressLocation.Notification, async (options) =>
     String(await process.request(await request(), options)),
   );

@@ -29,9 +29,9 @@ export class ExerciseFiles {
    * @throws HumanError 'no-folder', 'untrusted-workspace', 'outside-workspace', 'not-a-file', 'not-writable'
    */
   async ensure(lab: LabInfo): Promise<vscode.Uri> {
-    const { ensureExercise: putExercise } = await import('../../course/exercises/create-exercise.ts');
+    const { ensureExercise } = await import('../../course/exercises/create-exercise.ts');
     const workspace = await this.workspace(lab);
-    const { file } = await this.#enqueue(() => putExercise(workspace, lab, this.#given()));
+    const { file } = await this.#enqueue(() => ensureExercise(workspace, lab, this.#given()));
     return vscode.Uri.file(file);
   }
 
@@ -48,9 +48,9 @@ export class ExerciseFiles {
    * @throws HumanError as {@link ensure}
    */
   async reset(lab: LabInfo): Promise<string> {
-    const { restoreStarter: beginAgain } = await import('../../course/exercises/create-exercise.ts');
+    const { restoreStarter } = await import('../../course/exercises/create-exercise.ts');
     const workspace = await this.workspace(lab);
-    return this.#enqueue(() => beginAgain(workspace, lab, this.#given()));
+    return this.#enqueue(() => restoreStarter(workspace, lab, this.#given()));
   }
 
   /**

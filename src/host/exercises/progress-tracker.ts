@@ -60,8 +60,8 @@ export class ProgressTracker {
   }
 
   async #look(): Promise<void> {
-    const { state: standing, header, verdict } = this.#session;
-    const { lab } = standing;
+    const { state, header, verdict } = this.#session;
+    const { lab } = state;
     if (lab && verdict && verdict !== this.#noted) {
       this.#noted = verdict;
       if (header?.client === mine && header.lab === lab.id && verdict.outcome === 'holds' && verdict.expected) {

@@ -69,8 +69,8 @@ export class WorkspaceLabs implements vscode.Disposable {
   async prepare({ folder }: LabInfo): Promise<void> {
     if (folder === undefined) return;
     const home = dirname(folder);
-    const { ensureTypes: putTypes } = await import('../../course/exercises/create-exercise.ts');
-    const types = putTypes(dirname(home), home, join(this.#dist, 'types'));
+    const { ensureTypes } = await import('../../course/exercises/create-exercise.ts');
+    const types = ensureTypes(dirname(home), home, join(this.#dist, 'types'));
     // Without them the lab runs all the same.
     await types.catch((error: unknown) => this.#log.warn(`The types could not be put into ${home}: ${error}`));
     await this.load();

@@ -9,7 +9,7 @@ export class PastRuns {
   readonly #panel: LabPanel;
   readonly #log: vscode.LogOutputChannel;
   /** The histories that the page has been given. */
-  #told = '';
+  #reported = '';
 
   constructor(session: WindowSession, panel: LabPanel, log: vscode.LogOutputChannel) {
     this.#session = session;
@@ -24,7 +24,7 @@ export class PastRuns {
 
   /** The page is a new one, and has none. */
   async refresh(): Promise<void> {
-    this.#told = '';
+    this.#reported = '';
     await this.#look();
   }
 
@@ -32,16 +32,16 @@ export class PastRuns {
     const files = this.#files();
     const wanted = files.join('\n');
     // The run that is under way needs the machine.
-    if (this.#session.state.phase === 'running' || wanted === this.#told) return;
-    this.#told = wanted;
+    if (this.#session.state.phase === 'running' || wanted === this.#reported) return;
+    this.#reported = wanted;
     const runs = await Promise.all(files.map((file) => this.#read(file)));
-    if (this.#told === wanted) this.#panel.send({ type: 'past', runs: runs.filter((run) => run !== undefined) });
+    if (this.#reported === wanted) this.#panel.send({ type: 'past', runs: runs.filter((run) => run !== undefined) });
   }
 
   /** Of all clients in the scene that is chosen, but for the run that the lab process shows itself. */
   #files(): string[] {
-    const { state: standing, header } = this.#session;
-    const own = standing.results.filter(({ scene }) => scene === standing.scene);
+    const { state, header } = this.#session;
+    const own = state.results.filter(({ scene }) => scene === state.scene);
     // The latest first: that is the one that stands for its client.
     const files = [...own.map(({ file }) => file), ...own.map(({ before }) => before)].filter(
       (file) => file !== undefined,

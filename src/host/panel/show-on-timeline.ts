@@ -55,13 +55,13 @@ export class ShowOnTimeline implements vscode.Disposable {
 
   /** The cursor's line, as a history names it; nothing where the file is none that clients of the latest run can have run. */
   #lineAt({ document, selection }: vscode.TextEditor): SourceLine | undefined {
-    const { header, state: standing } = this.#session;
+    const { header, state } = this.#session;
     const { uri } = document;
     const line = selection.active.line + 1;
     if (!header || header.run === this.#outdated) return undefined;
     if (uri.scheme === scheme) return { file: posix.relative('/labs', uri.path), line };
-    if (header.client !== mine || !standing.mine || !this.#isMine(uri)) return undefined;
-    return { file: standing.mine.replaceAll('\\', '/'), line };
+    if (header.client !== mine || !state.mine || !this.#isMine(uri)) return undefined;
+    return { file: state.mine.replaceAll('\\', '/'), line };
   }
 
   #isMine(uri: vscode.Uri): boolean {

@@ -34,13 +34,13 @@ export function readAnswer(message: unknown): LabProcessMessage | undefined {
   return parsed.success ? parsed.output : undefined;
 }
 
-const judged = v.object({ verdict, file: v.string(), duration: v.number(), output: v.array(logLine) });
+const runResponse = v.object({ verdict, file: v.string(), duration: v.number(), output: v.array(logLine) });
 /** What came of a run: its verdict, its history's absolute path, how long it took, ms, and what its clients have written. */
-export type RunResponse = v.InferOutput<typeof judged>;
+export type RunResponse = v.InferOutput<typeof runResponse>;
 
 /** What came of a run, from the answer to `run`. */
 export function readRunResponse(result: unknown): RunResponse {
-  return v.parse(judged, result);
+  return v.parse(runResponse, result);
 }
 
 /** What came of a search for faults that break the code, from the answer to `search`. */

@@ -65,8 +65,8 @@ export class SearchDecorations implements vscode.Disposable {
   #paint(): void {
     for (const editor of vscode.window.visibleTextEditors) {
       const { document } = editor;
-      const isOurs = document.uri.toString() === this.#file?.toString();
-      const marks = isOurs ? this.#marks.filter(({ line }) => line < document.lineCount) : [];
+      const isOwned = document.uri.toString() === this.#file?.toString();
+      const marks = isOwned ? this.#marks.filter(({ line }) => line < document.lineCount) : [];
       for (const [state, type] of Object.entries(this.#signs)) {
         const marked = marks.filter((mark) => mark.state === state);
         editor.setDecorations(

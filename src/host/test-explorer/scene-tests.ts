@@ -73,9 +73,9 @@ export class SceneTests {
         for (const scenes of Map.groupBy(items, ({ parent }) => parent?.id).values()) {
           // The scenes of a lab go side by side; one by itself, or with a debugger, is played in sight.
           const aside = kind === 'run' && scenes.length > 1;
-          const play = (item: vscode.TestItem): Promise<void> => this.#one(run, item, token, kind, aside);
-          if (aside) await Promise.all(scenes.map(play));
-          else for (const item of scenes) await play(item);
+          const workload = (item: vscode.TestItem): Promise<void> => this.#one(run, item, token, kind, aside);
+          if (aside) await Promise.all(scenes.map(workload));
+          else for (const item of scenes) await workload(item);
         }
       } finally {
         run.end();
@@ -116,21 +116,21 @@ export class SceneTests {
       const [lab, scene] = item.id.split('/') as [string, string];
       const target = { lab, scene, client: mine };
       const options = { quiet: kind === 'run', aside, signal: abort.signal };
-      const judged = await (kind === 'debug'
+      const result = await (kind === 'debug'
         ? debugScene(this.#host, target, options)
         : runScene(this.#host, target, options));
-      if (!judged) return run.skipped(item);
-      const outcome = testOutcome(judged.verdict);
+      if (!result) return run.skipped(item);
+      const outcome = testOutcome(result.verdict);
       const language = displayLanguage();
-      run.appendOutput(outputOf(item.label, judged.output, outcome, language), undefined, item);
+      run.appendOutput(outputOf(item.label, result.output, outcome, language), undefined, item);
       const message = new vscode.TestMessage(localize(outcome.message));
       if (outcome.line) {
         const position = new vscode.Position(outcome.line.line - 1, 0);
         message.location = new vscode.Location(vscode.Uri.file(outcome.line.file), position);
       }
-      if (outcome.state === 'passed') run.passed(item, judged.duration);
+      if (outcome.state === 'passed') run.passed(item, result.duration);
       else if (outcome.state === 'skipped') run.skipped(item);
-      else run[outcome.state](item, message, judged.duration);
+      else run[outcome.state](item, message, result.duration);
     } catch (error) {
       const report = redactedReport(error);
       if (report.code === 'cancelled') return run.skipped(item);

@@ -42,7 +42,7 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
     let current = session.state.lab?.id;
     onSessionChange(
       session,
-      ({ open, state: standing }) => [open, standing.lab?.id, session.resultsOf(standing.lab?.id ?? '')],
+      ({ open, state }) => [open, state.lab?.id, session.resultsOf(state.lab?.id ?? '')],
       () => {
         const labs = new Set([current, session.state.lab?.id]);
         current = session.state.lab?.id;
@@ -127,14 +127,14 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
 export function onSessionChange(
   session: WindowSession,
   shown: (session: WindowSession) => unknown,
-  tell: () => void,
+  report: () => void,
 ): void {
   let before = JSON.stringify(shown(session));
   session.onChange(() => {
     const now = JSON.stringify(shown(session));
     if (now === before) return;
     before = now;
-    tell();
+    report();
   });
 }
 

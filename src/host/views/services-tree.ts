@@ -38,7 +38,7 @@ export class ServicesTree implements vscode.TreeDataProvider<ServiceNode> {
     this.#session = session;
     this.#inspector = inspector;
     const refresh = (): void => this.#changed.fire();
-    onSessionChange(session, ({ state: standing }) => standing.services, refresh);
+    onSessionChange(session, ({ state }) => state.services, refresh);
     inspector.onDidChangeServers(refresh);
     onLanguageChange(refresh);
   }

@@ -66,7 +66,7 @@ export function classifyName(key: string): 'lock' | 'neutral' | 'data' {
   return dataWord.test(wordsOf(key)) ? 'data' : 'neutral';
 }
 
-function judgeValue(token: string): 'random' | 'owner' | 'flag' | 'number' | 'word' | 'document' {
+function classifyValue(token: string): 'random' | 'owner' | 'flag' | 'number' | 'word' | 'document' {
   // Java serializers wrap a string in JSON quotes or in an object stream header.
   const value = token.replace(/^"(.*)"$/s, '$1').replace(/^\ufffd+\0.t\0./s, '');
   if (/^(1|true|yes|y|x|lock|locked|busy|running|\d{10}(\.\d+)?|\d{13})$/i.test(value)) return 'flag';
@@ -79,11 +79,11 @@ function judgeValue(token: string): 'random' | 'owner' | 'flag' | 'number' | 'wo
 
 /** A lock that names its owner is meant to be released. A plain flag may be left to expire on purpose. */
 export const expectsRelease = (key: string, { kind, token }: Owner): boolean =>
-  kind === 'redisson' || (classifyName(key) === 'lock' && judgeValue(token) !== 'flag');
+  kind === 'redisson' || (classifyName(key) === 'lock' && classifyValue(token) !== 'flag');
 
 /** Judges a key that was written with NX after a GET found nothing, which is how programs fill a cache. */
 export function isCacheFill(key: string, { token }: Owner): boolean {
-  return judgeValue(token) === 'word' && !hasLockWord(key) && !hasJobWord(key);
+  return classifyValue(token) === 'word' && !hasLockWord(key) && !hasJobWord(key);
 }
 
 const minuteMs = 60_000;
@@ -96,7 +96,7 @@ export function isLockAcquisition(key: string, { kind, token }: Owner, ttlMs: nu
   if (ttlMs === null && kind === 'string' && /semaphore/i.test(key) && /^\d+$/.test(token)) return false;
   if (name === 'lock') return token !== '0' || ttlMs !== null;
   if (name === 'data' || kind === 'semaphore') return false;
-  const value = judgeValue(token);
+  const value = classifyValue(token);
   // Markers are kept for hours; a lease is short.
   if (value === 'document' || (ttlMs ?? 0) > 60 * minuteMs) return false;
   if (value === 'random' || (value === 'owner' && kind === 'string'))
@@ -114,7 +114,7 @@ export function isLockContent(key: string, content: Content, byValue: boolean): 
   if (!first || !['string', 'hash', 'zset'].includes(type)) return false;
   if (owners.every(({ kind }) => kind === 'redisson')) return true;
   const name = classifyName(key);
-  const value = judgeValue(first.token);
+  const value = classifyValue(first.token);
   const isToken = value === 'random' || value === 'owner';
   if (name !== 'lock')
     return byValue && name === 'neutral' && type === 'string' && isToken && ttlMs !== null && ttlMs <= minuteMs;

@@ -47,14 +47,14 @@ export class ZooKeeperLock {
   /** Sessions have competed for it, which makes a node with a neutral name a lock. */
   contended = false;
   readonly #firstPath: string;
-  readonly #judgement: ReturnType<typeof classifyPath>;
+  readonly #classification: ReturnType<typeof classifyPath>;
   readonly #context: TrackerContext;
 
   /** @param path the path of a node, which differs from `name` in a queue */
   constructor(context: TrackerContext, name: string, path: string) {
     this.#context = context;
     this.#firstPath = path;
-    this.#judgement = classifyPath(path);
+    this.#classification = classifyPath(path);
     this.server = context.server;
     this.name = name;
     this.id = recordId(this.server, name);
@@ -66,7 +66,8 @@ export class ZooKeeperLock {
     if (overrides.includes('ignored')) return false;
     if (overrides.includes('declared')) return true;
     return (
-      !this.nodes[0]?.persistent && (this.#judgement === 'lock' || (this.#judgement === 'neutral' && this.contended))
+      !this.nodes[0]?.persistent &&
+      (this.#classification === 'lock' || (this.#classification === 'neutral' && this.contended))
     );
   }
 

@@ -15,7 +15,7 @@ export interface RelayOptions {
   /** Runs what belongs to the operation that the program uses this connection for. */
   within<T>(connection: object, act: () => T): T;
   /** Says something to the program's author. */
-  tell(line: string): void;
+  log(line: string): void;
 }
 
 /** @returns the port of 127.0.0.1 at which the program finds the server */
@@ -50,7 +50,7 @@ class RelayConnection {
   #asked = Buffer.alloc(0);
   /** Whole messages that wait until the program may have its reply, and the beginning of the next. */
   readonly #messages: Buffer[] = [];
-  #heard = Buffer.alloc(0);
+  #received = Buffer.alloc(0);
   #isBusy = false;
   /** From now on all passes as it is. */
   #isOpen = false;
@@ -85,7 +85,9 @@ class RelayConnection {
     // A server's last message says why it closed the connection. A reset loses the held messages instead.
     this.#server.on('end', () => this.#deliver());
     program.on('data', (bytes) => (this.#isOpen ? this.#server.write(bytes) : this.#reading(() => this.#take(bytes))));
-    this.#server.on('data', (bytes) => (this.#isOpen ? program.write(bytes) : this.#reading(() => this.#hear(bytes))));
+    this.#server.on('data', (bytes) =>
+      this.#isOpen ? program.write(bytes) : this.#reading(() => this.#receive(bytes)),
+    );
   }
 
   #end(): void {
@@ -98,8 +100,8 @@ class RelayConnection {
     try {
       return read();
     } catch {
-      const { service, tell } = this.#relaying;
-      tell(
+      const { service, log } = this.#relaying;
+      log(
         `What the program and ${service} say is not understood. That connection passes unchanged, and is not on the history.`,
       );
       this.#open();
@@ -109,7 +111,7 @@ class RelayConnection {
 
   #open(): void {
     this.#isOpen = true;
-    this.#program.write(Buffer.concat([...this.#messages.splice(0), this.#heard]));
+    this.#program.write(Buffer.concat([...this.#messages.splice(0), this.#received]));
     this.#server.write(Buffer.concat([...this.#requests.splice(0).map(({ bytes }) => bytes), this.#asked]));
     this.#waiting?.reject(new Error('The reply was not read.'));
   }
@@ -117,8 +119,8 @@ class RelayConnection {
   #take(bytes: Buffer): void {
     this.#asked = Buffer.concat([this.#asked, bytes]);
     if (this.#asked[0] === tlsHandshake) {
-      const { service, tell } = this.#relaying;
-      tell(
+      const { service, log } = this.#relaying;
+      log(
         `The program speaks TLS to ${service}, which a lab cannot read. Use the address as it is given, without TLS.`,
       );
       this.#end();
@@ -195,18 +197,18 @@ class RelayConnection {
     }
   }
 
-  #hear(bytes: Buffer): void {
+  #receive(bytes: Buffer): void {
     const { frameReply } = this.#relaying.wire;
-    this.#heard = Buffer.concat([this.#heard, bytes]);
-    while (this.#heard.length > 0) {
-      const frame = frameReply ? frameReply(this.#heard) : { end: this.#heard.length };
+    this.#received = Buffer.concat([this.#received, bytes]);
+    while (this.#received.length > 0) {
+      const frame = frameReply ? frameReply(this.#received) : { end: this.#received.length };
       if (!frame) break;
-      const message = this.#heard.subarray(0, frame.end);
+      const message = this.#received.subarray(0, frame.end);
       this.#decoder.fromServer(message);
       if (frame.isHeartbeat || (frame.isPublication && this.#messages.length === 0)) this.#program.write(message);
       // Order matters: a client ignores a watch event that overtakes the reply that sets the watch.
       else this.#messages.push(message);
-      this.#heard = this.#heard.subarray(frame.end);
+      this.#received = this.#received.subarray(frame.end);
     }
     if (!this.#decoder.awaitsReply) this.#waiting?.resolve();
     if (!this.#isBusy || this.#decoder.awaitsInput) this.#deliver();

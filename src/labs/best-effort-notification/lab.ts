@@ -28,21 +28,21 @@ const processes = [
   }),
 ];
 
-const tellingScene = { processes, watch, judge: checkNotifications } as const;
+const tellingScene = { processes, watch, check: checkNotifications } as const;
 
 /** Ann pays for these. */
 const [first, second] = [payment(1), payment(2)];
 
 /** Whether a process comes to stand at one of these crash points before `over`. */
 async function stands(points: readonly CrashPoint[], over: Promise<void>): Promise<boolean> {
-  return Promise.race([...points.map(({ hit: there }) => there), over.then(() => false)]);
+  return Promise.race([...points.map(({ hit }) => hit), over.then(() => false)]);
 }
 
 const receiverDown: Scene = {
   ...tellingScene,
   id: 'receiver-down',
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new NotificationHarness(stage);
     harness.startService(sender);
     const halves = ['into received', 'update orders'].map(
@@ -81,7 +81,7 @@ const senderDies: Scene = {
   ...tellingScene,
   id: 'sender-dies',
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new NotificationHarness(stage);
     harness.startService(sender);
     for (const [i, paying] of [first, second].entries()) {
@@ -103,7 +103,7 @@ const lostReply: Scene = {
   ...tellingScene,
   id: 'lost-reply',
   expect: { naive: 'holds', endless: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new NotificationHarness(stage);
     harness.startService(sender);
     await stage.fault('hold', link);
@@ -120,7 +120,7 @@ const lateNotice: Scene = {
   ...tellingScene,
   id: 'late-notice',
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new NotificationHarness(stage);
     harness.startService(sender);
     const point = await stage.crashPoint(receiver, { side: 'before', service: 'orders' });
@@ -142,7 +142,7 @@ const downForLong: Scene = {
   ...tellingScene,
   id: 'down-for-long',
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new NotificationHarness(stage);
     harness.startService(sender);
     await harness.pay(first);
@@ -158,7 +158,7 @@ const downForLong: Scene = {
     for (let i = 0; i < 2; i += 1) await stage.client(receiver).ask('reconcile', {}).done;
     await stage.refreshState();
   },
-  judge: checkWithRetries,
+  check: checkWithRetries,
 };
 
 export const bestEffortNotification: Lab = defineLab({

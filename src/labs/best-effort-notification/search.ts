@@ -48,10 +48,10 @@ const faults: readonly FaultRange[] = [
 const neverTold: FaultCase = { id: 'cut:discard', targets: [link], until: outage };
 
 /** No later notice makes up for this one. */
-const lastNoticeFails = (id: string, words: Text, where: CrashPointFilter): Scenario => ({
+const lastNoticeFails = (id: string, description: Text, where: CrashPointFilter): Scenario => ({
   id,
-  words,
-  async play(stage) {
+  description,
+  async run(stage) {
     const harness = new NotificationHarness(stage);
     const begun = await stage.crashPoint(receiver, { ...where, service: 'orders' });
     void begun.hit
@@ -86,8 +86,8 @@ const failsAtCommit = lastNoticeFails(
 
 const senderDies: Scenario = {
   id: 'sender-crash',
-  words: text(`${sender} dies just before it sends the last notice.`, `${sender} 正要发出最后一条通知时宕机了。`),
-  async play(stage) {
+  description: text(`${sender} dies just before it sends the last notice.`, `${sender} 正要发出最后一条通知时宕机了。`),
+  async run(stage) {
     const harness = new NotificationHarness(stage);
     const sending = await stage.crashPoint(sender, { side: 'before', operation: notifyCall });
     harness.startService(sender);
@@ -105,11 +105,11 @@ const senderDies: Scenario = {
 const insisting = 12;
 
 /** The receiver has to ask on past an order of which there is no news. @param told what it has heard of before */
-function missed(id: string, words: Text, told: readonly Payment[]): Scenario {
+function missed(id: string, description: Text, told: readonly Payment[]): Scenario {
   return {
     id,
-    words,
-    async play(stage) {
+    description,
+    async run(stage) {
       const harness = new NotificationHarness(stage);
       harness.startService(sender);
       for (const one of told) await harness.pay(one);
@@ -152,7 +152,7 @@ const race: Race = {
   ],
   commands: 3,
   start: { side: 'after', operation: 'call payment', words: payment(1).order },
-  async play(stage, started) {
+  async run(stage, started) {
     const harness = new NotificationHarness(stage);
     await harness.pay(payment(1));
     const asking = succeeds(stage.client(receiver).ask('reconcile', {}));
@@ -169,24 +169,24 @@ export function notificationSearch(base: Pick<LabSearch, 'processes' | 'watch'>)
     ...base,
     faults,
     supervised: [sender],
-    situations: [failsAtFirst, failsAtCommit, senderDies, oneUnpaid, oneKnown],
-    trials: faultCasesFor({ first: [neverTold], processes: [sender, receiver], answers }),
+    scenarios: [failsAtFirst, failsAtCommit, senderDies, oneUnpaid, oneKnown],
+    faultCases: faultCasesFor({ first: [neverTold], processes: [sender, receiver], answers }),
     race,
-    judge: judgeUnderFaults,
-    play(stage, _, planned) {
+    check: checkUnderFaults,
+    run(stage, _, planned) {
       // A fault strikes the first notice. Its refund is to overtake it, but would hide what the receiver has left half done.
       const isCutShort = planned.some(
         ({ kind, from, until }) => from.process === receiver && (kind === 'kill' || (kind === 'cut' && until?.sever)),
       );
-      return new Course(stage).play(payment(isCutShort ? 2 : 1));
+      return new Course(stage).run(payment(isCutShort ? 2 : 1));
     },
   };
 }
 
 /** The receiver's query is for what the sender has given up: it does not make up for a notice that was forgotten. */
-function judgeUnderFaults(events: readonly HistoryEvent[]): CheckResult {
-  const judgement = checkNotifications(events);
-  const failed = judgement.outcome === 'violated' ? undefined : findFailedReconcile(events);
+function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
+  const result = checkNotifications(events);
+  const failed = result.outcome === 'violated' ? undefined : findFailedReconcile(events);
   if (failed) return failed;
   const query = events.findIndex((event) => event.type === 'invoke' && event.operation === 'reconcile');
   const before = events.slice(0, query);
@@ -194,9 +194,9 @@ function judgeUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   const isGivenUp = before.some(
     (event) => event.type === 'state' && rowOf<{ state: string }>('notification', event)?.state === 'given up',
   );
-  if (judgement.outcome === 'violated' || query === -1 || !isTold || isGivenUp) return judgement;
+  if (result.outcome === 'violated' || query === -1 || !isTold || isGivenUp) return result;
   const told = checkNotifications(before);
-  return told.name === 'services-disagree' ? told : judgement;
+  return told.name === 'services-disagree' ? told : result;
 }
 
 /** A notice that is pending for good is for the judge to see. */
@@ -223,7 +223,7 @@ class Course {
     });
   }
 
-  async play(refunded: Payment): Promise<void> {
+  async run(refunded: Payment): Promise<void> {
     this.#tracker.keepRunning(sender, () => this.#stage.client(sender).ask('run', {}));
     for (const one of [payment(1), payment(2)]) await this.#pay(one);
     if (this.#harness.isPaid(refunded)) {

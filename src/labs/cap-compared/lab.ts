@@ -25,8 +25,8 @@ const sameQuestion: Scene = {
   ],
   watch: [...new Set(systems.map(({ registered }) => registered)), roleKey],
   expect: { naive: 'violated', reference: 'holds' },
-  judge: checkRegistries,
-  async play(stage) {
+  check: checkRegistries,
+  async run(stage) {
     const harness = new RegistriesHarness(stage);
     const inEach = (act: (system: System) => Promise<unknown>): Promise<unknown> => Promise.all(systems.map(act));
     await inEach((system) => harness.register(system, oldAddress, system.servers));

@@ -18,19 +18,19 @@ export function lookupSearch({ processes, watch }: Pick<LabSearch, 'processes' |
     processes: processes.filter(({ name }) => name === client || name === 'payments'),
     watch,
     faults: processFaults(client, { boundaries, links: servers }),
-    situations: [
+    scenarios: [
       {
         id: 'move-during-partition',
-        words: text(
+        description: text(
           `The service moves while ${last} is cut off. Then ${client} loses one server, and then the other.`,
           `${last} 被断开期间，服务换了地址。随后 ${client} 轮流连不上其中一台。`,
         ),
-        play: apart,
+        run: apart,
       },
     ],
-    trials: faultCasesFor({ processes: [client], answers: links }),
-    judge: (events) => checkRegistries(events, [eureka]),
-    async play(stage) {
+    faultCases: faultCasesFor({ processes: [client], answers: links }),
+    check: (events) => checkRegistries(events, [eureka]),
+    async run(stage) {
       const harness = new RegistriesHarness(stage);
       const tracker = new ProcessTracker(stage);
       for (const address of [oldAddress, newAddress]) {

@@ -68,11 +68,11 @@ function unvouched(events: readonly HistoryEvent[], registry: Registry): CheckRe
 function twoLeaders(registry: Registry): Scenario {
   return {
     id: 'two-leaders',
-    words: text(
+    description: text(
       'One follower restarts just as the other wakes from a long pause. They elect a leader while the old one, cut off, believes that it leads.',
       '一个 Follower 刚重启，另一个正好从长时间的停顿中醒来。它们选出了新 Leader，而被断开的旧 Leader 还以为自己在任。',
     ),
-    async play(stage) {
+    async run(stage) {
       const ensemble = await EnsembleHarness.begin(stage, registry);
       const { leader: old, followers } = ensemble;
       const [sleeper = '', restarted = ''] = followers;
@@ -98,16 +98,16 @@ function twoLeaders(registry: Registry): Scenario {
       await ensemble.lookupUntilAnswered(old);
     },
     missed: askedTooLate,
-    judge: (events) => unvouched(events, registry),
+    check: (events) => unvouched(events, registry),
   };
 }
 
 export function consulSearch(registry: Registry, base: RegistryScene): LabSearch {
-  const { processes, situations = [], ...search } = registrySearch(registry, base);
+  const { processes, scenarios = [], ...search } = registrySearch(registry, base);
   const operator = part('operator', {
     file: 'cap-consul/operator.ts',
     operations: ['startedAnew'],
     reaches: registry.servers,
   });
-  return { ...search, processes: [...processes, operator], situations: [twoLeaders(registry), ...situations] };
+  return { ...search, processes: [...processes, operator], scenarios: [twoLeaders(registry), ...scenarios] };
 }

@@ -18,7 +18,7 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
     (listedAt.get(invoke.service) ?? Number.POSITIVE_INFINITY) <= invoke.time;
   const states = memoized((key: string) => statesByService(events, key));
   const faultAt = activeFaults(events);
-  const judged = own.flatMap(({ invoke: pay, completion }): CheckResult[] => {
+  const checked = own.flatMap(({ invoke: pay, completion }): CheckResult[] => {
     if (pay.operation !== 'pay' || !completion) return [];
     const { id } = pay.value as { id: string };
     const commands = childrenOf(operations, pay.op).filter(({ invoke }) => invoke.process === pay.process);
@@ -66,9 +66,9 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
   });
   const none = text('No payment came to its end.', '没有一笔付款走完。');
   return (
-    judged.find(({ outcome }) => outcome === 'violated') ??
-    judged.findLast(({ name }) => name === 'found-another-way') ??
-    judged[0] ??
+    checked.find(({ outcome }) => outcome === 'violated') ??
+    checked.findLast(({ name }) => name === 'found-another-way') ??
+    checked[0] ??
     inconclusive('nobody-answered', none)
   );
 }

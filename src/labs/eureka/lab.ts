@@ -19,13 +19,13 @@ const common = {
   ],
   watch: ['payments', 'overdue/'],
   expect: { naive: 'violated', reference: 'holds' },
-  judge: checkPayments,
+  check: checkPayments,
 } as const;
 
 const twoLists: Scene = {
   ...common,
   id: 'two-lists',
-  async play(stage) {
+  async run(stage) {
     const harness = new EurekaHarness(stage);
     await harness.start('payments-1');
     await harness.pay(1);
@@ -44,7 +44,7 @@ const twoLists: Scene = {
 const selfPreservation: Scene = {
   ...common,
   id: 'self-preservation',
-  async play(stage) {
+  async run(stage) {
     const harness = new EurekaHarness(stage);
     await harness.start(...instances);
     const favourite = (await harness.pay(1)) ?? 'payments-1';
@@ -58,7 +58,7 @@ const selfPreservation: Scene = {
 const noRegistry: Scene = {
   ...common,
   id: 'no-registry',
-  async play(stage) {
+  async run(stage) {
     const harness = new EurekaHarness(stage);
     await harness.start('payments-1');
     await harness.pay(1);

@@ -15,11 +15,11 @@ const boundaries = 10;
 /** Slow, and well within what a call waits, ms. */
 const slow = 800;
 
-const situations: readonly Scenario[] = [
+const scenarios: readonly Scenario[] = [
   {
     id: 'slow-instances',
-    words: text('Both instances are slow.', '两个实例都变慢了。'),
-    async play(stage) {
+    description: text('Both instances are slow.', '两个实例都变慢了。'),
+    async run(stage) {
       const harness = new EurekaHarness(stage);
       await harness.start(...instances);
       for (const instance of instances) await stage.fault('freeze', instance);
@@ -32,8 +32,8 @@ const situations: readonly Scenario[] = [
   },
   {
     id: 'rolling-restart',
-    words: text('The instances are started anew, one after the other.', '两个实例轮流重启。'),
-    async play(stage) {
+    description: text('The instances are started anew, one after the other.', '两个实例轮流重启。'),
+    async run(stage) {
       const harness = new EurekaHarness(stage);
       await harness.start(...instances);
       for (const [i, instance] of [...instances, ...instances].entries()) {
@@ -46,11 +46,11 @@ const situations: readonly Scenario[] = [
   },
   {
     id: 'dead-instance-listed',
-    words: text(
+    description: text(
       'One instance is dead and still listed. After each try of one payment, another is made.',
       '一个实例已经宕机，却还在列表里。一笔付款每试一次，就有另一笔付款插进来。',
     ),
-    async play(stage) {
+    async run(stage) {
       const harness = new EurekaHarness(stage);
       await harness.start(...instances);
       await stage.fault('kill', 'payments-1');
@@ -77,12 +77,12 @@ const situations: readonly Scenario[] = [
 export function checkoutSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
   const answers = [...servers, ...instances].map((to) => `checkout>${to}`);
   return {
-    ...{ processes, watch, situations },
+    ...{ processes, watch, scenarios },
     faults: processFaults('checkout', { boundaries, links: servers }),
-    struck: instances,
-    trials: faultCasesFor({ processes: ['checkout'], answers }),
-    judge: judgeUnderFaults,
-    async play(stage) {
+    faultTargets: instances,
+    faultCases: faultCasesFor({ processes: ['checkout'], answers }),
+    check: checkUnderFaults,
+    async run(stage) {
       const harness = new EurekaHarness(stage);
       const tracker = new ProcessTracker(stage);
       const pay = async (number: number): Promise<void> => {
@@ -101,7 +101,7 @@ export function checkoutSearch({ processes, watch }: Pick<LabSearch, 'processes'
 }
 
 /** Where the checkout was struck, of each payment only the last try counts. */
-function judgeUnderFaults(events: readonly HistoryEvent[]): CheckResult {
+function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   if (!events.some((event) => event.type === 'fault' && event.target.startsWith('checkout')))
     return checkPayments(events);
   const asked = [...operationsOf(events).values()].filter(({ invoke }) => invoke.operation === 'pay');

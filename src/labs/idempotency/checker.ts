@@ -189,13 +189,13 @@ function changeOf(
 
 /** The request whose key it is: the first; of those that came before that was answered, whichever was charged. */
 function ownerOf(
-  rivals: readonly CompletedRequest[],
+  others: readonly CompletedRequest[],
   firstCharge: FirstCharge,
   operations: Operations,
 ): CompletedRequest {
-  const first = rivals[0] as CompletedRequest;
+  const first = others[0] as CompletedRequest;
   const answered = operations.get(first.op)?.completion?.time ?? 0;
-  const charged = rivals.find(
+  const charged = others.find(
     ({ op, payment }) =>
       (operations.get(op)?.invoke.time ?? 0) < answered && firstCharge(payment.order)?.amount === payment.amount,
   );

@@ -37,7 +37,7 @@ const processes = [
 const paymentScene = {
   processes,
   watch: ['account', 'charge', 'idempotency_key', 'waiting/', 'key-', 'idempotency:'],
-  judge: checkIdempotency,
+  check: checkIdempotency,
 } as const;
 
 const [one, two] = instances;
@@ -57,7 +57,7 @@ const doubleClick: Scene = {
   id: 'double-click',
   brokenAnyway: true,
   expect: { naive: 'violated', 'looks-first': 'violated', redis: 'holds', reference: 'holds' },
-  play(stage) {
+  run(stage) {
     const click = (): Operation => pay(stage, payment(1));
     return overlapPayments(stage, click, click);
   },
@@ -79,7 +79,7 @@ const lostAnswer: Scene = {
   ...paymentScene,
   id: 'lost-answer',
   expect: { naive: 'violated', 'looks-first': 'holds', redis: 'holds', reference: 'holds' },
-  play: (stage) => loseAnswer(stage),
+  run: (stage) => loseAnswer(stage),
 };
 
 const otherAmount: Scene = {
@@ -87,7 +87,7 @@ const otherAmount: Scene = {
   id: 'other-amount',
   faults: false,
   expect: { naive: 'violated', 'looks-first': 'violated', redis: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     await pay(stage, payment(1)).ok();
     await pay(stage, payment(1, 2 * shop.price)).ok();
   },
@@ -120,7 +120,7 @@ const instanceDies: Scene = {
   ...paymentScene,
   id: 'instance-dies',
   expect: { naive: 'violated', 'looks-first': 'violated', redis: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     // When it has claimed what it is to do, and not done it.
     const claimed = await stage.crashPoint(one, beforeCharge);
     const first = pay(stage, payment(1));
@@ -142,7 +142,7 @@ const redisForgets: Scene = {
   ...paymentScene,
   id: 'redis-forgets',
   expect: { naive: 'violated', 'looks-first': 'holds', redis: 'violated', reference: 'holds' },
-  play: (stage) =>
+  run: (stage) =>
     loseAnswer(stage, async () => {
       // What a server has not told of before it is struck, nobody can prove that it had.
       await stage.refreshState();

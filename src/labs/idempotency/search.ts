@@ -16,12 +16,12 @@ import { balancerName, instances } from './instances.ts';
 import { overlapPayments } from './overlapping-payments.ts';
 import { completedRequests } from './payment-history.ts';
 
-const [struck, other] = instances;
+const [faulted, other] = instances;
 /** More often than a schedule has faults: so often a payment is asked for in the end, until it is answered. */
 const tries = 5;
 /** As many boundaries as an instance has with one payment. */
 const boundaries = 12;
-const stores = [`${struck}>accounts`, `${struck}>redis`];
+const stores = [`${faulted}>accounts`, `${faulted}>redis`];
 
 /** @param pay asks the balancer for a payment */
 export function paymentSearch(
@@ -37,7 +37,7 @@ export function paymentSearch(
     .map((payment) => ({ ...payment, key: `${payment.key}0`, order: `${payment.order}0`, amount: 1 }))
     .flatMap((payment) => instances.map(() => payment));
   /** @param rounds what is asked for at once */
-  const play = async (stage: Stage, rounds: readonly (readonly Payment[])[]): Promise<void> => {
+  const run = async (stage: Stage, rounds: readonly (readonly Payment[])[]): Promise<void> => {
     const tracker = new ProcessTracker(stage);
     for (const round of rounds) await Promise.all(round.map((one) => tracker.runWhenUp(() => pay(stage, one))));
     for (const payment of new Set(rounds.flat())) {
@@ -49,62 +49,62 @@ export function paymentSearch(
   };
   return {
     ...base,
-    faults: processFaults(struck, { boundaries, links: ['accounts'] }),
-    trials: faultCasesFor({
-      processes: [struck],
+    faults: processFaults(faulted, { boundaries, links: ['accounts'] }),
+    faultCases: faultCasesFor({
+      processes: [faulted],
       callers: [balancerName],
-      answers: [...stores, `${balancerName}>${struck}`],
+      answers: [...stores, `${balancerName}>${faulted}`],
     }),
-    judge: judgeUnderFaults,
-    situations: [
+    check: checkUnderFaults,
+    scenarios: [
       {
         id: 'late-retry',
-        words: text('A payment is asked for again, seconds later.', '过了几秒，同一笔付款又请求了一次。'),
-        async play(stage) {
-          await play(stage, [[first]]);
+        description: text('A payment is asked for again, seconds later.', '过了几秒，同一笔付款又请求了一次。'),
+        async run(stage) {
+          await run(stage, [[first]]);
           await longDelay(stage);
-          await play(stage, [[second], [first]]);
+          await run(stage, [[second], [first]]);
         },
       },
       {
         id: 'key-reuse',
-        words: text(
+        description: text(
           'A key comes with another amount, for another order, and then as it was.',
           '同一个键先换了金额来了一次，又换了订单来了一次，最后原样再来一次。',
         ),
-        async play(stage) {
+        async run(stage) {
           for (const payment of [first, cheaper, { ...first, order: second.order }, first])
             await isAnswered(pay(stage, payment));
         },
       },
       {
         id: 'concurrent-key-reuse',
-        words: text(
+        description: text(
           'While an instance is at a payment, it gets the same key with another amount.',
           '一个实例正在处理付款，又收到了同一个键、另一个金额的请求。',
         ),
-        async play(stage) {
-          const point = await stage.crashPoint(struck, { side: 'before', during: 'pay' });
-          const both = waitForCommands(stage, struck, ['pay'], 2);
+        async run(stage) {
+          const point = await stage.crashPoint(faulted, { side: 'before', during: 'pay' });
+          const both = waitForCommands(stage, faulted, ['pay'], 2);
           // Once round, and the balancer is at the same instance again.
-          const playing = play(stage, [[...instances.map(() => first), cheaper]]);
-          await Promise.race([both, playing]);
+          const running = run(stage, [[...instances.map(() => first), cheaper]]);
+          await Promise.race([both, running]);
           point.release();
-          await playing;
+          await running;
         },
       },
       {
         id: 'retry-after-decline',
-        words: text(
+        description: text(
           'There is not enough money for a payment, and it is asked for again.',
           '余额不够付这笔款，它又被请求了一次。',
         ),
-        play: (stage) => play(stage, [[{ ...first, amount: 2 * shop.balances.ann }]]),
+        run: (stage) => run(stage, [[{ ...first, amount: 2 * shop.balances.ann }]]),
       },
       {
         id: 'concurrent-payments',
-        words: text('Ann pays for two orders at once.', 'Ann 同时为两个订单付款。'),
-        play: (stage) =>
+        description: text('Ann pays for two orders at once.', 'Ann 同时为两个订单付款。'),
+        run: (stage) =>
           overlapPayments(
             stage,
             () => pay(stage, first),
@@ -113,23 +113,23 @@ export function paymentSearch(
       },
     ],
     race: {
-      contenders: [{ process: struck }, { process: other }],
+      contenders: [{ process: faulted }, { process: other }],
       commands: 4,
       symmetric: true,
-      play: (stage) => play(stage, twice.slice(0, 1)),
+      run: (stage) => run(stage, twice.slice(0, 1)),
     },
-    async play(stage, _, faults) {
+    async run(stage, _, faults) {
       // Whichever instance had it first: each is asked for a payment that is made.
       const again = instances.map(() => [first]);
-      if (faults.length === 0) return play(stage, [...twice, crowd, ...again]);
+      if (faults.length === 0) return run(stage, [...twice, crowd, ...again]);
       // The first has a twin only when it stands still: one that gets through hides what a request leaves behind that has failed.
-      const twins: Promise<boolean>[] = [];
+      const duplicates: Promise<boolean>[] = [];
       stage.listen((event) => {
         if (event.type === 'fault' && event.fault === 'freeze' && event.phase === 'begin')
-          twins.push(isAnswered(pay(stage, first)));
+          duplicates.push(isAnswered(pay(stage, first)));
       });
-      await play(stage, [...twice.with(0, [first]), ...again]);
-      await Promise.all(twins);
+      await run(stage, [...twice.with(0, [first]), ...again]);
+      await Promise.all(duplicates);
     },
   };
 }
@@ -141,7 +141,7 @@ async function isAnswered({ done }: Operation): Promise<boolean> {
 }
 
 /** As always, but an error is no answer while the payment is asked for once more. */
-function judgeUnderFaults(events: readonly HistoryEvent[]): CheckResult {
+function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   const all = completedRequests(operationsOf(events));
   const lastByKey = new Map(all.map((one) => [one.payment.key, one]));
   const given = all.filter((one) => one.answer.status >= 500 && lastByKey.get(one.payment.key) !== one);

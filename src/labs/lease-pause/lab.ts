@@ -23,7 +23,7 @@ const ttl = 1000;
 const task = 200;
 const asked = { key, lease: ttl, task };
 
-const leaseScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B'), judge: checkStore } as const;
+const leaseScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B'), check: checkStore } as const;
 
 function checkStore(events: readonly HistoryEvent[], slow?: string): CheckResult {
   const options = { ...protectedOrder, ...(slow ? { slow } : {}) };
@@ -42,14 +42,14 @@ const frozenWriter: Scene = {
   ...leaseScene,
   id: 'frozen-writer',
   expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
-  play: (stage) => freezeDuringWork(stage, asked),
+  run: (stage) => freezeDuringWork(stage, asked),
 };
 
 const inFlight: Scene = {
   ...leaseScene,
   id: 'in-flight',
   expect: { naive: 'violated', watchdog: 'violated', reference: 'holds' },
-  play: (stage) => freezeDuringWrite(stage, asked),
+  run: (stage) => freezeDuringWrite(stage, asked),
 };
 
 /** A writes twice, and the store's first response is held. `cutLink`, if given, is cut for the same period. */
@@ -77,15 +77,15 @@ const slowWork: Scene = {
   ...leaseScene,
   id: 'slow-work',
   expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
-  play: (stage) => writeSlowly(stage),
-  judge: (events) => checkStore(events, 'A'),
+  run: (stage) => writeSlowly(stage),
+  check: (events) => checkStore(events, 'A'),
 };
 
 const cutOff: Scene = {
   ...leaseScene,
   id: 'cut-off',
   expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
-  play: (stage) => writeSlowly(stage, 'A>redis'),
+  run: (stage) => writeSlowly(stage, 'A>redis'),
 };
 
 export const leasePause: Lab = defineLab({

@@ -21,15 +21,15 @@ const processes = [
   part('stock-service', { part: 'stockService', operations: ['run'], reaches: ['inventory', 'broker'] }),
 ];
 
-const shopScene = { watch, processes, judge: checkDelivery } as const;
+const shopScene = { watch, processes, check: checkDelivery } as const;
 
 /** The order service takes Ann's first order and dies at whichever of these places it comes to first. */
-async function dieAt(stage: Stage, places: readonly CrashPointFilter[]): Promise<void> {
+async function dieAt(stage: Stage, filters: readonly CrashPointFilter[]): Promise<void> {
   const harness = new OutboxHarness(stage);
   harness.startService('relay');
   harness.startService('stock-service');
   const points: CrashPoint[] = [];
-  for (const where of places) points.push(await stage.crashPoint('order-service', where));
+  for (const where of filters) points.push(await stage.crashPoint('order-service', where));
   const first = harness.placeOrder(order(1));
   const there = points.map((point) => point.reached(first));
   const one = await Promise.race(there);
@@ -42,7 +42,7 @@ const diesBeforeSending: Scene = {
   ...shopScene,
   id: 'dies-before-sending',
   expect: { naive: 'violated', 'send-first': 'holds', outbox: 'holds', reference: 'holds' },
-  play: (stage) =>
+  run: (stage) =>
     dieAt(stage, [
       { side: 'after', service: 'orders', words: 'commit' },
       { side: 'before', service: 'broker' },
@@ -53,7 +53,7 @@ const diesBeforeCommitting: Scene = {
   ...shopScene,
   id: 'dies-before-committing',
   expect: { naive: 'holds', 'send-first': 'violated', outbox: 'holds', reference: 'holds' },
-  play: (stage) =>
+  run: (stage) =>
     dieAt(stage, [
       { side: 'after', operation: 'redis.xadd' },
       { side: 'before', service: 'orders', words: 'commit' },
@@ -64,7 +64,7 @@ const sentTwice: Scene = {
   ...shopScene,
   id: 'sent-twice',
   expect: { naive: 'holds', 'send-first': 'holds', outbox: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new OutboxHarness(stage);
     await harness.sendTwice(order(1));
     await harness.settle(order(2));
@@ -75,7 +75,7 @@ const diesBeforeAcknowledging: Scene = {
   ...shopScene,
   id: 'dies-before-acknowledging',
   expect: { naive: 'violated', 'send-first': 'violated', outbox: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new OutboxHarness(stage);
     const first = order(1);
     harness.startService('relay');
@@ -104,7 +104,7 @@ const poison: Scene = {
   id: 'poison',
   expect: { naive: 'violated', 'send-first': 'violated', outbox: 'violated', reference: 'holds' },
   faults: false,
-  async play(stage) {
+  async run(stage) {
     const harness = new OutboxHarness(stage);
     harness.startService('relay');
     harness.startService('stock-service');
@@ -118,7 +118,7 @@ const poison: Scene = {
     });
     await Promise.race([parked, harness.waitForFailures(mostFailures)]);
   },
-  judge: (events) =>
+  check: (events) =>
     checkPoisonMessage(events, {
       effect: withdrawalIn,
       poison: map.id,

@@ -36,16 +36,16 @@ function wanted(events: readonly HistoryEvent[]): ExpectedEffect[] {
 }
 
 /** A message that has had no effect after so long waits for the one before it; no event tells that. ms */
-const patience = 500;
+const timeout = 500;
 const queue = [order(1), order(2), order(3)] as const;
 
 const backlog: Scenario = {
   id: 'backlog-with-slow-message',
-  words: text(
+  description: text(
     'Messages of one customer pile up, and one of them is slow.',
     '同一位顾客的消息积压了好几条，其中一条处理得很慢。',
   ),
-  async play(stage) {
+  async run(stage) {
     const harness = new OutboxHarness(stage);
     const [first, slow, last] = queue;
     const pointOf = ({ id }: Order) =>
@@ -57,11 +57,11 @@ const backlog: Scenario = {
     await harness.waitUntil(() => harness.isAllSent, 'all messages are sent');
     busy.release();
     const overtaken = harness.waitUntil(() => harness.isWithdrawn(last), `${last.id} is handled`);
-    await Promise.race([standing.hit.then(() => delay(patience)), overtaken]);
+    await Promise.race([standing.hit.then(() => delay(timeout)), overtaken]);
     standing.release();
     await harness.waitUntil(() => harness.isSettled(last), `${last.id} and all before it are handled`);
   },
-  judge: (events) =>
+  check: (events) =>
     checkKeyOrder(
       events,
       withdrawalIn,
@@ -71,11 +71,11 @@ const backlog: Scenario = {
 
 const diesInBatch: Scenario = {
   id: 'consumer-crash-in-batch',
-  words: text(
+  description: text(
     'Messages of two customers pile up, and stock-service dies in the midst of them.',
     '两位顾客的消息积压了好几条，stock-service 处理到一半宕机了。',
   ),
-  async play(stage) {
+  async run(stage) {
     const harness = new OutboxHarness(stage);
     const [second, last] = [order(2, 'bob'), order(5)];
     const piled = [order(1), second, order(3), order(4, 'bob')];
@@ -92,16 +92,16 @@ const diesInBatch: Scenario = {
     await harness.waitUntil(() => isDone() && harness.isSettled(last), 'all messages are handled');
   },
   // It has waited for each of them.
-  judge: (events) => checkDelivery(events, committedOrders),
+  check: (events) => checkDelivery(events, committedOrders),
 };
 
 const handedOutInVain: Scenario = {
   id: 'delivery-lost',
-  words: text(
+  description: text(
     'The reply that brings stock-service a message is lost.',
     'broker 把消息交给 stock-service 的那条回复丢了。',
   ),
-  async play(stage) {
+  async run(stage) {
     const harness = new OutboxHarness(stage);
     const tracker = new ProcessTracker(stage);
     const [lost, last] = [order(1), order(2)];
@@ -119,11 +119,11 @@ const handedOutInVain: Scenario = {
 
 const sentAgainLate: Scenario = {
   id: 'late-redelivery',
-  words: text(
+  description: text(
     'The relay dies before it has marked its messages as sent, and is back only seconds later.',
     'relay 还没把消息标成已发送就宕机了，过了好几秒才回来。',
   ),
-  async play(stage) {
+  async run(stage) {
     const harness = new OutboxHarness(stage);
     for (const one of queue) await harness.placeOrder(one).ok();
     await harness.sendTwice(order(4), () => longDelay(stage));
@@ -136,7 +136,7 @@ export function messageTableSearch(base: Pick<LabSearch, 'processes' | 'watch'>)
     ...base,
     faults,
     supervised: ['stock-service'],
-    trials: faultCasesFor({
+    faultCases: faultCasesFor({
       processes: ['order-service', 'stock-service'],
       callers: ['relay'],
       answers: [
@@ -145,20 +145,20 @@ export function messageTableSearch(base: Pick<LabSearch, 'processes' | 'watch'>)
         'stock-service>broker',
       ],
     }),
-    judge: (events) => checkDelivery(events, wanted),
-    situations: [
-      concurrentRequests('order-service', 'order', (stage) => play(stage, [[1, 2]])),
+    check: (events) => checkDelivery(events, wanted),
+    scenarios: [
+      concurrentRequests('order-service', 'order', (stage) => run(stage, [[1, 2]])),
       backlog,
       diesInBatch,
       handedOutInVain,
       sentAgainLate,
     ],
-    play: (stage) => play(stage, [[1], [2], [3]]),
+    run: (stage) => run(stage, [[1], [2], [3]]),
   };
 }
 
 /** @param rounds numbers of the orders that are asked for at once */
-async function play(stage: Stage, rounds: readonly (readonly number[])[]): Promise<void> {
+async function run(stage: Stage, rounds: readonly (readonly number[])[]): Promise<void> {
   const harness = new OutboxHarness(stage);
   const tracker = new ProcessTracker(stage);
   for (const process of ['relay', 'stock-service']) tracker.keepRunning(process, () => harness.startService(process));

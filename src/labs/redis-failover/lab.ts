@@ -26,7 +26,7 @@ function checkStore(events: readonly HistoryEvent[]): CheckResult {
 const failoverScene = {
   watch: [key, orderTables, 'replication'],
   processes: clients('lock', 'A', 'B'),
-  judge: checkStore,
+  check: checkStore,
 } as const;
 
 /** Resolves when this server says that the lock is A's. */
@@ -82,7 +82,7 @@ const inStep: Scene = {
   ...failoverScene,
   id: 'in-step',
   expect: { naive: 'holds', wait: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const [a, b] = clientPair(stage);
     const known = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
     await a.invoke('acquire', key, ttl).ok();
@@ -100,7 +100,7 @@ const lostLock: Scene = {
   ...failoverScene,
   id: 'lost-lock',
   expect: { naive: 'violated', wait: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     await stage.fault('cut', 'replica');
     const granted = waitForGrant(stage, 'primary');
     const won = await wins(stage.client('A'));
@@ -113,7 +113,7 @@ const acknowledged: Scene = {
   ...failoverScene,
   id: 'acknowledged',
   expect: { naive: 'violated', wait: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const known = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
     const won = await wins(stage.client('A'));
     if (won) await known;

@@ -42,7 +42,7 @@ async function use({ client, asking = client.invoke('acquire', key, ttl), length
  */
 async function together(
   { debugged }: Stage,
-  parts: readonly { readonly client: Actor; play(got: () => void): Promise<void> }[],
+  parts: readonly { readonly client: Actor; run(got: () => void): Promise<void> }[],
 ): Promise<void> {
   let over = debugged === undefined;
   let turn = 0;
@@ -55,13 +55,13 @@ async function together(
     over = true;
     wake();
   };
-  const played = parts.map(async ({ client, play }) => {
+  const runs = parts.map(async ({ client, run }) => {
     let own = 0;
     const got = (): void => {
       own = ++turn;
       wake();
     };
-    await play(got);
+    await run(got);
     if (client.name === debugged) return end();
     // Once more after that: whoever loses its lock to what the other then does needs a rival who comes for it.
     for (let round = 0, last = over; round < mostRounds && !last; round++) {
@@ -70,7 +70,7 @@ async function together(
       await use({ client, length: longTask, got });
     }
   });
-  await Promise.all(played).finally(end);
+  await Promise.all(runs).finally(end);
 }
 
 const lockScene = { watch: [key] } as const;
@@ -80,13 +80,13 @@ const oneAtATime: Scene = {
   id: 'one-at-a-time',
   processes: clients('lock', 'A', 'B', 'C'),
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage: Stage) {
+  async run(stage: Stage) {
     await together(
       stage,
-      stage.clients.map((client) => ({ client, play: (got) => use({ client, got }) })),
+      stage.clients.map((client) => ({ client, run: (got) => use({ client, got }) })),
     );
   },
-  judge: (events) => checkLock(events, key, checkExclusion),
+  check: (events) => checkLock(events, key, checkExclusion),
 };
 
 const wrongRelease: Scene = {
@@ -94,7 +94,7 @@ const wrongRelease: Scene = {
   id: 'wrong-release',
   processes: clients('lock', 'A', 'B', 'C'),
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage: Stage) {
+  async run(stage: Stage) {
     const [a, b, c] = ['A', 'B', 'C'].map((name) => stage.client(name)) as [Actor, Actor, Actor];
     await a.invoke('acquire', key, ttl).ok();
     const work = a.invoke('work', key, task / 2);
@@ -117,9 +117,9 @@ const wrongRelease: Scene = {
     await stage.heal('freeze', 'A');
     if (stage.debugged !== undefined) {
       return together(stage, [
-        { client: a, play: () => ending },
-        { client: b, play: (got) => use({ client: b, asking: entering, got }) },
-        { client: c, play: (got) => use({ client: c, asking: next, got }) },
+        { client: a, run: () => ending },
+        { client: b, run: (got) => use({ client: b, asking: entering, got }) },
+        { client: c, run: (got) => use({ client: c, asking: next, got }) },
       ]);
     }
     await ending;
@@ -130,7 +130,7 @@ const wrongRelease: Scene = {
     await b.invoke('release', key).ok();
     await use({ client: c, asking: next });
   },
-  judge: (events) => checkLock(events, key, checkExclusion),
+  check: (events) => checkLock(events, key, checkExclusion),
 };
 
 const crash: Scene = {
@@ -138,7 +138,7 @@ const crash: Scene = {
   id: 'crash',
   processes: clients('lock', 'A', 'B'),
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage: Stage) {
+  async run(stage: Stage) {
     const a = stage.client('A');
     const b = stage.client('B');
     await a.invoke('acquire', key, ttl).ok();
@@ -147,7 +147,7 @@ const crash: Scene = {
     await stage.fault('kill', 'A');
     await use({ client: b, asking: waiting });
   },
-  judge: (events) => checkLock(events, key, (seen) => checkCrashRecovery(seen, key, { dead: 'A', slack })),
+  check: (events) => checkLock(events, key, (seen) => checkCrashRecovery(seen, key, { dead: 'A', slack })),
 };
 
 const lostReply: Scene = {
@@ -155,14 +155,14 @@ const lostReply: Scene = {
   id: 'lost-reply',
   processes: clients('lock', 'A'),
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage: Stage) {
+  async run(stage: Stage) {
     const a = stage.client('A');
     const asking = a.invoke('acquire', key, ttl);
     // Redis has granted it and says so; the answer stays on the way, and then the connection breaks.
     await stage.loseGrant(asking, 'redis', key);
     await use({ client: a, asking });
   },
-  judge: (events) => checkLock(events, key, checkSelfWait),
+  check: (events) => checkLock(events, key, checkSelfWait),
 };
 
 export const redisLock: Lab = defineLab({

@@ -57,7 +57,7 @@ const waiting: Scene = {
   processes: clients('lock', 'A', 'B', 'C', 'D', 'E'),
   expect: { polling: 'violated', zookeeper: 'holds', waking: 'holds' },
   faults: false,
-  async play(stage) {
+  async run(stage) {
     // What is made at the first use, a script's place in the cache or the queue's own node, is not counted.
     await use(stage.client('A'));
     let taken = 0;
@@ -69,16 +69,16 @@ const waiting: Scene = {
       changed.resolve();
       changed = Promise.withResolvers();
     };
-    const played = stage.clients.map(async (client) => {
+    const runs = stage.clients.map(async (client) => {
       while (taken < contended) {
         await use(client, ask(client), () => got(client.name));
         // Who has had it comes again once another has it, so that each release is a handover.
         while (last === client.name && taken < contended) await changed.promise;
       }
     });
-    await Promise.all(played);
+    await Promise.all(runs);
   },
-  judge: (events) =>
+  check: (events) =>
     checkLock(
       events,
       key,
@@ -92,7 +92,7 @@ const inLine: Scene = {
   processes: clients('lock', 'A', 'B', 'C', 'D'),
   expect: { polling: 'violated', zookeeper: 'holds', waking: 'holds' },
   faults: false,
-  async play(stage) {
+  async run(stage) {
     const [a, b, c, d] = ['A', 'B', 'C', 'D'].map((name) => stage.client(name)) as [Actor, Actor, Actor, Actor];
     for (let round = 0; round < rounds; round++) {
       await hold(a);
@@ -106,7 +106,7 @@ const inLine: Scene = {
       await Promise.all([use(b, second), use(c, third), use(d)]);
     }
   },
-  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
+  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
 };
 
 const crash: Scene = {
@@ -114,7 +114,7 @@ const crash: Scene = {
   id: 'crash',
   processes: clients('lock', 'A', 'B', 'C'),
   expect: { polling: 'holds', zookeeper: 'holds', waking: 'holds' },
-  async play(stage: Stage) {
+  async run(stage: Stage) {
     const [a, b, c] = ['A', 'B', 'C'].map((name) => stage.client(name)) as [Actor, Actor, Actor];
     await hold(a, ttl);
     const second = ask(b, ttl);
@@ -127,17 +127,17 @@ const crash: Scene = {
     await stage.fault('kill', 'B');
     await use(c, third);
   },
-  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkCrash)),
+  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkCrash)),
 };
 
 /** In Redis the lock of a dead holder goes with its lease, in ZooKeeper with its session. */
 function checkCrash(events: readonly HistoryEvent[]): CheckResult {
   const inZooKeeper = statesOf(events, key).some(({ service }) => service === 'zookeeper');
-  const judgement = inZooKeeper
+  const result = inZooKeeper
     ? checkSessionExpiry(events, key, { dead: 'B', timeout: ttl, slack })
     : checkCrashRecovery(events, key, { dead: 'B', slack });
   const waited = findRecovery(events, key, 'B')?.next?.waited;
-  return waited === undefined ? judgement : { ...judgement, figures: { recovery: waited } };
+  return waited === undefined ? result : { ...result, figures: { recovery: waited } };
 }
 
 export const redisOrZookeeper: Lab = defineLab({

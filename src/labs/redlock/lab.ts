@@ -26,7 +26,7 @@ const roundOfCommands = masters.length + 1;
 const lockScene = {
   watch: [key],
   processes: clients('lock', 'A', 'B'),
-  judge: (events) => checkQuorum(events, key, masters),
+  check: (events) => checkQuorum(events, key, masters),
 } satisfies Partial<Scene>;
 
 async function workAndRelease(client: Actor): Promise<void> {
@@ -47,7 +47,7 @@ const minorityDown: Scene = {
   ...lockScene,
   id: 'minority-down',
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
     await inject(stage, 'kill', ['redis-4', 'redis-5']);
     await a.invoke('acquire', key, ttl).ok();
@@ -63,7 +63,7 @@ const noMajority: Scene = {
   ...lockScene,
   id: 'no-majority',
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
     await inject(stage, 'kill', ['redis-1', 'redis-2', 'redis-3']);
     await a.invoke('acquire', key, ttl).done;
@@ -71,7 +71,7 @@ const noMajority: Scene = {
     // They do something else. What the two masters that are left keep meanwhile, they keep for nobody.
     await Promise.all([a, b].map((client) => client.invoke('work', key, task).ok()));
   },
-  judge: (events) => checkQuorum(events, key, masters, (seen) => checkFailFast(seen, key, refusalLimit)),
+  check: (events) => checkQuorum(events, key, masters, (seen) => checkFailFast(seen, key, refusalLimit)),
 };
 
 const slowMasters: Scene = {
@@ -79,7 +79,7 @@ const slowMasters: Scene = {
   id: 'slow-masters',
   processes: clients('lock', 'A'),
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const a = stage.client('A');
     const slow = ['A>redis-3', 'A>redis-4', 'A>redis-5'];
     await inject(stage, 'delay', slow);
@@ -108,7 +108,7 @@ const votesLeft: Scene = {
   ...lockScene,
   id: 'votes-left',
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
     const deaf = ['redis-4', 'redis-5'];
     await inject(
@@ -150,7 +150,7 @@ const restartedEmpty: Scene = {
   // The cure is in how masters are run.
   beyond: true,
   expect: { naive: 'violated', reference: 'violated' },
-  async play(stage) {
+  async run(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
     await bareMajority(stage, longTtl);
     await reachable(stage, ['redis-3', 'redis-4', 'redis-5'], async () => {
@@ -168,7 +168,7 @@ const delayedRestart: Scene = {
   ...lockScene,
   id: 'delayed-restart',
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
     await bareMajority(stage, ttl);
     const over = Promise.all(['redis-1', 'redis-2'].map((master) => stage.owned(key, null, master)));
@@ -183,7 +183,7 @@ const delayedRestart: Scene = {
     await workAndRelease(b);
     await a.invoke('release', key).ok();
   },
-  judge: (events) => checkQuorum(events, key, masters, checkDelayedRestart),
+  check: (events) => checkQuorum(events, key, masters, checkDelayedRestart),
 };
 
 export const redlock: Lab = defineLab({

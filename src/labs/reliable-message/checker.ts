@@ -40,25 +40,25 @@ const openHalf: OpenItemReader = (state) => {
 
 /** Whether the broker knows of each half message what to do with it. */
 function checkHalfMessages(events: readonly HistoryEvent[], operations: Operations): CheckResult {
-  const judgement = checkUnfinished(events, openHalf);
+  const result = checkUnfinished(events, openHalf);
   const [oldest] = findUnfinished(events, openHalf);
   const half = oldest && halfMessageIn(oldest.state);
-  return half ? { ...judgement, ...whyOpen(operations, half) } : judgement;
+  return half ? { ...result, ...whyOpen(operations, half) } : result;
 }
 
 /** The same where the checks run out: what was parked, and went its way after all. */
 export function checkParkedDelivery(events: readonly HistoryEvent[]): CheckResult {
-  const judgement = checkDelivery(events);
+  const result = checkDelivery(events);
   const parked = events.find(
     (event): event is ServerState =>
       event.type === 'state' && event.key === '{messages}:parked' && event.value !== null,
   );
   const half = halfMessagesOf(events).find(({ id, gone }) => gone !== undefined && parked?.value?.includes(`"${id}"`));
-  if (judgement.outcome !== 'holds' || !parked || half?.gone === undefined) return judgement;
+  if (result.outcome !== 'holds' || !parked || half?.gone === undefined) return result;
   const length = formatDuration(half.gone - parked.time);
-  const { sentence } = judgement;
+  const { sentence } = result;
   return {
-    ...judgement,
+    ...result,
     name: 'parked-until-answered',
     sentence: text(
       `The half message of ${half.order} was parked for ${length}, until the producer could answer. ${sentence.en}`,
@@ -142,10 +142,10 @@ function sentenceOf({ says, command, time }: Decision): Text {
         `${process} 在 ${at} 让 broker 丢弃了半消息。`,
       );
     default: {
-      const fate = says === 'committed' ? text('delivered', '投递') : text('dropped', '丢弃');
+      const outcome = says === 'committed' ? text('delivered', '投递') : text('dropped', '丢弃');
       return text(
-        `A check was answered '${says}' at ${at}, so its half message was ${fate.en}.`,
-        `${at} 来回查，得到的回答是 ${says}，半消息就被${fate['zh-cn']}了。`,
+        `A check was answered '${says}' at ${at}, so its half message was ${outcome.en}.`,
+        `${at} 来回查，得到的回答是 ${says}，半消息就被${outcome['zh-cn']}了。`,
       );
     }
   }

@@ -33,8 +33,8 @@ export class MessageHarness extends ServiceHarness {
   }
 
   /** The order service takes an order, is killed at whichever of these places it comes to first, and started again. */
-  async crashAt(one: Order, places: readonly CrashPointFilter[]): Promise<void> {
-    const points = await Promise.all(places.map((where) => this.stage.crashPoint('order-service', where)));
+  async crashAt(one: Order, filters: readonly CrashPointFilter[]): Promise<void> {
+    const points = await Promise.all(filters.map((where) => this.stage.crashPoint('order-service', where)));
     const ordering = this.placeOrder(one);
     const there = points.map((point) => point.reached(ordering));
     // Whichever is first; an operation that is over comes to none.

@@ -36,14 +36,14 @@ const processes = [
 const messageScene = {
   processes,
   watch: ['orders', 'message_transaction', 'stock', 'withdrawal', 'messages', '{messages}'],
-  judge: checkDelivery,
+  check: checkDelivery,
 } as const;
 
 const diesHalfway: Scene = {
   ...messageScene,
   id: 'dies-halfway',
   expect: { naive: 'holds', memory: 'violated', table: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new MessageHarness(stage);
     harness.startService('stock-service');
     await harness.crashAt(order(1), [{ side: 'after', operation: 'call prepare' }]);
@@ -66,7 +66,7 @@ const diesAfterCommitting: Scene = {
   ...messageScene,
   id: 'dies-after-committing',
   expect: { naive: 'violated', memory: 'violated', table: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new MessageHarness(stage);
     harness.startService('stock-service');
     await harness.crashAt(order(1), untold);
@@ -79,7 +79,7 @@ const checkedWhileRunning: Scene = {
   ...messageScene,
   id: 'checked-while-running',
   expect: { naive: 'holds', memory: 'holds', table: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new MessageHarness(stage);
     harness.startService('stock-service');
     await harness.checkAt(order(1), { side: 'before', service: 'orders' });
@@ -92,7 +92,7 @@ const checksRunOut: Scene = {
   ...messageScene,
   id: 'checks-run-out',
   expect: { naive: 'violated', memory: 'violated', table: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new MessageHarness(stage);
     const link = 'order-service>orders';
     harness.startService('stock-service');
@@ -105,7 +105,7 @@ const checksRunOut: Scene = {
     await harness.resume();
     await harness.settle(2);
   },
-  judge: checkParkedDelivery,
+  check: checkParkedDelivery,
 };
 
 export const reliableMessage: Lab = defineLab({

@@ -51,50 +51,50 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
   return {
     ...base,
     faults,
-    trials: faultCasesFor({
+    faultCases: faultCasesFor({
       processes: ['order-service'],
       callers: ['message-broker'],
       answers: [...links, 'message-broker>order-service'],
       silent: links,
       most: 700,
     }),
-    judge: judgeUnderFaults,
-    situations: [
+    check: checkUnderFaults,
+    scenarios: [
       concurrentRequests('order-service', 'order', (stage) =>
         settling(stage, (harness) => Promise.all([1, 2].map((n) => succeeds(harness.placeOrder(order(n)))))),
       ),
       {
         id: 'slow-transaction-commits',
-        words: text(
+        description: text(
           'A transaction stands still through ten checks. Then it commits, and order-service dies.',
           '事务做到一半停住，其间被回查了十次；随后它提交了，order-service 紧接着宕机。',
         ),
-        play: (stage) =>
+        run: (stage) =>
           settling(stage, (harness) => outlastChecks(stage, harness, { side: 'before', operation: 'call commit' })),
       },
       {
         id: 'slow-transaction-aborts',
-        words: text(
+        description: text(
           'A transaction stands still through ten checks, and order-service dies before it commits.',
           '事务做到一半停住，其间被回查了十次；还没提交，order-service 就宕机了。',
         ),
-        play: (stage) => settling(stage, (harness) => outlastChecks(stage, harness, { side: 'after', ...writing })),
+        run: (stage) => settling(stage, (harness) => outlastChecks(stage, harness, { side: 'after', ...writing })),
       },
       {
         id: 'check-before-transaction',
-        words: text(
+        description: text(
           'The broker checks a half message, and its transaction begins only seconds later.',
           'broker 回查了一条半消息，而它的本地事务过了好几秒才开始。',
         ),
-        play: (stage) =>
+        run: (stage) =>
           settling(stage, (harness) =>
             harness.checkAt(order(1), { side: 'before', service: 'orders' }, () => longDelay(stage)),
           ),
       },
       {
         id: 'commit-lost',
-        words: lostCommitDescription,
-        play: (stage) =>
+        description: lostCommitDescription,
+        run: (stage) =>
           settling(stage, async (harness) => {
             const telling = await stage.crashPoint('order-service', { side: 'before', operation: 'call commit' });
             await dropRequestAt(stage, telling, 'order-service>message-broker', harness.placeOrder(order(1)));
@@ -108,14 +108,14 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
       ],
       commands: 3,
       start: { side: 'after', operation: 'call prepare' },
-      play: (stage, started) =>
+      run: (stage, started) =>
         settling(stage, async (harness) => {
           const ordering = succeeds(harness.placeOrder(order(1)));
           await Promise.race([started, ordering]);
           await Promise.all([succeeds(harness.checkBack(checks)), ordering]);
         }),
     },
-    play: (stage) =>
+    run: (stage) =>
       settling(stage, async (harness, tracker) => {
         // A fault may end the first and a check deny the last: without the second, nothing would be left to judge.
         for (const [i, begin] of [begun, begun, checkedWhileOpen].entries()) {
@@ -178,14 +178,14 @@ async function settling(
 }
 
 /** As all orders are judged, but for what is open since its producer was not heard, and for a message that is on its way. */
-function judgeUnderFaults(events: readonly HistoryEvent[]): CheckResult {
-  const judgement = checkDelivery(events);
-  if (judgement.outcome !== 'violated') return judgement;
+function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
+  const result = checkDelivery(events);
+  if (result.outcome !== 'violated') return result;
   const answered = answeredChecks(events);
   const open = halfMessagesOf(events).find((half) => half.gone === undefined && !answered.has(half.transaction));
   if (open) return stillInProgress(open.order);
   const miscount = findMiscount(effectsOf(events, withdrawalIn), committedOrders(events));
-  if (miscount?.kind !== 'never' || !isSent(events, miscount.wanted.id)) return judgement;
+  if (miscount?.kind !== 'never' || !isSent(events, miscount.wanted.id)) return result;
   return stillInProgress(miscount.wanted.id);
 }
 

@@ -32,8 +32,8 @@ export function checkWithCost(events: readonly HistoryEvent[], measured: string)
         })
       : [],
   );
-  const judgement = checkCart(events);
-  if (judgement.outcome !== 'holds' || changes.length === 0) return judgement;
+  const result = checkCart(events);
+  if (result.outcome !== 'holds' || changes.length === 0) return result;
   const began = changes.map(({ asked }) => asked).reduce((a, b) => Math.min(a, b));
   const length = changes.map(({ at }) => at).reduce((a, b) => Math.max(a, b)) - began;
   const sent = [...operations.values()].filter(({ invoke }) => invoke.service !== undefined && invoke.time >= began);
@@ -42,7 +42,7 @@ export function checkWithCost(events: readonly HistoryEvent[], measured: string)
   const commands = sent.length / changes.length;
   const rate = (changes.length / length) * 1e9;
   const [each, half, most, second] = [commands.toFixed(1), formatDuration(p50), formatDuration(p99), rate.toFixed(0)];
-  return allOf(judgement, {
+  return allOf(result, {
     outcome: 'holds',
     name: 'cost-measured',
     sentence: text(

@@ -56,9 +56,9 @@ export class CartHarness extends ServiceHarness {
 
   /** Has each instance stand where it is about to write a line of the cart. */
   async pointsBeforeWrite(): Promise<CrashPoints> {
-    const places = instances.flatMap((instance) => writes.map((words) => ({ instance, words })));
+    const points = instances.flatMap((instance) => writes.map((words) => ({ instance, words })));
     return Promise.all(
-      places.map(async ({ instance, words }) => {
+      points.map(async ({ instance, words }) => {
         const point = await this.stage.crashPoint(instance, { side: 'before', service: 'carts', words });
         return { instance, point };
       }),

@@ -23,13 +23,13 @@ const processes = [
   ),
 ];
 
-const cartScene = { processes, watch, judge: checkCart } as const;
+const cartScene = { processes, watch, check: checkCart } as const;
 
 const onTheWay: Scene = {
   ...cartScene,
   id: 'on-the-way',
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new CartHarness(stage).startInstances();
     const [first] = instances;
     const link = `${sender}>${first}`;
@@ -44,11 +44,11 @@ const onTheWay: Scene = {
   },
 };
 
-const standstill: Scene = {
+const stalled: Scene = {
   ...cartScene,
   id: 'standstill',
   expect: { naive: 'violated', lock: 'holds', reference: 'holds', queue: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new CartHarness(stage).startInstances();
     const points = await harness.pointsBeforeWrite();
     const put = harness.send(addBook);
@@ -70,7 +70,7 @@ const frozen: Scene = {
   ...cartScene,
   id: 'frozen',
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new CartHarness(stage).startInstances();
     const points = await harness.pointsBeforeWrite();
     const put = harness.send(addBook);
@@ -101,7 +101,7 @@ const sentAgain: Scene = {
   id: 'sent-again',
   expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
   faults: false,
-  async play(stage) {
+  async run(stage) {
     const harness = new CartHarness(stage).startInstances();
     // The shop does not remember whether it was answered the first time.
     for (const change of [addBook, removeBook, addBook]) await comeToAnEnd(harness, [harness.send(change)]);
@@ -125,7 +125,7 @@ const cost: Scene = {
   id: 'cost',
   expect: { naive: 'holds', lock: 'holds', reference: 'holds', queue: 'holds' },
   faults: false,
-  async play(stage: Stage) {
+  async run(stage: Stage) {
     const harness = new CartHarness(stage).startInstances();
     const lines = Array.from({ length: load.lines }, (_, i) => i + 1);
     await Promise.all(lines.map((i) => change(harness, `warm-${i}`, 1)));
@@ -134,7 +134,7 @@ const cost: Scene = {
     await harness.settled();
     await stage.refreshState();
   },
-  judge: (events) => checkWithCost(events, measured),
+  check: (events) => checkWithCost(events, measured),
 };
 
 /** All that was sent is answered, and done; and the servers have said what has come of it. */
@@ -154,6 +154,6 @@ export const requestOrder: Lab = defineLab({
     { id: 'reference', title: text('reference: versions', '参考实现：版本号'), pattern: 'versioned-write.ts' },
     { id: 'queue', title: text('one queue per key', '每个 key 一个队列'), pattern: 'keyed-queue.ts' },
   ],
-  scenes: [onTheWay, standstill, frozen, sentAgain, cost],
+  scenes: [onTheWay, stalled, frozen, sentAgain, cost],
   search: cartSearch(cartScene),
 });

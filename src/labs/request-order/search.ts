@@ -16,13 +16,13 @@ import { addBook, instances, removeBook, sender } from './cart.ts';
 import { CartHarness, queuesDrained } from './harness.ts';
 import type { Change } from './naive.ts';
 
-const [struck, other] = instances;
+const [faulted, other] = instances;
 /** As many boundaries as an instance has with a few changes. */
 const boundaries = 12;
 const stores = instances.map((instance) => `${instance}>carts`);
 const links = [...stores, ...instances.map((instance) => `${sender}>${instance}`)];
 
-const play = (stage: Stage): Promise<void> =>
+const run = (stage: Stage): Promise<void> =>
   sending(stage, async (send) => {
     // The second is sent while the first is on its way, and may overtake it.
     await Promise.all([send(addBook), send(removeBook)]);
@@ -30,11 +30,14 @@ const play = (stage: Stage): Promise<void> =>
     await send(addBook);
   });
 
-const situations: readonly Scenario[] = [
+const scenarios: readonly Scenario[] = [
   {
     id: 'late-duplicate',
-    words: text('An old change comes again, seconds after the last.', '最后一次变更之后过了几秒，一次旧的变更又来了。'),
-    play: (stage) =>
+    description: text(
+      'An old change comes again, seconds after the last.',
+      '最后一次变更之后过了几秒，一次旧的变更又来了。',
+    ),
+    run: (stage) =>
       sending(stage, async (send) => {
         await send(addBook, removeBook);
         await longDelay(stage);
@@ -43,23 +46,23 @@ const situations: readonly Scenario[] = [
   },
   {
     id: 'duplicate-removal',
-    words: text(
+    description: text(
       'A line is taken out and put in again. Then its removal comes once more.',
       '一行删掉后又加了回来，随后那次删除又来了一遍。',
     ),
-    play: (stage) =>
+    run: (stage) =>
       sending(stage, (send) => send(addBook, removeBook, { ...addBook, version: 3, quantity: 3 }, removeBook)),
   },
   {
     id: 'new-line-after-changes',
-    words: text('A new line comes after another has been changed.', '一行改过几次之后，又加了新的一行。'),
-    play: (stage) =>
+    description: text('A new line comes after another has been changed.', '一行改过几次之后，又加了新的一行。'),
+    run: (stage) =>
       sending(stage, (send) => send(addBook, removeBook, { ...addBook, version: 3 }, { ...addBook, key: 'atlas' })),
   },
   {
     id: 'concurrent-lines',
-    words: text('Three lines are changed side by side, eleven times each.', '三行同时在改，每行各改十一次。'),
-    play: (stage) =>
+    description: text('Three lines are changed side by side, eleven times each.', '三行同时在改，每行各改十一次。'),
+    run: (stage) =>
       sending(stage, async (send) => {
         for (let version = 1; version <= 11; version += 1)
           await Promise.all(['book', 'atlas', 'pen'].map((key) => send({ key, version, quantity: version })));
@@ -67,24 +70,24 @@ const situations: readonly Scenario[] = [
   },
 ];
 
-export function cartSearch(base: Pick<LabSearch, 'processes' | 'watch' | 'judge'>): LabSearch {
+export function cartSearch(base: Pick<LabSearch, 'processes' | 'watch' | 'check'>): LabSearch {
   return {
     ...base,
     faults: [
-      ...processFaults(struck, { boundaries, links: ['carts'] }),
-      ...linkFaults(sender, { boundaries, links: [struck], most: 700 }),
+      ...processFaults(faulted, { boundaries, links: ['carts'] }),
+      ...linkFaults(sender, { boundaries, links: [faulted], most: 700 }),
     ],
-    trials: faultCasesFor({ processes: instances, callers: [sender], answers: links, silent: stores, most: 100 }),
-    situations,
+    faultCases: faultCasesFor({ processes: instances, callers: [sender], answers: links, silent: stores, most: 100 }),
+    scenarios,
     race: {
       contenders: [
-        { process: struck, during: 'write' },
+        { process: faulted, during: 'write' },
         { process: other, during: 'write' },
       ],
       commands: 3,
-      play,
+      run,
     },
-    play,
+    run,
   };
 }
 

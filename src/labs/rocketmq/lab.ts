@@ -15,7 +15,7 @@ const common = {
     part('operator', { file: 'rocketmq/operator.ts', operations: ['resume', 'abandon'], reaches: ['rocketmq'] }),
   ],
   watch: ['orders', 'message_transaction', 'withdrawal', 'inbox', 'half/', 'messages/'],
-  judge: checkDelivery,
+  check: checkDelivery,
 } as const;
 
 /** The order is written and not committed. */
@@ -25,7 +25,7 @@ const checkBack: Scene = {
   ...common,
   id: 'check-back',
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
     await harness.crashAt(order(1), written);
@@ -39,7 +39,7 @@ const slowTransaction: Scene = {
   ...common,
   id: 'slow-transaction',
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
     const { ordering, point } = await harness.pauseAt(order(1), written);
@@ -54,7 +54,7 @@ const slowThenDead: Scene = {
   ...common,
   id: 'slow-then-dead',
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
     const { ordering, point } = await harness.pauseAt(order(1), written);
@@ -67,7 +67,7 @@ const committedTwice: Scene = {
   ...common,
   id: 'committed-twice',
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
     const { ordering, point } = await harness.pauseAt(order(1), beforeBrokerCommit);
@@ -86,7 +86,7 @@ const givenUp: Scene = {
   ...common,
   id: 'given-up',
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
     const { point } = await harness.pauseAt(order(1), beforeBrokerCommit);

@@ -25,11 +25,11 @@ const prepared = { side: 'after', operation: 'rocketmq.prepare' } as const;
 
 const checkedFirst: Scenario = {
   id: 'check-before-transaction',
-  words: text(
+  description: text(
     'The broker checks a half message before its transaction has begun. order-service dies before it can say otherwise.',
     '本地事务还没开始，broker 就来回查这条半消息了；order-service 没来得及改口就宕机了。',
   ),
-  async play(stage) {
+  async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
     const { ordering, point } = await harness.pauseAt(order(1), prepared);
@@ -41,11 +41,11 @@ const checkedFirst: Scenario = {
 /** Both in one run: each run that waits keeps a broker. */
 const goOnLate: Scenario = {
   id: 'late-resume-after-check',
-  words: text(
+  description: text(
     'Two orders stand still, one after its transaction and one before. The broker checks them, and they go on only seconds later.',
     '两个订单都卡住了，一个事务已经提交，一个还没开始。broker 回查了它们，过了好几秒它们才继续。',
   ),
-  async play(stage) {
+  async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
     const untold = await harness.pauseAt(order(1), beforeBrokerCommit);
@@ -60,8 +60,8 @@ const goOnLate: Scenario = {
 
 const checkedLast: Scenario = {
   id: 'commit-lost',
-  words: lostCommitDescription,
-  async play(stage) {
+  description: lostCommitDescription,
+  async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
     const telling = await stage.crashPoint(producer, beforeBrokerCommit);
@@ -71,29 +71,29 @@ const checkedLast: Scenario = {
   },
 };
 
-export function brokerSearch(base: Pick<LabSearch, 'processes' | 'watch' | 'judge'>): LabSearch {
+export function brokerSearch(base: Pick<LabSearch, 'processes' | 'watch' | 'check'>): LabSearch {
   return {
     ...base,
     faults: Object.entries(links).flatMap(([process, own]) => processFaults(process, { boundaries, links: own })),
-    trials: faultCasesFor({
+    faultCases: faultCasesFor({
       processes: [consumer, producer],
       answers: all,
       silent: [`${producer}>orders`],
       most: checked,
       still: checked,
     }),
-    situations: [
-      concurrentRequests(producer, 'order', (stage) => play(stage, [[2, 3]])),
+    scenarios: [
+      concurrentRequests(producer, 'order', (stage) => run(stage, [[2, 3]])),
       checkedFirst,
       checkedLast,
       goOnLate,
     ],
-    play: (stage) => play(stage, [[2], [3]]),
+    run: (stage) => run(stage, [[2], [3]]),
   };
 }
 
 /** @param rounds numbers of the orders that are asked for at once */
-async function play(stage: Stage, rounds: readonly (readonly number[])[]): Promise<void> {
+async function run(stage: Stage, rounds: readonly (readonly number[])[]): Promise<void> {
   const harness = new BrokerHarness(stage);
   const tracker = new ProcessTracker(stage);
   for (const process of [producer, consumer]) tracker.keepRunning(process, () => stage.client(process).ask('run', {}));

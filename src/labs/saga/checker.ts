@@ -53,21 +53,21 @@ function balanceIn(state: ServerState): number | undefined {
 }
 
 /** Blames who has asked for it, and not the service, which did what it was asked for. */
-function blameCaller(events: readonly HistoryEvent[], judgement: CheckResult): CheckResult {
+function blameCaller(events: readonly HistoryEvent[], result: CheckResult): CheckResult {
   const operations = operationsOf(events);
   const parentOf = (op: number | undefined): number | undefined => operations.get(op ?? -1)?.invoke.parent;
-  const call = parentOf(parentOf(judgement.guilty));
-  return call === undefined ? judgement : { ...judgement, ...blame(operations, call) };
+  const call = parentOf(parentOf(result.guilty));
+  return call === undefined ? result : { ...result, ...blame(operations, call) };
 }
 
 /** Each order is carried out whole or leaves nothing behind, somebody has decided it, and no cent or book is made or lost. */
 export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
-  const judgement = allOf(
+  const result = allOf(
     checkAtomicity(events, transactions),
     checkUnfinished(events, pendingOrder),
     checkMoneyConserved(events, { held: balanceIn }),
   );
-  return judgement.outcome === 'violated' ? blameCaller(events, judgement) : (findLostBooks(events) ?? judgement);
+  return result.outcome === 'violated' ? blameCaller(events, result) : (findLostBooks(events) ?? result);
 }
 
 /** Besides, an order that nothing stood in the way of was carried out: who rejects everything leaves nothing behind. */

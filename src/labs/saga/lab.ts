@@ -56,7 +56,7 @@ type Order = Omit<typeof book, 'amount'> & { readonly amount: number };
 const orderScene = {
   processes: [coordinator, ...servers],
   watch: ['orders', 'stock', 'account', 'saga'],
-  judge: checkOrders,
+  check: checkOrders,
 } as const;
 
 const lateRefusal: Scene = {
@@ -66,11 +66,11 @@ const lateRefusal: Scene = {
   processes: [{ ...coordinator, callLimit: 8000 }, ...servers],
   faults: false,
   expect: { naive: 'violated', compensating: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const orders = stage.client('coordinator');
     for (const order of [book, atlas, fiveBooks]) await orders.ask('order', order).done;
   },
-  judge: (events) => checkOrderCompleted(events, book.id),
+  check: (events) => checkOrderCompleted(events, book.id),
 };
 
 /** The coordinator is killed where it stands with an order, if its code comes there; started again, it begins with its recovery. */
@@ -89,7 +89,7 @@ const deadCoordinator: Scene = {
   id: 'dead-coordinator',
   brokenAnyway: true,
   expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     await killedAt(stage, book, { side: 'after', operation: 'call charge' });
     await killedAt(stage, fiveBooks, { side: 'before', operation: 'call reject' });
   },
@@ -99,7 +99,7 @@ const deadCoordinator: Scene = {
 async function injectAtCompensation(
   stage: Stage,
   order: Order,
-  strike: (at: (typeof services)[number], point: CrashPoint, ordering: Operation) => Promise<void>,
+  inject: (at: (typeof services)[number], point: CrashPoint, ordering: Operation) => Promise<void>,
 ): Promise<void> {
   const where = { side: 'before', words: 'compensated' } as const;
   const points = await Promise.all(services.map(({ name }) => stage.crashPoint(name, where)));
@@ -107,7 +107,7 @@ async function injectAtCompensation(
   await Promise.all(
     services.map(async (at, i) => {
       const point = points[i];
-      if (point && (await point.reached(ordering))) await strike(at, point, ordering);
+      if (point && (await point.reached(ordering))) await inject(at, point, ordering);
     }),
   );
   await ordering.done;
@@ -118,7 +118,7 @@ const failingCompensation: Scene = {
   id: 'failing-compensation',
   brokenAnyway: true,
   expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     await injectAtCompensation(stage, atlas, async ({ name, database }, point) => {
       await stage.fault('sever', `${name}>${database}`);
       point.release();
@@ -140,7 +140,7 @@ const lateStep: Scene = {
   id: 'late-step',
   processes: [{ ...coordinator, callLimit: 600 }, ...servers],
   expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const link = 'coordinator>account-service';
     const late = waitForCompletion(stage, 'account-service', 'charge');
     const givenUp = waitForCommands(stage, 'coordinator', ['call refund', 'call prevent']);
@@ -168,7 +168,7 @@ const takenBack: Scene = {
   processes: [coordinator, ...servers, part('bookkeeper', { file, operations: ['look'], calls: ['account-service'] })],
   brokenAnyway: true,
   expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const bookkeeper = stage.client('bookkeeper');
     for (const order of [book, atlas]) {
       const point = await stage.crashPoint('coordinator', { side: 'after', operation: 'call charge' });
@@ -179,7 +179,7 @@ const takenBack: Scene = {
       await ordering.done;
     }
   },
-  judge: checkDirtyReads,
+  check: checkDirtyReads,
 };
 
 export const saga: Lab = defineLab({

@@ -32,7 +32,7 @@ const log = 'coordinator>orders';
 /** Longer than a call waits, ms. */
 const silence = 2600;
 /** Who was not answered so often in a row may leave an order to a person. */
-const patience = 10;
+const maxAttempts = 10;
 /** An order that has not begun after so long waits for another; no event tells that. ms */
 const toBegin = 1000;
 
@@ -61,22 +61,22 @@ export function sagaSearch(
   return {
     ...base,
     faults,
-    trials: faultCasesFor({
+    faultCases: faultCasesFor({
       processes: ['coordinator'],
       answers: [...links, log],
-      again: { links, replies: patience - 1 },
+      again: { links, replies: maxAttempts - 1 },
       silent: links,
       most: silence,
     }),
-    situations: [
+    scenarios: [
       noFaultScenario(
         async (stage) => void (await succeeds(stage.client('coordinator').ask('order', requests[0]))),
         (events) => checkOrderCompleted(events, requests[0]?.id ?? ''),
       ),
       {
         id: 'crash-during-two-orders',
-        words: text('coordinator dies in the midst of two orders.', 'coordinator 宕机时，手上有两笔订单没做完。'),
-        async play(stage) {
+        description: text('coordinator dies in the midst of two orders.', 'coordinator 宕机时，手上有两笔订单没做完。'),
+        async run(stage) {
           for (const request of requests.slice(0, 2)) {
             const begun = await stage.crashPoint('coordinator', { side: 'after', service: 'order-service' });
             await begun.reached(stage.client('coordinator').ask('order', request));
@@ -86,11 +86,11 @@ export function sagaSearch(
       },
       {
         id: 'crash-during-compensation',
-        words: text(
+        description: text(
           'account-service is silent until coordinator turns back, and then coordinator dies.',
           'account-service 一直不应答，coordinator 开始补偿，补偿到一半又宕机了。',
         ),
-        async play(stage) {
+        async run(stage) {
           const turns = await stage.crashPoint('coordinator', { side: 'before', operation: 'call refund' });
           const halfway = await stage.crashPoint('coordinator', { side: 'after', operation: 'call unreserve' });
           await stage.fault('cut', 'coordinator>account-service');
@@ -104,24 +104,24 @@ export function sagaSearch(
       },
       {
         id: 'outage-during-compensation',
-        words: text(
+        description: text(
           'order-service is down for long while coordinator turns back.',
           'coordinator 补偿期间，order-service 宕机了很久。',
         ),
-        play: (stage) => downBefore('reject', stage, requests),
+        run: (stage) => downBefore('reject', stage, requests),
       },
       {
         id: 'outage-before-last-step',
-        words: text(
+        description: text(
           'order-service is down for long before the last step.',
           '只差最后一步时，order-service 宕机了很久。',
         ),
-        play: (stage) => downBefore('approve', stage, requests),
+        run: (stage) => downBefore('approve', stage, requests),
       },
       {
         id: 'order-during-compensation',
-        words: text('An order comes while another turns back.', '一笔订单正在补偿，又来了一笔。'),
-        play: (stage) =>
+        description: text('An order comes while another turns back.', '一笔订单正在补偿，又来了一笔。'),
+        run: (stage) =>
           whileBefore('reject', stage, requests, async (goOn) => {
             const next = stage.client('coordinator').ask('order', { ...requests[0], id: 'order-9' });
             // One that takes an order at a time does not begin it.
@@ -130,13 +130,13 @@ export function sagaSearch(
           }),
       },
     ],
-    judge,
-    async play(stage, _, faults) {
+    check,
+    async run(stage, _, faults) {
       const orders = stage.client('coordinator');
       const tracker = new ProcessTracker(stage, { coordinator: () => succeeds(orders.ask('recover', {})) });
-      let isLogStruck = false;
+      let isLogFaulted = false;
       stage.listen((event) => {
-        isLogStruck ||= event.type === 'fault' && event.target === log;
+        isLogFaulted ||= event.type === 'fault' && event.target === log;
       });
       // One process that is asked for all at once has to keep them apart.
       for (const round of faults.length === 0 ? [requests] : requests.map((request) => [request])) {
@@ -146,8 +146,8 @@ export function sagaSearch(
       for (;;) {
         await tracker.allUp();
         await tracker.waitUntilIdle('coordinator', ...services);
-        if (!isLogStruck) return;
-        isLogStruck = false;
+        if (!isLogFaulted) return;
+        isLogFaulted = false;
         await stage.fault('kill', 'coordinator');
         await stage.heal('kill', 'coordinator');
       }
@@ -196,9 +196,9 @@ async function dieAndRecover(stage: Stage): Promise<void> {
 }
 
 /** As all orders are judged, but for one that the coordinator is at still, or that it could not reach a service for. */
-function judge(events: readonly HistoryEvent[]): CheckResult {
-  const judgement = checkOrders(events);
-  if (judgement.outcome !== 'violated') return judgement;
+function check(events: readonly HistoryEvent[]): CheckResult {
+  const result = checkOrders(events);
+  if (result.outcome !== 'violated') return result;
   const operations = [...operationsOf(events).values()].filter(({ invoke }) => invoke.process === 'coordinator');
   const unended = operations.find(({ invoke, completion }) => invoke.service === undefined && !completion);
   const calls = Map.groupBy(
@@ -207,10 +207,10 @@ function judge(events: readonly HistoryEvent[]): CheckResult {
   );
   const rows = new Map(events.flatMap((event) => (event.type === 'state' ? [[event.key, event.value] as const] : [])));
   const given = [...calls].find(
-    ([id, made]) => unansweredAtLast(made) >= patience && !isLoggedAsOver(rows.get(`saga_log/${id}`)),
+    ([id, made]) => unansweredAtLast(made) >= maxAttempts && !isLoggedAsOver(rows.get(`saga_log/${id}`)),
   );
   const left = unended ? ((unended.invoke.value as { readonly id?: string }).id ?? 'an order') : given?.[0];
-  return left === undefined ? judgement : stillInProgress(left);
+  return left === undefined ? result : stillInProgress(left);
 }
 
 /** What the log calls over, neither a recovery nor a person looks for. */

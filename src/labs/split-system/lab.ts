@@ -78,8 +78,8 @@ const oneSchema: Scene = {
   ...together(dba, ...others, stock, ...ofTheOrders, reporting('roundOne')),
   expect: { naive: 'holds', chatty: 'holds', reference: 'holds' },
   faults: false,
-  play: report,
-  judge: checkReports,
+  run: report,
+  check: checkReports,
 };
 
 const split: Scene = {
@@ -87,7 +87,7 @@ const split: Scene = {
   ...together(dba, ...others, stock, ...ofTheOrders, reporting('roundOne')),
   expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
   faults: false,
-  async play(stage) {
+  async run(stage) {
     await report(stage);
     await administer(stage, 'split');
     // What somebody has copied before is not so any more.
@@ -97,7 +97,7 @@ const split: Scene = {
     await have(stage, 'stock', 'arrives', { id: 1, quantity: 5 });
     await report(stage);
   },
-  judge: checkSplit,
+  check: checkSplit,
 };
 
 const change: Scene = {
@@ -105,7 +105,7 @@ const change: Scene = {
   ...together(dba, monolith, ...others, stock, ...ofTheOrders, reporting('roundOne')),
   expect: { naive: 'violated', chatty: 'holds', reference: 'holds' },
   faults: false,
-  async play(stage) {
+  async run(stage) {
     await administer(stage, 'addCurrency');
     await useAll(stage, monolithOperations);
     await administer(stage, 'dropCurrency');
@@ -114,7 +114,7 @@ const change: Scene = {
     await administer(stage, 'addCurrency');
     await useAll(stage, operations);
   },
-  judge: checkSchemaChange,
+  check: checkSchemaChange,
 };
 
 const splitAgain: Scene = {
@@ -122,14 +122,14 @@ const splitAgain: Scene = {
   ...together(dba, ...others, stock, ...onTheirOwn, reporting('roundTwo')),
   expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
   faults: false,
-  async play(stage) {
+  async run(stage) {
     await administer(stage, 'split');
     await administer(stage, 'splitAgain');
     await report(stage);
     await administer(stage, 'addCurrency');
     await useAll(stage, operations);
   },
-  judge: checkSecondSplit,
+  check: checkSecondSplit,
 };
 
 const ownerDown: Scene = {
@@ -139,7 +139,7 @@ const ownerDown: Scene = {
   expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
   // A join that is refused needs no fault for that.
   brokenAnyway: true,
-  async play(stage) {
+  async run(stage) {
     await administer(stage, 'split');
     await report(stage);
     await have(stage, 'stock', 'arrives', { id: 2, quantity: 10 });
@@ -157,7 +157,7 @@ const ownerDown: Scene = {
     await stage.heal('kill', 'stock');
     await report(stage);
   },
-  judge: checkOwnerDown,
+  check: checkOwnerDown,
 };
 
 export const splitSystem: Lab = defineLab({

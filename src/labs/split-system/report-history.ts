@@ -49,15 +49,15 @@ export function reportsOf(events: readonly HistoryEvent[]): Report[] {
 }
 
 /** Whoever waits no longer than that for an answer is not wrong, ns; an answer may also come when the report is over. */
-const patience = 1e9;
+const timeout = 1e9;
 
-/** The start times of a process's freezes that lasted longer than {@link patience}, ns. */
+/** The start times of a process's freezes that lasted longer than {@link timeout}, ns. */
 function longFreezes(events: readonly HistoryEvent[], process: string): IntervalIndex<number> {
   const freezes = events.flatMap((event) =>
     event.type === 'fault' && event.fault === 'freeze' && event.target === process ? [event] : [],
   );
   const ends = new Map(freezes.map(({ id, time }) => [id, time]));
-  const long = freezes.filter(({ phase, id, time }) => phase === 'begin' && (ends.get(id) ?? time) - time > patience);
+  const long = freezes.filter(({ phase, id, time }) => phase === 'begin' && (ends.get(id) ?? time) - time > timeout);
   return new IntervalIndex(
     long.map(({ time }) => time),
     (time) => time,
@@ -70,7 +70,7 @@ function silentOf(commands: readonly Operation[], frozen: number): string[] {
     (command) =>
       isCall(command) &&
       (command.completion?.type !== 'ok' ||
-        command.completion.time - command.invoke.time > patience ||
+        command.completion.time - command.invoke.time > timeout ||
         command.invoke.time <= frozen),
   );
   return [...new Set(unanswered.flatMap(({ invoke }) => invoke.service ?? []))];

@@ -33,8 +33,8 @@ export function reportSearch(base: Pick<LabSearch, 'processes' | 'sharing' | 'wa
       ...processFaults('orders', { boundaries, links: asked }),
       ...linkFaults('orders', { boundaries, links: asked, most: silence }),
     ],
-    trials: faultCasesFor({ processes: ['orders'], answers: links, silent: links, most: silence }),
-    situations: [
+    faultCases: faultCasesFor({ processes: ['orders'], answers: links, silent: links, most: silence }),
+    scenarios: [
       concurrentRequests('orders', 'report', async (stage) => {
         const [orders, dba] = [stage.client('orders'), stage.client('dba')];
         await dba.ask('split', {}).ok();
@@ -43,8 +43,8 @@ export function reportSearch(base: Pick<LabSearch, 'processes' | 'sharing' | 'wa
       }),
     ],
     // Who was not heard may be asked again, which takes more calls.
-    judge: (events) => (events.some(({ type }) => type === 'fault') ? checkReports : checkSplit)(events),
-    async play(stage) {
+    check: (events) => (events.some(({ type }) => type === 'fault') ? checkReports : checkSplit)(events),
+    async run(stage) {
       const tracker = new ProcessTracker(stage);
       const [orders, dba] = [stage.client('orders'), stage.client('dba')];
       /** Asks until somebody lives long enough to answer, well or badly; then for what should have been said. */

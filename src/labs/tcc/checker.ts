@@ -43,18 +43,18 @@ const transactions: Transactions = {
 };
 
 /** Blames the account service, and not who has asked it, for what was confirmed everywhere else. */
-function blameService(events: readonly HistoryEvent[], judgement: CheckResult): CheckResult {
+function blameService(events: readonly HistoryEvent[], result: CheckResult): CheckResult {
   const half = transactionOutcomes(events, transactions).find(
     ({ done, undone }) => done.length > 0 && undone.includes('accounts'),
   );
-  if (judgement.outcome !== 'violated' || !half) return judgement;
+  if (result.outcome !== 'violated' || !half) return result;
   const operations = operationsOf(events);
   const last = servedBy('account-service', operations, half.transaction).at(-1);
-  if (!last) return judgement;
+  if (!last) return result;
   const { op, operation } = last.invoke;
   const answer = last.completion?.type === 'ok' ? JSON.stringify(last.completion.value) : last.completion?.error;
   return {
-    ...judgement,
+    ...result,
     cause: text(
       `The account service was last asked to ${operation} it, and answered: ${answer ?? 'nothing'}.`,
       `账户服务最后收到的是它的 ${operation}，回答：${answer ?? '无'}。`,
@@ -66,7 +66,7 @@ function blameService(events: readonly HistoryEvent[], judgement: CheckResult): 
 
 /** Each order that was placed is paid once. Where none was, nothing is to be said of it. */
 function checkPayments(events: readonly HistoryEvent[]): CheckResult[] {
-  const judgement = checkExactlyOnce(events, {
+  const result = checkExactlyOnce(events, {
     effect(state) {
       const payment = rowOf<{ order_id: string }>('payment', state);
       return payment && { id: payment.order_id };
@@ -76,9 +76,9 @@ function checkPayments(events: readonly HistoryEvent[]): CheckResult[] {
       return order?.status === 'placed' ? order.id : undefined;
     }),
   });
-  if (judgement.outcome === 'unknown') return [];
-  const cause = confirms(events, judgement);
-  return [cause ? { ...judgement, cause } : judgement];
+  if (result.outcome === 'unknown') return [];
+  const cause = confirms(events, result);
+  return [cause ? { ...result, cause } : result];
 }
 
 /** How often the service was asked to confirm what was paid twice. */

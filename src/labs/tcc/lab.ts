@@ -37,7 +37,7 @@ const hastyLimit = 300;
 const orderScene = {
   processes: [coordinator, ...services],
   watch: ['orders', 'tcc', 'stock', 'shipment', 'account', 'payment'],
-  judge: checkOrders,
+  check: checkOrders,
 } as const;
 
 /** The moment before the account service is asked to confirm: all have reserved, and it is decided. */
@@ -48,7 +48,7 @@ const refused: Scene = {
   id: 'refused',
   brokenAnyway: true,
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const decided = await stage.crashPoint('coordinator', beforeConfirm);
     // 75.00 of Ann's 100.00, and once more: the second is refused while the first is reserved.
     const first = order(stage, 'order-1', 3);
@@ -57,7 +57,7 @@ const refused: Scene = {
     decided.release();
     await first.ok();
   },
-  judge: (events) => checkOrderCompleted(events, 'order-1'),
+  check: (events) => checkOrderCompleted(events, 'order-1'),
 };
 
 /** A try comes to this place in the account service and stands there; its call breaks, and the coordinator cancels the order. */
@@ -86,7 +86,7 @@ const lateTry: Scene = {
   id: 'late-try',
   expect: { naive: 'violated', recorded: 'violated', reference: 'holds' },
   // Before it has touched the database, and until everybody has cancelled.
-  play: (stage) => cancelledAt(stage, { side: 'before', service: 'accounts' }, (ordering) => ordering.ok()),
+  run: (stage) => cancelledAt(stage, { side: 'before', service: 'accounts' }, (ordering) => ordering.ok()),
 };
 
 const cancelBesideTry: Scene = {
@@ -95,7 +95,7 @@ const cancelBesideTry: Scene = {
   watch: [...orderScene.watch, 'waiting/'],
   expect: { naive: 'holds', recorded: 'violated', reference: 'holds' },
   // After it has moved the money and before it commits, and until the cancel is over, or waits for it.
-  play: (stage) =>
+  run: (stage) =>
     cancelledAt(stage, { side: 'after', service: 'accounts', words: 'update account' }, (ordering) =>
       Promise.race([
         waitForCompletion(stage, 'account-service', 'cancel'),
@@ -116,7 +116,7 @@ const deadService: Scene = {
   ...orderScene,
   id: 'dead-service',
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     // In the midst of a confirm.
     const decided = await stage.crashPoint('coordinator', beforeConfirm);
     const first = order(stage, 'order-1');
@@ -151,14 +151,14 @@ const deadCoordinator: Scene = {
   ...orderScene,
   id: 'dead-coordinator',
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
-  async play(stage) {
-    const places: readonly CrashPointFilter[] = [
+  async run(stage) {
+    const points: readonly CrashPointFilter[] = [
       // One of three has confirmed.
       { side: 'after', operation: 'call confirm' },
       // All have reserved, and nothing is decided.
       { side: 'after', operation: 'call try', nth: services.length },
     ];
-    for (const [i, where] of places.entries()) {
+    for (const [i, where] of points.entries()) {
       const point = await stage.crashPoint('coordinator', where);
       const ordering = order(stage, `order-${i + 1}`);
       if (await point.reached(ordering)) await stage.fault('kill', 'coordinator');
@@ -166,7 +166,7 @@ const deadCoordinator: Scene = {
       await restartAndRecover(stage);
     }
   },
-  judge: (events) => checkOrderCompleted(events, 'order-1'),
+  check: (events) => checkOrderCompleted(events, 'order-1'),
 };
 
 export const tcc: Lab = defineLab({

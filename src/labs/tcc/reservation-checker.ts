@@ -91,14 +91,14 @@ function causeOf({ by, branch, amount }: Taken): Text {
 
 /** Judges by the servers' last word whether something is left that has no end, and says who has seen to it. */
 export function checkOpenReservations(events: readonly HistoryEvent[]): CheckResult {
-  const judgement = checkUnfinished(events, leftIn);
+  const result = checkUnfinished(events, leftIn);
   const [oldest] = findUnfinished(events, leftIn);
-  if (!oldest) return judgement;
+  if (!oldest) return result;
   const operations = operationsOf(events);
   const explanation = accountIn(oldest.state)
     ? cancelledBefore(operations, operationOf(operations, oldest.state))
     : neverAnswered(operations, oldest.id);
-  return { ...judgement, ...explanation };
+  return { ...result, ...explanation };
 }
 
 /** What is set aside was cancelled before. */

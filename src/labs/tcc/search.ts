@@ -47,7 +47,7 @@ export function tccSearch(
   order: (stage: Stage, id: string, quantity?: number) => Operation,
 ): LabSearch {
   /** @param rounds what is ordered at once */
-  const play = async (stage: Stage, rounds: readonly (readonly string[])[]): Promise<void> => {
+  const run = async (stage: Stage, rounds: readonly (readonly string[])[]): Promise<void> => {
     const tracker = new ProcessTracker(stage);
     const open = openKeys(stage, (state) => begunIn(state) !== undefined);
     for (const ids of rounds) {
@@ -61,10 +61,10 @@ export function tccSearch(
     }
   };
   /** The coordinator does not hear that the second order has its money, and gives it up. */
-  const twoReserved = (words: Text, first: 'confirm' | 'cancel'): Scenario => ({
+  const twoReserved = (description: Text, first: 'confirm' | 'cancel'): Scenario => ({
     id: `two-reservations-${first}-first`,
-    words,
-    async play(stage) {
+    description,
+    async run(stage) {
       const tracker = new ProcessTracker(stage);
       let [orders, tried] = [0, 0];
       stage.listen((event) => {
@@ -91,14 +91,14 @@ export function tccSearch(
       const cancel = await decided('cancel');
       await stage.heal('hold', 'coordinator>account-service');
       for (const end of first === 'confirm' ? [confirm, cancel] : [cancel, confirm]) await end();
-      await play(stage, [[]]);
+      await run(stage, [[]]);
     },
   });
   /** A recovery overtakes an order that stands there, and both tell the same. */
   const toldTwice = (end: 'confirm' | 'cancel', where: CrashPointFilter): Scenario => ({
     id: `concurrent-duplicate-${end}`,
-    words: text(`The same ${end} comes twice at once.`, `同一个 ${end} 同时到了两次。`),
-    play: inLockstep('account-service', end, async (stage) => {
+    description: text(`The same ${end} comes twice at once.`, `同一个 ${end} 同时到了两次。`),
+    run: inLockstep('account-service', end, async (stage) => {
       const point = await stage.crashPoint('coordinator', where);
       const ordering = order(stage, 'order-1');
       await point.reached(ordering);
@@ -106,16 +106,16 @@ export function tccSearch(
       await Promise.race([recovering.sent('account-service'), recovering.done]).catch(() => {});
       point.release();
       await Promise.all([ordering, recovering].map(succeeds));
-      await play(stage, [[]]);
+      await run(stage, [[]]);
     }),
   });
   const repeated: Scenario = {
     id: 'duplicate-requests',
-    words: text(
+    description: text(
       'A try comes again while its money is reserved. When the order is over, all its requests come once more.',
       '钱还预留着，同一个 try 又来了一次；订单结束后，它的每个请求又都重来了一遍。',
     ),
-    async play(stage) {
+    async run(stage) {
       const service = stage.client('account-service');
       const heard = new Map<string, unknown>();
       stage.listen((event) => {
@@ -131,39 +131,39 @@ export function tccSearch(
       decided.release();
       await succeeds(ordering);
       await again();
-      await play(stage, [[]]);
+      await run(stage, [[]]);
     },
   };
   return {
     ...base,
     faults,
-    trials: faultCasesFor({
+    faultCases: faultCasesFor({
       processes: ['account-service'],
       callers: ['coordinator'],
       answers: ['account-service>accounts', 'coordinator>account-service'],
       silent: ['coordinator>account-service'],
       most: 700,
     }),
-    judge,
-    situations: [
+    check,
+    scenarios: [
       noFaultScenario(
-        (stage) => play(stage, [['order-1']]),
+        (stage) => run(stage, [['order-1']]),
         (events) => checkOrderCompleted(events, 'order-1'),
       ),
       {
         id: 'refused-while-reserved',
-        words: text(
+        description: text(
           'An order is refused while the money is reserved for another.',
           '钱已经为一笔订单预留，另一笔订单因此被拒。',
         ),
-        async play(stage) {
+        async run(stage) {
           const decided = await stage.crashPoint('coordinator', { side: 'before', operation: 'call confirm' });
           const first = order(stage, 'order-1', 3);
           await decided.reached(first);
           await succeeds(order(stage, 'order-2', 3));
           decided.release();
           await succeeds(first);
-          await play(stage, [[]]);
+          await run(stage, [[]]);
         },
       },
       twoReserved(
@@ -180,14 +180,14 @@ export function tccSearch(
         ),
         'confirm',
       ),
-      concurrentRequests('account-service', 'try', (stage) => play(stage, [['order-1', 'order-2']])),
+      concurrentRequests('account-service', 'try', (stage) => run(stage, [['order-1', 'order-2']])),
       repeated,
       toldTwice('confirm', { side: 'before', operation: 'call confirm' }),
       toldTwice('cancel', { side: 'after', operation: 'call try', nth: 3 }),
       {
         id: 'try-after-cancel',
-        words: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),
-        async play(stage) {
+        description: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),
+        async run(stage) {
           const tracker = new ProcessTracker(stage);
           const early = await stage.crashPoint('account-service', { side: 'before', during: 'try' });
           await succeeds(order(stage, 'order-1'));
@@ -195,7 +195,7 @@ export function tccSearch(
           await succeeds(order(stage, 'order-2'));
           early.release();
           await tracker.waitUntilIdle('account-service');
-          await play(stage, [[]]);
+          await run(stage, [[]]);
         },
       },
     ],
@@ -206,9 +206,9 @@ export function tccSearch(
         { process: 'account-service', during: 'cancel' },
       ],
       commands: 3,
-      play: (stage) => play(stage, [['order-1']]),
+      run: (stage) => run(stage, [['order-1']]),
     },
-    play: (stage) => play(stage, [['order-1'], ['order-2']]),
+    run: (stage) => run(stage, [['order-1'], ['order-2']]),
   };
 }
 
@@ -219,13 +219,13 @@ function begunIn(state: ServerState): string | undefined {
 }
 
 /** As all orders are judged; but of one that has no end because the account service was not heard, only what nothing can mend. */
-function judge(events: readonly HistoryEvent[]): CheckResult {
-  const judgement = checkOrders(events);
-  if (judgement.outcome !== 'violated') return judgement;
+function check(events: readonly HistoryEvent[]): CheckResult {
+  const result = checkOrders(events);
+  if (result.outcome !== 'violated') return result;
   const open = lastStates(events).flatMap((state) => begunIn(state) ?? []);
   const endings = lastEndings(events);
   const unheard = open.find((id) => endings.get(id)?.completion?.type !== 'fail');
-  if (unheard === undefined) return judgement;
+  if (unheard === undefined) return result;
   const reservations = checkReservations(events);
   return reservations.outcome === 'violated' ? reservations : stillInProgress(unheard);
 }

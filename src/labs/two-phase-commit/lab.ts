@@ -26,7 +26,7 @@ const checker = orderChecker(shopServices);
 const base = {
   processes: [coordinator],
   watch: ['orders', 'decisions', 'stock', 'shipments', 'account', 'payments', 'prepared/', 'waiting/'],
-  judge: checker.atomic,
+  check: checker.atomic,
 } as const;
 
 /** Where all databases have promised, and the last promise has come: the code has two of the three replies. */
@@ -49,19 +49,19 @@ const allOrNone: Scene = {
   id: 'all-or-none',
   faults: false,
   expect: { naive: 'holds', logged: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     await order(stage, 'order-1').ok();
     // More than Ann has: one of the three votes against it.
     await order(stage, 'order-2', 4).ok();
   },
-  judge: (events) => checker.completed(events, 'order-1'),
+  check: (events) => checker.completed(events, 'order-1'),
 };
 
 const halfPrepared: Scene = {
   ...base,
   id: 'half-prepared',
   expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     await killedHalfway(stage, 'prepare transaction', 'order-1');
     await restartAndRecover(stage);
   },
@@ -72,7 +72,7 @@ const inDoubt: Scene = {
   id: 'in-doubt',
   processes: [coordinator, stockService],
   expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
     if (await point.reached(order(stage, 'order-1'))) await stage.fault('kill', 'coordinator');
@@ -84,14 +84,14 @@ const inDoubt: Scene = {
     // Behind what is prepared still, nobody gets any further.
     if (left.size === 0) await sale.ok();
   },
-  judge: checker.atomicAndUnblocked,
+  check: checker.atomicAndUnblocked,
 };
 
 const halfTold: Scene = {
   ...base,
   id: 'half-told',
   expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const told = await killedHalfway(stage, 'commit prepared', 'order-1');
     // Who prepares nothing commits all the same: there it is killed with the next order.
     if (!told && !stage.faultless) await killedHalfway(stage, 'commit', 'order-2');
@@ -104,7 +104,7 @@ const slowCoordinator: Scene = {
   id: 'slow-coordinator',
   processes: [coordinator, standby],
   expect: { naive: 'holds', logged: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
     if (await point.reached(ordering)) await recover(stage, 'standby');
@@ -133,7 +133,7 @@ export const twoPhaseCommit: Lab = defineLab({
     processes: [coordinator, standby],
     watch: base.watch,
     databases: shopServices,
-    judge: checker,
+    check: checker,
     order,
   }),
 });

@@ -23,7 +23,7 @@ const checker = orderChecker(databases);
 const base = {
   processes: [coordinator],
   watch: ['orders', 'decisions', 'account', 'payments', 'prepared/', 'waiting/'],
-  judge: checker.atomicAndUnblocked,
+  check: checker.atomicAndUnblocked,
 } as const;
 
 /** Ann orders books. */
@@ -47,12 +47,12 @@ const allOrNone: Scene = {
   id: 'all-or-none',
   faults: false,
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     await order(stage, 'order-1').ok();
     // More than Ann has: one of the two votes against it.
     await order(stage, 'order-2', 4).ok();
   },
-  judge: (events) => checker.completed(events, 'order-1'),
+  check: (events) => checker.completed(events, 'order-1'),
 };
 
 const coordinatorDies: Scene = {
@@ -60,7 +60,7 @@ const coordinatorDies: Scene = {
   id: 'coordinator-dies',
   processes: [coordinator, cashier],
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
     if (await point.reached(order(stage, 'order-1'))) await stage.fault('kill', 'coordinator');
@@ -76,7 +76,7 @@ const databaseRestarts: Scene = {
   id: 'database-restarts',
   processes: [coordinator, standby, cashier],
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
@@ -98,7 +98,7 @@ const coordinatorHangs: Scene = {
   id: 'coordinator-hangs',
   processes: [coordinator, standby, cashier],
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
@@ -128,5 +128,5 @@ export const xa: Lab = defineLab({
     money: ['amount', 'balance'],
     branches: ['orders', 'payments'].map((table) => ({ table, transaction: 'id', state: 'committed' })),
   },
-  search: twoPhaseSearch({ processes: [coordinator, standby], watch: base.watch, databases, judge: checker, order }),
+  search: twoPhaseSearch({ processes: [coordinator, standby], watch: base.watch, databases, check: checker, order }),
 });

@@ -58,7 +58,7 @@ const herd: Scene = {
   sharing: [...Map.groupBy(crowd, (_, i) => Math.floor(i / 6)).values()],
   faults: false,
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const [a, ...others] = stage.clients;
     if (!a) return;
     await a.invoke('acquire', key, noLease).ok();
@@ -75,7 +75,7 @@ const herd: Scene = {
       }),
     );
   },
-  judge: (events) =>
+  check: (events) =>
     checkLock(
       events,
       key,
@@ -88,7 +88,7 @@ const crash: Scene = {
   watch: [key],
   processes: clients('lock', 'A', 'B'),
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
     await a.invoke('acquire', key, noLease).ok();
     const [next] = await waiting(stage, () => [b.invoke('acquire', key, noLease)]);
@@ -97,7 +97,7 @@ const crash: Scene = {
     await b.invoke('work', key, task).ok();
     await b.invoke('release', key).ok();
   },
-  judge: (events) =>
+  check: (events) =>
     checkLock(
       events,
       key,

@@ -36,7 +36,7 @@ const inLine: Scene = {
   id: 'in-line',
   processes: clients('lock', 'A', 'B', 'C', 'D'),
   expect: { naive: 'holds', reference: 'holds' },
-  async play(stage: Stage) {
+  async run(stage: Stage) {
     const asked: { readonly client: Actor; readonly asking: Operation }[] = [];
     for (const client of stage.clients) {
       const asking = ask(client);
@@ -49,7 +49,7 @@ const inLine: Scene = {
       await use(client);
     }
   },
-  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
+  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
 };
 
 const middleWaiter: Scene = {
@@ -57,7 +57,7 @@ const middleWaiter: Scene = {
   id: 'middle-waiter',
   processes: clients('lock', 'A', 'B', 'C', 'D'),
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage: Stage) {
+  async run(stage: Stage) {
     const [a, b, c, d] = ['A', 'B', 'C', 'D'].map((name) => stage.client(name)) as [Actor, Actor, Actor, Actor];
     await ask(a).ok();
     const second = ask(b);
@@ -80,7 +80,7 @@ const middleWaiter: Scene = {
     await last.ok();
     await use(d);
   },
-  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
+  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
 };
 
 const lostReply: Scene = {
@@ -88,7 +88,7 @@ const lostReply: Scene = {
   id: 'lost-reply',
   processes: clients('lock', 'A', 'B'),
   expect: { naive: 'violated', reference: 'holds' },
-  async play(stage: Stage) {
+  async run(stage: Stage) {
     const [a, b] = ['A', 'B'].map((name) => stage.client(name)) as [Actor, Actor];
     const asking = ask(a);
     // ZooKeeper has made the node and says so; the answer stays on the way, and then the connection breaks.
@@ -110,7 +110,7 @@ const lostReply: Scene = {
     await next.ok();
     await use(b);
   },
-  judge: (events) => checkLock(events, key, inSequence(checkExclusion, checkOrphanNode)),
+  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkOrphanNode)),
 };
 
 export const zkSequentialLock: Lab = defineLab({

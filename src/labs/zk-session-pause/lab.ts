@@ -40,23 +40,23 @@ const frozenHolder: Scene = {
   ...sessionScene,
   id: 'frozen-holder',
   expect: { naive: 'violated', watcher: 'holds', reference: 'holds' },
-  play: (stage) => freezeDuringWork(stage, asked),
-  judge: (events) => checkLock(events, key, checkStore),
+  run: (stage) => freezeDuringWork(stage, asked),
+  check: (events) => checkLock(events, key, checkStore),
 };
 
 const inFlight: Scene = {
   ...sessionScene,
   id: 'in-flight',
   expect: { naive: 'violated', watcher: 'violated', reference: 'holds' },
-  play: (stage) => freezeDuringWrite(stage, asked),
-  judge: (events) => checkLock(events, key, checkStore),
+  run: (stage) => freezeDuringWrite(stage, asked),
+  check: (events) => checkLock(events, key, checkStore),
 };
 
 const cutOff: Scene = {
   ...sessionScene,
   id: 'cut-off',
   expect: { naive: 'violated', watcher: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const [a, b] = clientPair(stage);
     await a.invoke('acquire', key, noLease).ok();
     const asking = b.invoke('acquire', key, noLease);
@@ -85,7 +85,7 @@ const cutOff: Scene = {
     await b.invoke('work', key, taskLength).ok();
     await b.invoke('release', key).ok();
   },
-  judge: (events) =>
+  check: (events) =>
     checkLock(
       events,
       key,
@@ -97,7 +97,7 @@ const blink: Scene = {
   ...sessionScene,
   id: 'blink',
   expect: { naive: 'holds', watcher: 'holds', reference: 'holds' },
-  async play(stage) {
+  async run(stage) {
     const [a, b] = clientPair(stage);
     await a.invoke('acquire', key, noLease).ok();
     const asking = b.invoke('acquire', key, noLease);
@@ -116,7 +116,7 @@ const blink: Scene = {
     await b.invoke('write', key, 'shipped by B').ok();
     await b.invoke('release', key).ok();
   },
-  judge: (events) =>
+  check: (events) =>
     checkLock(
       events,
       key,

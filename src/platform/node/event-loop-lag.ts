@@ -6,7 +6,7 @@ const step = 20;
 const least = 40;
 
 export class LagMonitor {
-  readonly #told: (late: number) => void;
+  readonly #notify: (late: number) => void;
   readonly #excused: () => number;
   readonly #timer: NodeJS.Timeout;
   #last = 0;
@@ -14,11 +14,11 @@ export class LagMonitor {
 
   /**
    * Watches the main thread from now on.
-   * @param told called with each delay that is worth telling, ms
+   * @param notify called with each delay that is worth telling, ms
    * @param excused a clock of what does not count as a delay, ms: {@link threadCpuTime}
    */
-  constructor(told: (late: number) => void, excused: () => number = () => 0) {
-    this.#told = told;
+  constructor(notify: (late: number) => void, excused: () => number = () => 0) {
+    this.#notify = notify;
     this.#excused = excused;
     this.reset();
     this.#timer = setInterval(() => this.#turn(), step);
@@ -38,7 +38,7 @@ export class LagMonitor {
   #turn(): void {
     const late = performance.now() - this.#last - step - (this.#excused() - this.#used);
     this.reset();
-    if (late >= least) this.#told(late);
+    if (late >= least) this.#notify(late);
   }
 }
 

@@ -16,6 +16,6 @@ export function addonFolder(): string {
 
 /** The package in that folder; undefined when it was not made for this Node. */
 export function addonPackage(): string | undefined {
-  const place = join(addonFolder(), 'node_modules', 'zookeeper');
-  return existsSync(place) ? place : undefined;
+  const dir = join(addonFolder(), 'node_modules', 'zookeeper');
+  return existsSync(dir) ? dir : undefined;
 }

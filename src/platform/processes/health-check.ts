@@ -15,14 +15,14 @@ export const memoryLimit = 640 * 2 ** 20;
 const struggle = { time: 2500, memory: (clientHeap + 40) * 2 ** 20 };
 
 export class HealthCheck {
-  readonly #told: (line: 'paused' | 'resumed' | 'memory') => void;
+  readonly #notify: (line: 'paused' | 'resumed' | 'memory') => void;
   #turns = -1;
   #still = 0;
   #paused = false;
 
-  /** @param told called when the main thread stands still by itself, runs again, or when the process has too much memory */
-  constructor(told: (line: 'paused' | 'resumed' | 'memory') => void) {
-    this.#told = told;
+  /** @param notify called when the main thread stands still by itself, runs again, or when the process has too much memory */
+  constructor(notify: (line: 'paused' | 'resumed' | 'memory') => void) {
+    this.#notify = notify;
   }
 
   /**
@@ -35,9 +35,9 @@ export class HealthCheck {
     this.#turns = turns;
     if (this.#paused !== this.#still >= pauseThreshold) {
       this.#paused = !this.#paused;
-      this.#told(this.#paused ? controlLine.paused : controlLine.resumed);
+      this.#notify(this.#paused ? controlLine.paused : controlLine.resumed);
     }
-    if (memory > (this.#still >= struggle.time ? struggle.memory : memoryLimit)) this.#told(controlLine.memory);
+    if (memory > (this.#still >= struggle.time ? struggle.memory : memoryLimit)) this.#notify(controlLine.memory);
   }
 }
 

@@ -65,7 +65,7 @@ export async function pullImage(engine: DockerApi, image: string, options: PullO
   const onStall = (): void => stall.abort(stalled(image, options.stallLimit));
   let timer = setTimeout(onStall, options.stallLimit);
   const signal = AbortSignal.any([options.signal, stall.signal]);
-  const heard = (): void => {
+  const resetTimer = (): void => {
     clearTimeout(timer);
     timer = setTimeout(onStall, options.stallLimit);
   };
@@ -88,9 +88,9 @@ export async function pullImage(engine: DockerApi, image: string, options: PullO
         const error = line.errorDetail?.message ?? line.error;
         if (error || (response.statusCode ?? 500) >= 400)
           throw failed('image-refused', image, error ?? engineMessage(line));
-        if (raw !== last) heard();
+        if (raw !== last) resetTimer();
         last = raw;
-        layers.hear(line);
+        layers.update(line);
       }
     };
     await Promise.race([read(), broken]);
@@ -127,7 +127,7 @@ class Layers {
     this.#progress = progress;
   }
 
-  hear({ id, status, progressDetail }: Line): void {
+  update({ id, status, progressDetail }: Line): void {
     if (!id) return;
     const { current, total } = progressDetail ?? {};
     if (status === 'Downloading' && current !== undefined && total) this.#layers.set(id, { current, total });

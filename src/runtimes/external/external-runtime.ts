@@ -44,7 +44,7 @@ export class ExternalNode implements ServerNode {
     this.#onStop = onStop;
   }
 
-  readonly kill = (): Promise<void> => Promise.reject(notOurs(this.id, this.endpoint));
+  readonly kill = (): Promise<void> => Promise.reject(notOwned(this.id, this.endpoint));
   readonly restart = this.kill;
   readonly pause = this.kill;
   readonly resume = this.kill;
@@ -78,7 +78,7 @@ export class ExternalNode implements ServerNode {
   }
 }
 
-function notOurs(id: string, endpoint: Endpoint): HumanError {
+function notOwned(id: string, endpoint: Endpoint): HumanError {
   const at = hostAndPort(endpoint);
   return new HumanError(
     'not-ours',

@@ -8,7 +8,7 @@ import { observeConsul } from './observer.ts';
 import { contentOf } from './stored-data.ts';
 
 /** Longest that a server may take to hear that all is gone; one that has not by then is started anew, ms. */
-const patience = 2800;
+const timeout = 2800;
 /** Between two questions whether it has, ms. */
 const askEvery = 10;
 
@@ -33,7 +33,7 @@ async function reset(endpoint: Endpoint): Promise<void> {
     const removals = new Set((await contentOf(endpoint, '')).map(({ removal }) => removal));
     for (const removal of removals) await requestConsul(endpoint, removal.path, removal);
   });
-  const end = performance.now() + patience;
+  const end = performance.now() + timeout;
   while ((await contentOf(endpoint, '?stale')).length > 0) {
     if (performance.now() > end) throw new Error('It does not follow its leader.');
     await delay(askEvery);

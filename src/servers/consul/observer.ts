@@ -24,7 +24,7 @@ class CatalogObserver implements Observation {
   readonly #saw: (seen: ObservedState) => void;
   readonly #closing = new AbortController();
   /** By the service's name, where it is. */
-  readonly #told = new Map<string, string>();
+  readonly #reported = new Map<string, string>();
   readonly #serially = serialQueue();
 
   constructor(endpoint: Endpoint, prefixes: readonly string[], saw: (seen: ObservedState) => void) {
@@ -78,17 +78,17 @@ class CatalogObserver implements Observation {
       names.map((name) => this.#ask<readonly Registered[]>(`catalog/service/${encodeURIComponent(name)}?stale`)),
     );
     const now = new Map(names.map((name, i) => [name, placeOf(places[i]?.body ?? [])]));
-    for (const name of this.#told.keys()) if (!now.get(name)) this.#tell(name, null, 'deregister');
+    for (const name of this.#reported.keys()) if (!now.get(name)) this.#report(name, null, 'deregister');
     for (const [name, place] of now) {
-      if (place && (cause === 'seen' || place !== this.#told.get(name))) this.#tell(name, place, cause);
+      if (place && (cause === 'seen' || place !== this.#reported.get(name))) this.#report(name, place, cause);
     }
     return headers.get('x-consul-index') ?? '0';
   }
 
-  #tell(key: string, value: string | null, cause: string): void {
+  #report(key: string, value: string | null, cause: string): void {
     if (this.#closing.signal.aborted) return;
-    if (value === null) this.#told.delete(key);
-    else this.#told.set(key, value);
+    if (value === null) this.#reported.delete(key);
+    else this.#reported.set(key, value);
     this.#saw({ key, value, left: null, cause });
   }
 

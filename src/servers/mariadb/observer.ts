@@ -51,7 +51,7 @@ class MariaDbObserver implements Observation {
     return this.#serially(async () => {
       await this.#ask(true);
       const rows = new Map((await readRows(this.#client, this.#prefixes)).map((seen) => [seen.key, seen]));
-      this.#tell(...rows.values(), ...without(rows, this.#rows, 'seen'));
+      this.#report(...rows.values(), ...without(rows, this.#rows, 'seen'));
       this.#rows = rows;
     });
   }
@@ -75,10 +75,10 @@ class MariaDbObserver implements Observation {
     const gone = without(now, this.#transactions, changes.held ? 'committed' : 'aborted');
     const there = [...now.values()].filter(({ key, value }) => all || this.#transactions.get(key)?.value !== value);
     this.#transactions = now;
-    this.#tell(...changes.seen, ...gone, ...there);
+    this.#report(...changes.seen, ...gone, ...there);
   }
 
-  #tell(...seen: readonly ObservedState[]): void {
+  #report(...seen: readonly ObservedState[]): void {
     for (const one of seen) if (this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#saw(one);
   }
 }

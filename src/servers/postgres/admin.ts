@@ -37,7 +37,7 @@ function fill(endpoint: Endpoint, content: string): Promise<void> {
 }
 
 /** A role is the whole server's, and a reset drops it only from a server of ours. */
-async function admit(endpoint: Endpoint, { user, password }: Login): Promise<void> {
+async function createLogin(endpoint: Endpoint, { user, password }: Login): Promise<void> {
   await withPostgres(endpoint, async (client) => {
     await client.query(`CREATE ROLE ${client.escapeIdentifier(user)} LOGIN PASSWORD ${client.escapeLiteral(password)}`);
   });
@@ -52,7 +52,7 @@ export const postgresAdmin: ClaimableAdmin = {
   kind: 'postgres',
   ready,
   reset,
-  createLogin: admit,
+  createLogin,
   fill,
   fingerprint,
   observe: observePostgres,

@@ -24,13 +24,13 @@ class PostgresObserver implements Observation {
   readonly #saw: (seen: ObservedState) => void;
   /** undefined: nobody has asked about transactions. */
   readonly #transactions: Transactions | undefined;
-  readonly #tellsOwners: boolean;
+  readonly #reportsOwners: boolean;
   #journal: Journal | undefined;
   #there = new Set<string>();
   readonly #queue = serialQueue();
   readonly #closed = new AbortController();
   #closing: Promise<void> | undefined;
-  readonly #notified = ({ payload }: Notification): void => this.#tell(toldBy(payload));
+  readonly #notified = ({ payload }: Notification): void => this.#report(toldBy(payload));
   readonly #ended: () => void;
 
   constructor(
@@ -44,7 +44,7 @@ class PostgresObserver implements Observation {
     this.#prefixes = prefixes;
     this.#saw = saw;
     const asks = prefixes.some((prefix) => [preparedPrefix, waitingPrefix].some((one) => prefix.startsWith(one)));
-    this.#tellsOwners = prefixes.some((prefix) => prefix.startsWith(ownerPrefix));
+    this.#reportsOwners = prefixes.some((prefix) => prefix.startsWith(ownerPrefix));
     this.#transactions = asks ? new Transactions(client) : undefined;
     client.on('notification', this.#notified).on('end', this.#ended);
   }
@@ -65,17 +65,17 @@ class PostgresObserver implements Observation {
       const tables = await tablesOf(this.#client, this.#prefixes);
       await this.#client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
       try {
-        this.#tell(...((await this.#journal?.read()) ?? []));
+        this.#report(...((await this.#journal?.read()) ?? []));
         const rows = await readRows(this.#client, tables, this.#journal !== undefined);
-        if (this.#tellsOwners) rows.push(...(await readOwners(this.#client)));
+        if (this.#reportsOwners) rows.push(...(await readOwners(this.#client)));
         const now = new Set(rows.map(({ key }) => key));
         const gone = [...this.#there].filter((key) => !now.has(key));
-        this.#tell(...rows, ...gone.map((key) => ({ key, value: null, left: null, cause: 'seen' })));
+        this.#report(...rows, ...gone.map((key) => ({ key, value: null, left: null, cause: 'seen' })));
         this.#there = now;
       } finally {
         await this.#client.query('COMMIT');
       }
-      this.#tell(...(transactions ?? []));
+      this.#report(...(transactions ?? []));
     });
   }
 
@@ -94,10 +94,10 @@ class PostgresObserver implements Observation {
   /** Asked first and told last: when a transaction is said to be committed, its changes have been told. */
   async #ask(): Promise<void> {
     const transactions = await this.#transactions?.read(false);
-    this.#tell(...((await this.#journal?.read()) ?? []), ...(transactions ?? []));
+    this.#report(...((await this.#journal?.read()) ?? []), ...(transactions ?? []));
   }
 
-  #tell(...seen: readonly (ObservedState | undefined)[]): void {
+  #report(...seen: readonly (ObservedState | undefined)[]): void {
     if (this.#closing) return;
     for (const one of seen) {
       if (one && this.#prefixes.some((prefix) => one.key.startsWith(prefix))) this.#saw(one);

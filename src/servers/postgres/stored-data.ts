@@ -19,7 +19,7 @@ const otherDatabases = `SELECT datname AS name FROM pg_database WHERE NOT datist
  * Whether a runtime of ours has started the server, for then it says so among its settings. Only there may databases and
  * roles be dropped; of a server that the user gave, one database is ours and nothing else.
  */
-async function isOurs(client: Client): Promise<boolean> {
+async function isOwned(client: Client): Promise<boolean> {
   const { rows } = await client.query<{ ours: boolean }>(
     `SELECT coalesce(current_setting('distributed_lab.own', true), '') = 'on'
        AND NOT starts_with(current_database(), '${scratchPrefix}') AS ours`,
@@ -34,7 +34,7 @@ async function names(client: Client, query: string): Promise<string[]> {
 
 /** Ends sessions, rolls back prepared transactions and drops schemas; on a server of ours also databases and roles. */
 export async function wipeServer(endpoint: Endpoint, client: Client): Promise<void> {
-  const ours = await isOurs(client);
+  const ours = await isOwned(client);
   // First, because one that is idle in a transaction would keep its locks.
   await client.query(
     `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
@@ -130,7 +130,7 @@ export async function fingerprint(endpoint: Endpoint): Promise<string> {
   const hash = createHash('sha256');
   const others = await withPostgres(endpoint, async (client) => {
     await digestDatabase(client, hash);
-    if (!(await isOurs(client))) return [];
+    if (!(await isOwned(client))) return [];
     hash.update(JSON.stringify(await names(client, otherRoles)));
     return names(client, otherDatabases);
   });

@@ -94,7 +94,7 @@ interface Answer {
 export class Transactions {
   readonly #client: Client;
   /** What was told last, by key. */
-  #told: ReadonlyMap<string, ObservedState> = new Map();
+  #reported: ReadonlyMap<string, ObservedState> = new Map();
   /** What a session waits for, by the session and the place. */
   readonly #targets = new Map<string, string>();
 
@@ -107,7 +107,7 @@ export class Transactions {
    * 'prepared/<gid>', sessions that wait under 'waiting/<name of the connection>'.
    */
   async read(all: boolean): Promise<ObservedState[]> {
-    const known = [...this.#told.values()].flatMap(({ transaction }) => transaction ?? []);
+    const known = [...this.#reported.values()].flatMap(({ transaction }) => transaction ?? []);
     // Under a name it is planned once, and not ten times a second.
     const { rows } = await this.#client.query<Answer>({
       name: 'transactions',
@@ -126,8 +126,8 @@ export class Transactions {
       const seen = await this.#waiting(...waits);
       now.set(seen.key, seen);
     }
-    const told = this.#told;
-    this.#told = now;
+    const told = this.#reported;
+    this.#reported = now;
     const gone = [...told.values()].filter(({ key }) => !now.has(key)).map((was) => ended(was, answer.ended));
     const there = [...now.values()].flatMap((seen) => {
       const before = told.get(seen.key);

@@ -11,10 +11,10 @@ const commandLimit = 2000;
 /**
  * Connects once; what fails is thrown, nothing is tried again.
  * The caller ends it with `disconnect()`, which does not wait for the server.
- * @param patient commands wait for as long as the connection is there: for an observer, which outlasts a frozen server
+ * @param noTimeout commands wait for as long as the connection is there: for an observer, which outlasts a frozen server
  * @throws the socket's or the server's error ('ECONNREFUSED', 'WRONGPASS …')
  */
-export async function connectRedis(endpoint: SecureEndpoint, patient = false): Promise<Redis> {
+export async function connectRedis(endpoint: SecureEndpoint, noTimeout = false): Promise<Redis> {
   // From 'default': a bundled CommonJS package has no other export.
   const { Redis } = (await import('ioredis')).default as unknown as typeof import('ioredis');
   const redis = new Redis({
@@ -27,7 +27,7 @@ export async function connectRedis(endpoint: SecureEndpoint, patient = false): P
     protocol: 2,
     retryStrategy: null,
     connectTimeout: commandLimit,
-    commandTimeout: patient ? undefined : commandLimit,
+    commandTimeout: noTimeout ? undefined : commandLimit,
     autoResendUnfulfilledCommands: false,
     enableOfflineQueue: false,
     enableReadyCheck: false,

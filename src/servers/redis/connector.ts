@@ -26,12 +26,12 @@ class TracedRedis extends Redis {
     const changed = { lazyConnect: false, enableOfflineQueue: true, ...override };
     const options = { ...this.options, ...changed } as RedisOptions & { replyMapping?: 'legacy' };
     const make = (): TracedRedis => new TracedRedis(options);
-    const twin = this.tracer ? this.tracer.untraced(make) : make();
-    twin.on('error', ignore);
-    twin.service = this.service;
-    twin.tracer = this.tracer;
-    this.tracer?.onEnd(() => twin.disconnect());
-    return twin as unknown as Duplicate<Override>;
+    const untraced = this.tracer ? this.tracer.untraced(make) : make();
+    untraced.on('error', ignore);
+    untraced.service = this.service;
+    untraced.tracer = this.tracer;
+    this.tracer?.onEnd(() => untraced.disconnect());
+    return untraced as unknown as Duplicate<Override>;
   }
 
   override sendCommand(command: Command, stream?: Parameters<Redis['sendCommand']>[1]): unknown {

@@ -5,7 +5,7 @@ import type { Endpoint, Observation, ObservedState } from '../core/admin.ts';
 import { withRedis } from './connection.ts';
 
 /** Longest that a follower may take to be in step; one that is not by then is started anew, ms. */
-const patience = 2800;
+const timeout = 2800;
 /** Redis does not tell when its offset moves: it is asked so often, ms. */
 const askEvery = 50;
 /** Who asks a Redis about keys with this prefix is told of its replication, under this key. */
@@ -40,7 +40,7 @@ export async function replicationOf(redis: Redis): Promise<Replication> {
  * @throws Error when it does not in time
  */
 export async function waitForEmptyReplica(redis: Redis): Promise<void> {
-  const end = performance.now() + patience;
+  const end = performance.now() + timeout;
   for (;;) {
     const { role, linked } = await replicationOf(redis);
     if (role === 'replica' && linked && (await redis.dbsize()) === 0) return;

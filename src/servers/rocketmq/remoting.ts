@@ -58,7 +58,7 @@ export class Remoting {
     });
     socket.on('data', (bytes) => {
       try {
-        this.#hear(bytes, asked);
+        this.#receive(bytes, asked);
       } catch (error) {
         socket.destroy(error as Error);
       }
@@ -106,7 +106,7 @@ export class Remoting {
     this.#socket.destroy();
   }
 
-  #hear(more: Buffer, asked: (frame: Frame) => void): void {
+  #receive(more: Buffer, asked: (frame: Frame) => void): void {
     this.#bytes = Buffer.concat([this.#bytes, more]);
     while (this.#bytes.length >= 8 && this.#bytes.length >= 4 + this.#bytes.readInt32BE()) {
       const [headerEnd, end] = [8 + this.#bytes.readUIntBE(5, 3), 4 + this.#bytes.readInt32BE()];

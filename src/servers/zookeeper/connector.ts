@@ -15,11 +15,11 @@ import { defaultSessionTimeout } from './connector/protocol.ts';
 export async function connectZooKeeper(link: ClientLink, tracer: Tracer, service: string): Promise<ZooKeeper> {
   const client = await openZooKeeper(`${link.host}:${link.port}`, link.sessionTimeout ?? defaultSessionTimeout);
   tracer.onEnd(() => void client.close());
-  const tell = (): void => tracer.session(service, client.library, client.session);
+  const report = (): void => tracer.session(service, client.library, client.session);
   client.onState((state) => {
-    if (state === 'connected') tell();
+    if (state === 'connected') report();
   });
-  tell();
+  report();
   return traced(client, tracer, service);
 }
 

@@ -199,7 +199,7 @@ class ZooKeeperObserver implements Observation {
     if (!this.#matches(path)) return;
     const above = this.#above(path);
     if (node.session === undefined) {
-      this.#tell(path, node, cause);
+      this.#reportNode(path, node, cause);
     } else {
       const { data: value = null, session } = node;
       const queue = above[0]?.path;
@@ -207,11 +207,11 @@ class ZooKeeperObserver implements Observation {
       for (const queue of above) queue.isQueue = true;
     }
     if (cause === 'seen') return;
-    for (const queue of above) this.#tell(queue.path, queue, cause);
+    for (const queue of above) this.#reportNode(queue.path, queue, cause);
   }
 
   /** Tells of a persistent node: of its data, or of the first in line below it, unless that has been told. */
-  #tell(path: string, node: Watched, cause: string): void {
+  #reportNode(path: string, node: Watched, cause: string): void {
     const first = node.isQueue ? firstInLine(this.#watched.values(), path) : undefined;
     const value = node.isQueue ? (first?.path ?? null) : node.data || null;
     const { told } = node;

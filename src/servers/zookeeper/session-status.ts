@@ -5,7 +5,7 @@ import type { RawStat } from './connector/node-zookeeper-client.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 
 /** A busy server may take so long to answer, ms. */
-const patience = 3000;
+const timeout = 3000;
 
 /** Session of an ephemeral node, as ZooKeeper writes it in its log and in `cons`; undefined for a persistent node. */
 export function sessionOf({ ephemeralOwner }: RawStat): string | undefined {
@@ -23,7 +23,7 @@ export type IsConnected = (session: string) => Promise<boolean>;
  * always true.
  */
 export async function connectionsOf(endpoint: Endpoint): Promise<IsConnected> {
-  const ask = (word: string): Promise<string> => fourLetterWord(endpoint, word, patience).catch(() => '');
+  const ask = (word: string): Promise<string> => fourLetterWord(endpoint, word, timeout).catch(() => '');
   const isAlone = /^Mode: standalone/m.test(await ask('srvr'));
   return async (session) => {
     const connections = isAlone ? await ask('cons') : '';

@@ -40,11 +40,11 @@ export function takeTurn(
 }
 
 /** A stands still at a place until B has had its turn, or waits in vain: for a row that A has, perhaps. Nobody else comes. */
-function overtaken(id: string, words: Text, lock: LockSetup, where: CrashPointFilter): Scenario {
+function overtaken(id: string, description: Text, lock: LockSetup, where: CrashPointFilter): Scenario {
   return {
     id,
-    words,
-    async play(stage) {
+    description,
+    async run(stage) {
       const point = await stage.crashPoint('A', where);
       const first = takeTurn(stage, lock, 'A');
       if (!(await Promise.race([runUntilStalled(stage, lock, () => first), point.hit]))) return;
@@ -59,18 +59,21 @@ function overtaken(id: string, words: Text, lock: LockSetup, where: CrashPointFi
 }
 
 export function lateWrite(lock: LockSetup, service: string): Scenario {
-  const words = text('A stands still before its write until B has written.', 'A 正要写入时卡住了，直到 B 写完才继续。');
-  return overtaken('pause-before-write', words, lock, { side: 'before', during: 'write', service });
+  const description = text(
+    'A stands still before its write until B has written.',
+    'A 正要写入时卡住了，直到 B 写完才继续。',
+  );
+  return overtaken('pause-before-write', description, lock, { side: 'before', during: 'write', service });
 }
 
 /** The same on its way to the lock: the next holder would hide what comes of it. */
 export function delayedLockCommands(lock: LockSetup): Scenario[] {
   return Array.from({ length: toWin }, (_, i) => {
-    const words = text(
+    const description = text(
       `A stands still after command ${i + 1} of its acquire until B has had its turn.`,
       `A 在 acquire 的第 ${i + 1} 条命令之后卡住了，直到 B 用完锁才继续。`,
     );
-    return overtaken(`pause-in-acquire-${i + 1}`, words, lock, { side: 'after', during: 'acquire', nth: i + 1 });
+    return overtaken(`pause-in-acquire-${i + 1}`, description, lock, { side: 'after', during: 'acquire', nth: i + 1 });
   });
 }
 
@@ -79,11 +82,11 @@ export function staleHolderWrites(lock: LockSetup): Scenario {
   const { key, quiet, lease } = lock;
   return {
     id: 'stale-write-during-next-hold',
-    words: text(
+    description: text(
       'A stands still at its work. When it goes on and writes, B has written and still has the lock.',
       'A 干活时卡住了。等它醒来写入时，B 已经写完，锁还在 B 手里。',
     ),
-    play: (stage) =>
+    run: (stage) =>
       runUntilStalled(stage, { ...lock, quiet: 2 * quiet }, async () => {
         const a = stage.client('A');
         if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
@@ -106,8 +109,8 @@ export function longWait(lock: LockSetup): Scenario {
   const { key, lease } = lock;
   return {
     id: 'long-wait',
-    words: text('A works for seconds, while B and C wait.', 'A 一干就是好几秒，B 和 C 一直在等。'),
-    async play(stage) {
+    description: text('A works for seconds, while B and C wait.', 'A 一干就是好几秒，B 和 C 一直在等。'),
+    async run(stage) {
       const a = stage.client('A');
       if ((await a.invoke('acquire', key, lease > 0 ? longDelayMs + toRelease : 0).done).type !== 'ok') return;
       const waiting = ['B', 'C'].map((name) => takeTurn(stage, lock, name));
@@ -123,8 +126,8 @@ export function manyTurns(lock: LockSetup): Scenario {
   const tasks = Array.from({ length: 5 }, () => ({ ms: workMs.least, lease }));
   return {
     id: 'many-handovers',
-    words: text('The lock changes hands more than ten times.', '这把锁接连换手了十几次。'),
-    play: (stage) =>
+    description: text('The lock changes hands more than ten times.', '这把锁接连换手了十几次。'),
+    run: (stage) =>
       runUntilStalled(stage, lock, () =>
         Promise.all(
           stage.clients.map((client) => new LockLoop(stage, key, { client, tasks, writes }).run(() => false)),
@@ -137,8 +140,8 @@ export function manyTurns(lock: LockSetup): Scenario {
 export function crashWithClockAhead(lock: LockSetup): Scenario {
   return {
     id: 'crash-with-clock-ahead',
-    words: text('A’s clock is minutes ahead, and A dies with the lock.', 'A 的时钟快了几分钟，它拿着锁宕机了。'),
-    play: (stage) =>
+    description: text('A’s clock is minutes ahead, and A dies with the lock.', 'A 的时钟快了几分钟，它拿着锁宕机了。'),
+    run: (stage) =>
       runUntilStalled(stage, lock, async () => {
         await stage.fault('clock-ahead', 'A');
         await stage.client('A').invoke('acquire', lock.key, lock.lease).done;
@@ -154,8 +157,8 @@ export function releaseLost(lock: LockSetup, services: readonly string[]): Scena
   const links = services.map((service) => `A>${service}`);
   return {
     id: 'release-lost',
-    words: text('A’s release never arrives, and A lives on.', 'A 释放锁的请求没有送到，而 A 还活着。'),
-    play: (stage) =>
+    description: text('A’s release never arrives, and A lives on.', 'A 释放锁的请求没有送到，而 A 还活着。'),
+    run: (stage) =>
       runUntilStalled(stage, lock, async () => {
         const a = stage.client('A');
         if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
@@ -175,8 +178,8 @@ export function releaseLost(lock: LockSetup, services: readonly string[]): Scena
 export function idleLock(lock: LockSetup): Scenario {
   return {
     id: 'idle-lock',
-    words: text('Nobody wants the lock for some seconds. Then A comes.', '好几秒都没人要这把锁，然后 A 来了。'),
-    async play(stage) {
+    description: text('Nobody wants the lock for some seconds. Then A comes.', '好几秒都没人要这把锁，然后 A 来了。'),
+    async run(stage) {
       for (const name of ['B', 'C']) await runUntilStalled(stage, lock, () => takeTurn(stage, lock, name));
       await longDelay(stage);
       await runUntilStalled(stage, lock, () => takeTurn(stage, lock, 'A'));
@@ -190,11 +193,11 @@ export function idleLock(lock: LockSetup): Scenario {
  */
 export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
   const { key, service, lease } = lock;
-  const play = (stage: Stage, fails: boolean, ms = 2.5 * lease): Promise<void> =>
+  const run = (stage: Stage, fails: boolean, ms = 2.5 * lease): Promise<void> =>
     runUntilStalled(stage, { ...lock, quiet: lock.quiet + ms }, async () => {
       const [a, link] = [stage.client('A'), `A>${service}`];
       if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
-      const rival = takeTurn(stage, lock, 'B', 0);
+      const other = takeTurn(stage, lock, 'B', 0);
       await a.invoke('write', key, 'A’s 1').done;
       const working = a.invoke('work', key, ms).done;
       if (fails) {
@@ -205,41 +208,41 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
       }
       // Who cannot renew may give up, if it stops the work.
       if ((await working).value !== false || !fails) await a.invoke('write', key, 'A’s 2').done;
-      await Promise.all([a.invoke('release', key).done, rival]);
+      await Promise.all([a.invoke('release', key).done, other]);
     });
-  const judge: Scenario['judge'] = (events) => checkWrites(events, key, { ...options, slow: 'A' });
+  const check: Scenario['check'] = (events) => checkWrites(events, key, { ...options, slow: 'A' });
   return [
     {
       id: 'work-outlasts-lease',
-      words: text('A works for many times as long as its lease.', 'A 干活的时间是租约的好多倍。'),
-      play: (stage) => play(stage, false, longDelayMs),
-      judge,
+      description: text('A works for many times as long as its lease.', 'A 干活的时间是租约的好多倍。'),
+      run: (stage) => run(stage, false, longDelayMs),
+      check,
     },
     {
       id: 'renewal-reply-lost',
-      words: text(
+      description: text(
         'A works for longer than its lease, and the reply to one renewal is lost.',
         'A 干活的时间比租约还长，其间有一次续租的回复丢了。',
       ),
-      play: (stage) => play(stage, true),
-      judge,
+      run: (stage) => run(stage, true),
+      check,
     },
     {
       id: 'reacquire-after-expiry',
-      words: text(
+      description: text(
         'A stands still until its lease is over. Then it takes the lock again, and works for longer than its lease.',
         'A 卡到租约过期。之后它重新拿到锁，这次干活的时间比租约还长。',
       ),
-      async play(stage) {
+      async run(stage) {
         const a = stage.client('A');
         if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
         await stage.fault('freeze', 'A');
         await stage.owned(key, null, service);
         await stage.heal('freeze', 'A');
         await a.invoke('release', key).done;
-        await play(stage, false);
+        await run(stage, false);
       },
-      judge,
+      check,
     },
   ];
 }
@@ -248,7 +251,7 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
 export function lateGrants(lock: LockSetup): Scenario[] {
   const { key, service, lease } = lock;
   const link = `A>${service}`;
-  const play = (stage: Stage, isLost: boolean): Promise<void> =>
+  const run = (stage: Stage, isLost: boolean): Promise<void> =>
     runUntilStalled(stage, lock, async () => {
       const a = stage.client('A');
       const asking = a.invoke('acquire', key, lease);
@@ -263,16 +266,16 @@ export function lateGrants(lock: LockSetup): Scenario[] {
   return [
     {
       id: 'grant-reply-delayed',
-      words: text('The reply that gives A the lock comes late.', '告诉 A 拿到锁的那条回复迟到了。'),
-      play: (stage) => play(stage, false),
+      description: text('The reply that gives A the lock comes late.', '告诉 A 拿到锁的那条回复迟到了。'),
+      run: (stage) => run(stage, false),
     },
     {
       id: 'grant-reply-lost',
-      words: text(
+      description: text(
         'The reply that gives A the lock is lost, and A hears of that late.',
         '告诉 A 拿到锁的那条回复丢了，A 过了好一阵才发现。',
       ),
-      play: (stage) => play(stage, true),
+      run: (stage) => run(stage, true),
     },
   ];
 }

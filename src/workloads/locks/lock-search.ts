@@ -89,10 +89,10 @@ export function lockSearch(search: LockSearch): LabSearch {
       ...(protects ? faultsOnStore(protects.service, kept) : []),
       ...(follower ? failovers(follower, kept) : []),
     ],
-    trials: trialsOn(services, kept, sessionTimeout !== undefined),
+    faultCases: faultCasesOn(services, kept, sessionTimeout !== undefined),
     // Of several servers each gets a command at once, and the bound would be over before anything is decided.
     ...(services.length === 1 ? { race: raceFor(wakes ? { ...longLease, quiet: toWake + 100 } : longLease) } : {}),
-    situations: [
+    scenarios: [
       ...(follower ? [] : [longWait(lock)]),
       ...(services.length > 1 ? quorumScenarios(key, services, lease) : []),
       ...(sessionTimeout === undefined
@@ -105,7 +105,7 @@ export function lockSearch(search: LockSearch): LabSearch {
       ...(protects || asked === 0 ? [...delayedLockCommands(lock), manyTurns(lock)] : []),
       ...(protects && asked > 0 && !follower ? slowWork(lock, protects) : []),
     ],
-    async play(stage, random, faults) {
+    async run(stage, random, faults) {
       const calm = faults.length === 0;
       const tasksFor = (name: string): Task[] => {
         const tasks = tasksOf(random).map((ms) => ({ ms, lease: asked }));
@@ -118,20 +118,20 @@ export function lockSearch(search: LockSearch): LabSearch {
       const turns = stage.clients.map(
         (client) => new LockLoop(stage, key, { client, tasks: tasksFor(client.name), writes, atLeast }),
       );
-      const done = (): boolean => turns.every(({ isFinished: enough }) => enough);
-      await runUntilStalled(stage, lock, async (standstill) => {
+      const done = (): boolean => turns.every(({ isFinished }) => isFinished);
+      await runUntilStalled(stage, lock, async (stalled) => {
         const taking: Promise<void>[] = [];
         for (const [i, one] of turns.entries()) {
           const stepped = firstStep(stage, asked === 0 ? isInLine(processes[i]) : isAnswer);
           taking.push(one.run(done));
-          await Promise.race([stepped, taking.at(-1), standstill]);
+          await Promise.race([stepped, taking.at(-1), stalled]);
         }
         await Promise.all(taking);
         // Nobody waits any more, and somebody comes again.
         for (const one of calm ? turns : []) await one.runOnce();
       });
     },
-    judge: (events) => judge(events, search, wakes && !events.some(isDisruptive) ? toWake : kept + slack - 100),
+    check: (events) => check(events, search, wakes && !events.some(isDisruptive) ? toWake : kept + slack - 100),
   };
 }
 
@@ -142,7 +142,7 @@ function raceFor(lock: LockSetup): Race {
     // A queue takes more commands than a lease does.
     commands: lock.lease === 0 ? 5 : 3,
     symmetric: true,
-    play: (stage) =>
+    run: (stage) =>
       runUntilStalled(stage, lock, async () => {
         // What is done only the first time, as a script that is loaded, is done by then.
         await takeTurn(stage, lock, 'C');
@@ -152,7 +152,7 @@ function raceFor(lock: LockSetup): Race {
 }
 
 /** @param quiet when nothing has happened for so long, ms, somebody is stranded */
-function judge(events: readonly HistoryEvent[], search: LockSearch, quiet: number): CheckResult {
+function check(events: readonly HistoryEvent[], search: LockSearch, quiet: number): CheckResult {
   const { key, services, protects, follower } = search;
   if (follower && protects) return checkWrites(byLeader(events, [...services, follower]), key, protects);
   // Of several servers none tells that the lock has come: a client cannot find that it is its own.
@@ -234,7 +234,7 @@ function faultsOn(services: readonly string[], survivesRestart: boolean, kept: n
 const othersGot = { when: 'other-succeeds', operation: 'acquire', nth: 1 } as const;
 const othersGave = { when: 'other-succeeds', operation: 'release', nth: 1 } as const;
 const gives = ({ during }: InjectionPoint): boolean => during === 'release';
-const takes = (place: InjectionPoint): boolean => !gives(place);
+const takes = (point: InjectionPoint): boolean => !gives(point);
 const waits = ({ process }: InjectionPoint): boolean => process === 'B';
 const changes = ({ operation }: InjectionPoint): boolean => !/^zookeeper\.(children|exists|get|sync)$/.test(operation);
 
@@ -242,17 +242,17 @@ const changes = ({ operation }: InjectionPoint): boolean => !/^zookeeper\.(child
  * A takes the lock when it is free, and B has to wait for it first.
  * @param kept whoever has the lock keeps it for so long when it is not heard, ms
  */
-function trialsOn(services: readonly string[], kept: number, hasSession: boolean): FaultCasePlan {
+function faultCasesOn(services: readonly string[], kept: number, hasSession: boolean): FaultCasePlan {
   const links = linkTargets(processes, services).map(({ target }) => target);
   // Of several servers each is sent the same.
   const ends = services.length > 1 ? { services: services.filter((_, i) => i % (services.length - 1) === 0) } : {};
-  const ofSessions = (trial: FaultCase): FaultCase[] => (hasSession ? [trial] : []);
+  const ofSessions = (faultCase: FaultCase): FaultCase[] => (hasSession ? [faultCase] : []);
   const answerLost: FaultCase = { id: 'hold:discard-once', targets: links, until: { replies: 1, most: kept } };
   const ofOneLease: FaultCase[] = [
-    { ...answerLost, tells: takes },
+    { ...answerLost, appliesAt: takes },
     // It hears of it when another is in: whatever it does then, it does to that one's lock.
-    { ...answerLost, until: { moment: othersGot, most: kept }, tells: gives },
-    { id: 'hold:discard-repeatedly', targets: links, until: { replies: 9, most: 4 * kept }, tells: takes },
+    { ...answerLost, until: { moment: othersGot, most: kept }, appliesAt: gives },
+    { id: 'hold:discard-repeatedly', targets: links, until: { replies: 9, most: 4 * kept }, appliesAt: takes },
   ];
   return {
     visited: [
@@ -262,15 +262,15 @@ function trialsOn(services: readonly string[], kept: number, hasSession: boolean
     each: [
       ...(hasSession || services.length > 1 ? [answerLost] : ofOneLease),
       // No lease ends what a lost request leaves behind. A question that is lost is as good as its answer.
-      ...ofSessions({ id: 'cut:discard', targets: links, until: { most: kept / 10 }, tells: changes }),
+      ...ofSessions({ id: 'cut:discard', targets: links, until: { most: kept / 10 }, appliesAt: changes }),
       { id: 'clock-ahead' },
       { id: 'clock-behind' },
       { id: 'freeze:long', until: { moment: othersGot, most: 2 * kept } },
       // Whom it waits for goes while it looks.
-      ...ofSessions({ id: 'freeze:short', until: { moment: othersGave, most: kept / 2 }, tells: waits }),
+      ...ofSessions({ id: 'freeze:short', until: { moment: othersGave, most: kept / 2 }, appliesAt: waits }),
       { id: 'kill' },
       // When it is heard again, the server still has what the client has given up.
-      ...ofSessions({ id: 'cut:until-expiry', targets: links, until: { most: 1.05 * kept }, tells: waits }),
+      ...ofSessions({ id: 'cut:until-expiry', targets: links, until: { most: 1.05 * kept }, appliesAt: waits }),
       { id: 'cut:short', targets: links, until: { most: kept / 2 } },
       { id: 'cut:long', targets: links, until: { most: 2 * kept } },
     ],

@@ -11,11 +11,11 @@ export function quorumScenarios(key: string, servers: readonly string[], lease: 
   return [
     {
       id: 'partition',
-      words: text(
+      description: text(
         `A reaches ${minority} masters, and B the others.`,
         `A 只连得上 ${minority} 个节点，B 只连得上其余的。`,
       ),
-      async play(stage) {
+      async run(stage) {
         const links = servers.map((server, i) => `${i < minority ? 'B' : 'A'}>${server}`);
         for (const link of links) await stage.fault('cut', link);
         const taken = Promise.all([take(stage, 'A'), take(stage, 'B')]);
@@ -43,8 +43,8 @@ export function quorumScenarios(key: string, servers: readonly string[], lease: 
 function serversDown(id: string, servers: readonly string[], run: (stage: Stage) => Promise<void>): Scenario {
   return {
     id,
-    words: text(`${servers.length} masters are down.`, `${servers.length} 个节点宕机了。`),
-    async play(stage) {
+    description: text(`${servers.length} masters are down.`, `${servers.length} 个节点宕机了。`),
+    async run(stage) {
       for (const server of servers) await stage.fault('kill', server);
       await run(stage);
     },

@@ -22,11 +22,11 @@ export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
   const link = `A>${service}`;
   return {
     id: 'session-in-doubt',
-    words: text(
+    description: text(
       'A waits, hears nothing for a whole session, and begins another while the server still keeps the first.',
       'A 排队时整整一个会话都没收到回复，于是另开了会话，可服务器上的旧会话还没过期。',
     ),
-    play: (stage) =>
+    run: (stage) =>
       runUntilStalled(stage, lock, async () => {
         await stage.client('B').invoke('acquire', key, 0).done;
         const first = takeTurn(stage, lock, 'A', 1.6 * timeout);
@@ -52,11 +52,11 @@ export function briefDisconnect(lock: LockSetup, timeout: number): Scenario {
   const links = ['A', 'B'].map((name) => `${name}>${service}`);
   return {
     id: 'disconnect-during-release',
-    words: text(
+    description: text(
       'A and B have no connection for a while, just when A gives the lock back. Their sessions outlast that.',
       'A 正要释放锁时，A 和 B 都掉线了一会儿，但会话都没有过期。',
     ),
-    play: (stage) =>
+    run: (stage) =>
       runUntilStalled(stage, lock, async () => {
         const a = stage.client('A');
         await a.invoke('acquire', key, 0).done;

@@ -11,12 +11,12 @@ export interface StallOptions {
 
 /**
  * Has something played until it is over, or until no client has begun or ended anything for long, and no fault either.
- * @param play is handed what resolves then, so that it begins nothing more
+ * @param run is handed what resolves then, so that it begins nothing more
  */
 export async function runUntilStalled(
   stage: Stage,
   { key, service, quiet }: StallOptions,
-  play: (reached: Promise<void>) => Promise<unknown>,
+  run: (reached: Promise<void>) => Promise<unknown>,
 ): Promise<void> {
   const { promise: reached, resolve } = Promise.withResolvers<void>();
   // Where all sleep and the lock is free, nothing else on the history would show how long that has lasted.
@@ -27,7 +27,7 @@ export async function runUntilStalled(
   });
   stage.signal.addEventListener('abort', () => resolve(), { once: true });
   try {
-    await Promise.race([play(reached), reached]);
+    await Promise.race([run(reached), reached]);
   } finally {
     unlisten();
     clearTimeout(timer);

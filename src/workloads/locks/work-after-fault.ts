@@ -12,7 +12,7 @@ export interface MinimumWork {
 /** Watches a run from now on. What it returns tells how long a process has to work under the lock that it has just got, ms. */
 export function trackMinimumWork(
   stage: Pick<Stage, 'listen'>,
-  { duringStall: beside, afterNewSession: anew }: MinimumWork,
+  { duringStall: beside, afterNewSession }: MinimumWork,
 ): (process: string) => number {
   /** Processes, and their links. */
   const stalled = new Set<string>();
@@ -28,7 +28,7 @@ export function trackMinimumWork(
     const { process, operation, session } = event;
     if (operation === 'acquire' && [...stalled].some((one) => one.split('>')[0] !== process)) prolong(process, beside);
     if (session === undefined) return;
-    if ((sessions.get(process) ?? session) !== session) prolong(process, anew);
+    if ((sessions.get(process) ?? session) !== session) prolong(process, afterNewSession);
     sessions.set(process, session);
   });
   return (process) => {

@@ -32,7 +32,7 @@ export function orderChecker(databases: readonly string[]): OrderChecker {
       return outcome === 'aborted' ? 'refused' : undefined;
     },
   };
-  const judge = (events: readonly HistoryEvent[], ...more: readonly CheckResult[]): CheckResult =>
+  const check = (events: readonly HistoryEvent[], ...more: readonly CheckResult[]): CheckResult =>
     allOf(
       checkAtomicity(events, orders),
       // Before what is left prepared: who waits for that is worse off.
@@ -43,14 +43,14 @@ export function orderChecker(databases: readonly string[]): OrderChecker {
       }),
     );
   return {
-    atomic: (events) => judge(events),
-    atomicAndUnblocked: (events) => judge(events, checkBlockedByPrepared(events)),
+    atomic: (events) => check(events),
+    atomicAndUnblocked: (events) => check(events, checkBlockedByPrepared(events)),
     completed(events, id) {
       const sentence = text(
         `${id} was not done, though nothing stood in its way.`,
         `什么问题也没有，${id} 却没有做成。`,
       );
-      return requireCompleted(judge(events), transactionOutcomes(events, orders), id, sentence);
+      return requireCompleted(check(events), transactionOutcomes(events, orders), id, sentence);
     },
   };
 }

@@ -28,14 +28,14 @@ const coordinator = [{ target: 'coordinator', processes }];
 export interface TwoPhaseSearchOptions extends Pick<LabSearch, 'processes' | 'watch'> {
   /** What an order has a part in. */
   readonly databases: readonly string[];
-  readonly judge: OrderChecker;
+  readonly check: OrderChecker;
   /** Asks the coordinator for an order. */
   order(stage: Stage, id: string, quantity?: number): Operation;
 }
 
 type PausedOrder = (point: CrashPoint, ordering: Operation, standby: Standby) => Promise<void>;
 
-export function twoPhaseSearch({ databases, judge, order, ...base }: TwoPhaseSearchOptions): LabSearch {
+export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSearchOptions): LabSearch {
   const links = databases.map((database) => `coordinator>${database}`);
   const lastPromise: CrashPointFilter = { side: 'after', words: 'PREPARE', nth: databases.length };
   const lastDatabase = databases.at(-1) ?? '';
@@ -49,10 +49,10 @@ export function twoPhaseSearch({ databases, judge, order, ...base }: TwoPhaseSea
     await standby.settle();
   };
   /** A trial in a recovery may strike while the coordinator lives, and ends what is left: here nobody else will. */
-  const recoveriesFail = (id: string, words: Text, mishapsOn: (stage: Stage) => readonly Mishap[]): Scenario => ({
+  const recoveriesFail = (id: string, description: Text, mishapsOn: (stage: Stage) => readonly Mishap[]): Scenario => ({
     id,
-    words,
-    play: (stage) =>
+    description,
+    run: (stage) =>
       pauseOrder(stage, lastCommit, async (telling, ordering, standby) => {
         if (!(await telling.reached(ordering))) return;
         await stage.fault('kill', 'coordinator');
@@ -68,21 +68,21 @@ export function twoPhaseSearch({ databases, judge, order, ...base }: TwoPhaseSea
   return {
     ...base,
     faults,
-    trials: faultCasesFor({ processes: [...processes, 'standby'], answers: [...links, ...ofStandby] }),
-    situations: [
+    faultCases: faultCasesFor({ processes: [...processes, 'standby'], answers: [...links, ...ofStandby] }),
+    scenarios: [
       noFaultScenario(
         async (stage) => {
           await succeeds(order(stage, 'order-1'));
           // More than the customer has: a database votes against it.
           await succeeds(order(stage, 'order-2', 4));
         },
-        (events) => judge.completed(events, 'order-1'),
+        (events) => check.completed(events, 'order-1'),
       ),
       {
         id: 'overlapping-orders',
-        words: text('A second order comes before the first is decided.', '第一笔订单还没拍板，第二笔就来了。'),
+        description: text('A second order comes before the first is decided.', '第一笔订单还没拍板，第二笔就来了。'),
         // The first has all its rows by then, so that none waits for the other in a circle.
-        play: (stage) =>
+        run: (stage) =>
           pauseOrder(stage, lastPromise, async (promised, first) => {
             await promised.reached(first);
             const second = order(stage, 'order-2');
@@ -92,11 +92,11 @@ export function twoPhaseSearch({ databases, judge, order, ...base }: TwoPhaseSea
       },
       {
         id: 'decision-reply-lost',
-        words: text(
+        description: text(
           'All have promised. The next reply to coordinator is lost, and it dies one command later.',
           '各方都已承诺。coordinator 的下一条回复丢了，它又发了一条命令就宕机了。',
         ),
-        play: (stage) =>
+        run: (stage) =>
           pauseOrder(stage, lastPromise, async (promised, ordering) => {
             if (!(await promised.reached(ordering))) return;
             const next = await stage.crashPoint('coordinator', { side: 'after', nth: 2 });
@@ -106,11 +106,11 @@ export function twoPhaseSearch({ databases, judge, order, ...base }: TwoPhaseSea
       },
       {
         id: 'decision-write-fails',
-        words: text(
+        description: text(
           'All have promised. Try after try, coordinator cannot write its decision. If it goes on all the same, it dies halfway.',
           '各方都已承诺，coordinator 的决定却怎么也写不进去。它要是照样往下走，就会在半路宕机。',
         ),
-        play: (stage) =>
+        run: (stage) =>
           pauseOrder(stage, lastPromise, async (promised, ordering) => {
             if (!(await promised.reached(ordering))) return;
             const halfway = await stage.crashPoint('coordinator', lastCommit);
@@ -130,11 +130,11 @@ export function twoPhaseSearch({ databases, judge, order, ...base }: TwoPhaseSea
       },
       {
         id: 'commit-lost-late-recovery',
-        words: text(
+        description: text(
           'One database does not hear of the commit, and the recovery comes only seconds later.',
           '有个数据库没收到提交命令，过了好几秒才有人来恢复。',
         ),
-        play: (stage) =>
+        run: (stage) =>
           pauseOrder(stage, lastCommit, async (telling, ordering) => {
             await dropRequestAt(stage, telling, `coordinator>${lastDatabase}`, ordering);
             await longDelay(stage);
@@ -164,7 +164,7 @@ export function twoPhaseSearch({ databases, judge, order, ...base }: TwoPhaseSea
       contenders: [{ process: 'coordinator' }, { process: 'standby' }],
       commands: 4,
       start: lastPromise,
-      async play(stage, started) {
+      async run(stage, started) {
         const standby = new Standby(stage);
         const ordering = succeeds(order(stage, 'order-1'));
         await Promise.race([started, ordering]);
@@ -172,7 +172,7 @@ export function twoPhaseSearch({ databases, judge, order, ...base }: TwoPhaseSea
         await standby.settle();
       },
     },
-    async play(stage, random) {
+    async run(stage, random) {
       const tracker = new ProcessTracker(stage);
       const standby = new Standby(stage);
       // Who stands still is taken for dead.
@@ -200,7 +200,7 @@ export function twoPhaseSearch({ databases, judge, order, ...base }: TwoPhaseSea
       }
       await tracker.allUp();
     },
-    judge: (events) => judge.atomic(withoutLatePromises(events)),
+    check: (events) => check.atomic(withoutLatePromises(events)),
   };
 }
 

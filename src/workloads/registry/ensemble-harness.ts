@@ -27,7 +27,7 @@ export class EnsembleHarness {
   readonly #registry: Registry;
   readonly #tracker: ProcessTracker;
   /** What a fault is on at present. */
-  readonly #struck = new Set<string>();
+  readonly #faulted = new Set<string>();
   readonly leader: string;
   readonly followers: readonly string[];
 
@@ -37,8 +37,8 @@ export class EnsembleHarness {
     this.#tracker = new ProcessTracker(stage);
     stage.listen((event) => {
       if (event.type !== 'fault') return;
-      if (event.phase === 'begin') this.#struck.add(event.target);
-      else this.#struck.delete(event.target);
+      if (event.phase === 'begin') this.#faulted.add(event.target);
+      else this.#faulted.delete(event.target);
     });
     this.leader = leader;
     this.followers = registry.servers.filter((server) => server !== leader);
@@ -67,9 +67,9 @@ export class EnsembleHarness {
   async move(address: string): Promise<void> {
     const payments = this.#stage.client('payments');
     // What a follower sends on to a leader that is cut off has no end.
-    if (this.#struck.has(this.leader)) await this.waitForNewLeader();
+    if (this.#faulted.has(this.leader)) await this.waitForNewLeader();
     for (let i = 0; i < registrations; i += 1) {
-      const through = this.#registry.servers.find((server) => !this.#struck.has(server));
+      const through = this.#registry.servers.find((server) => !this.#faulted.has(server));
       if ((await payments.ask('register', { address, through }).done).type === 'ok') return;
     }
   }

@@ -10,7 +10,7 @@ import { type Cluster, clusterOf, electionOf, type Lookup, lookupsOf } from './l
 import type { Registry } from './registry.ts';
 
 /** So long an answer may be waited for, ns. */
-const patience = 500e6;
+const timeout = 500e6;
 /** So long a client has to find its server again after a fault, ns. */
 const toRecover = 10e9;
 
@@ -148,7 +148,7 @@ function couldKnow(
 ): boolean {
   // A machine may be busy: who has waited in vain for a server that serves may give it up.
   const waited = childrenOf(operations, op).some(
-    ({ invoke, completion }) => to - invoke.time > patience && (completion === undefined || completion.time > to),
+    ({ invoke, completion }) => to - invoke.time > timeout && (completion === undefined || completion.time > to),
   );
   const excused = [server, client, `${client}>${server}`].some((target) => cluster.firstFaultOn(target) <= to);
   const served = (time: number): boolean => serves(cluster, server, time);

@@ -9,7 +9,7 @@ import { clientOf, type Registry, roleKey } from './registry.ts';
 /** Where the service goes while a server is cut off. */
 export const newAddress = '10.0.0.2:8080';
 
-export type RegistryScene = Pick<Scene, 'id' | 'processes' | 'watch' | 'judge' | 'play'>;
+export type RegistryScene = Pick<Scene, 'id' | 'processes' | 'watch' | 'check' | 'run'>;
 
 /** @param payments the service that is looked up */
 export function registryScenes(
@@ -23,14 +23,14 @@ export function registryScenes(
   const all = {
     processes: [...clients, payments],
     watch: [registered, roleKey],
-    judge: (events) => checkLookups(events, registry),
+    check: (events) => checkLookups(events, registry),
   } satisfies Partial<Scene>;
 
   return {
     cutFollower: {
       ...all,
       id: 'cut-follower',
-      async play(stage) {
+      async run(stage) {
         const ensemble = await EnsembleHarness.begin(stage, registry);
         const { leader, followers } = ensemble;
         const [cut = '', other = ''] = followers;
@@ -45,7 +45,7 @@ export function registryScenes(
     cutLeader: {
       ...all,
       id: 'cut-leader',
-      async play(stage) {
+      async run(stage) {
         const ensemble = await EnsembleHarness.begin(stage, registry);
         const majority = await ensemble.replaceLeader();
         await ensemble.waitForRole(ensemble.leader, 'undecided');
@@ -55,7 +55,7 @@ export function registryScenes(
     deposedLeader: {
       ...all,
       id: 'deposed-leader',
-      async play(stage) {
+      async run(stage) {
         const ensemble = await EnsembleHarness.begin(stage, registry);
         const { leader } = ensemble;
         // What is frozen notices nothing; and when it is thawed, nobody can tell it yet what has happened meanwhile.

@@ -36,11 +36,11 @@ const toTrail = 1000;
 function cutWhileIdle(registry: Registry): Scenario {
   return {
     id: 'idle-follower-partitioned',
-    words: text(
+    description: text(
       'A follower is cut off while its client has nothing under way. Then the service moves.',
       '客户端手头没有任何请求时，它连的 Follower 被断开了；随后服务换了地址。',
     ),
-    async play(stage) {
+    async run(stage) {
       const clients = registry.servers.map(clientOf);
       const underWay = new Set<number>();
       let changed = (): void => {};
@@ -67,7 +67,7 @@ function cutWhileIdle(registry: Registry): Scenario {
 
 export function registrySearch(
   registry: Registry,
-  base: Pick<RegistryScene, 'processes' | 'watch' | 'judge'>,
+  base: Pick<RegistryScene, 'processes' | 'watch' | 'check'>,
 ): LabSearch {
   const { servers } = registry;
   const [server = ''] = servers;
@@ -76,11 +76,11 @@ export function registrySearch(
   return {
     processes: base.processes,
     watch: base.watch,
-    judge(events) {
-      const judgement = base.judge(events);
+    check(events) {
+      const result = base.check(events);
       // While the servers look for a leader, who is told that nobody knows may say so; all are asked again afterwards.
-      const isExcused = judgement.name === 'needless-refusal' && events.some(({ type }) => type === 'fault');
-      return isExcused ? excused : judgement;
+      const isExcused = result.name === 'needless-refusal' && events.some(({ type }) => type === 'fault');
+      return isExcused ? excused : result;
     },
     faults: [
       ...processFaults(client, { boundaries, links: [server] }),
@@ -92,14 +92,14 @@ export function registrySearch(
         weight: 4,
       },
     ],
-    situations: [
+    scenarios: [
       {
         id: 'move-during-lookup',
-        words: text(
+        description: text(
           `The service moves while ${client} is at a question, and then it is asked another.`,
           `${client} 还没答完上一问，服务就换了地址，接着它又被问了一次。`,
         ),
-        async play(stage) {
+        async run(stage) {
           const ensemble = await EnsembleHarness.begin(stage, registry);
           const read = await stage.crashPoint(client, { side: 'after', words: 'payments' });
           const first = ensemble.startLookup(server);
@@ -113,13 +113,13 @@ export function registrySearch(
       },
       cutWhileIdle(registry),
     ],
-    trials: faultCasesFor({
+    faultCases: faultCasesFor({
       processes: [client],
       callers: servers.filter((one) => one !== server).map(clientOf),
       answers: [`${client}>${server}`],
       first: [{ id: 'cut:server', targets: servers, until: apart }],
     }),
-    async play(stage) {
+    async run(stage) {
       const ensemble = await EnsembleHarness.begin(stage, registry);
       await ensemble.move(newAddress);
       // An answer is stale only by a server's word, which comes later than the reply to the move.

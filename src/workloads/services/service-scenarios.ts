@@ -9,30 +9,30 @@ import { succeeds } from './service-search.ts';
 /** So many commands of each request go in step. */
 const steps = 6;
 /** A request that has no command after so long waits for the other; no event tells that. ms */
-const patience = 200;
+const timeout = 200;
 
 /** A process has two requests to keep apart. */
-export function concurrentRequests(process: string, during: string, play: Scenario['play']): Scenario {
-  const words = text(`${process} is asked for two things at once.`, `${process} 同时收到两个请求。`);
-  return { id: 'concurrent-requests', words, play: inLockstep(process, during, play) };
+export function concurrentRequests(process: string, during: string, run: Scenario['run']): Scenario {
+  const description = text(`${process} is asked for two things at once.`, `${process} 同时收到两个请求。`);
+  return { id: 'concurrent-requests', description, run: inLockstep(process, during, run) };
 }
 
 /**
  * Has the commands of two requests go in step, so that both have read before either writes.
- * @param play asks for the operation `during` twice at once
+ * @param run asks for the operation `during` twice at once
  */
-export function inLockstep(process: string, during: string, play: Scenario['play']): Scenario['play'] {
+export function inLockstep(process: string, during: string, run: Scenario['run']): Scenario['run'] {
   return async (stage) => {
     const points = await Promise.all(
       Array.from({ length: 2 * steps }, (_, i) => stage.crashPoint(process, { side: 'before', during, nth: i + 1 })),
     );
-    const playing = play(stage);
+    const running = run(stage);
     for (let one = points.shift(); one; one = points.shift()) {
-      await Promise.race([playing, one.hit]);
-      if (await Promise.race([playing, points[0]?.hit, delay(patience)])) points.shift()?.release();
+      await Promise.race([running, one.hit]);
+      if (await Promise.race([running, points[0]?.hit, delay(timeout)])) points.shift()?.release();
       one.release();
     }
-    await playing;
+    await running;
   };
 }
 
@@ -77,14 +77,14 @@ export async function dropRequestAt(
   await succeeds(operation);
 }
 
-/** Code that refuses everything survives every fault. @param judge asks that the first order was carried out */
-export function noFaultScenario(play: Scenario['play'], judge: NonNullable<Scenario['judge']>): Scenario {
+/** Code that refuses everything survives every fault. @param check asks that the first order was carried out */
+export function noFaultScenario(run: Scenario['run'], check: NonNullable<Scenario['check']>): Scenario {
   return {
     id: 'no-faults',
-    words: text('Orders come, and nothing fails.', '正常下单，没有任何故障。'),
-    play,
+    description: text('Orders come, and nothing fails.', '正常下单，没有任何故障。'),
+    run,
     // A search waits only briefly for a call, and one that had no answer in time is a hindrance.
-    judge: (events) => (events.some(({ type }) => type === 'info') ? undefined : judge(events)),
+    check: (events) => (events.some(({ type }) => type === 'info') ? undefined : check(events)),
   };
 }
 

@@ -82,9 +82,9 @@ export function faultCasesFor({
   const each: FaultCase[] = [
     { id: 'hold:discard-once', targets: answers, until: { replies: 1, most: 2 * down } },
     { id: 'kill', targets: processes, until: { most: down } },
-    { id: 'cut:refuse', targets: answers, until: outage, tells: takesEffect },
+    { id: 'cut:refuse', targets: answers, until: outage, appliesAt: takesEffect },
     { id: 'hold:discard-repeatedly', targets: again.links, until: { replies: again.replies, most: 2 * long } },
-    { id: 'cut:discard', targets: silent, until: { most }, tells: ({ uncommitted }) => !uncommitted },
+    { id: 'cut:discard', targets: silent, until: { most }, appliesAt: ({ uncommitted }) => !uncommitted },
     { id: 'freeze:long', targets: processes, until: { most: still } },
     { id: 'clock-ahead', targets: processes },
     { id: 'clock-behind', targets: processes },
@@ -154,7 +154,7 @@ export class ProcessTracker {
   constructor(stage: Stage, returned: Readonly<Record<string, () => unknown>> = {}) {
     this.#stage = stage;
     this.#returned = { ...returned };
-    stage.listen((event) => this.#hear(event));
+    stage.listen((event) => this.#onEvent(event));
   }
 
   /** Has a service run, as whoever operates it does: what ends with an error, or dies, is started again. Returns its first start. */
@@ -178,7 +178,7 @@ export class ProcessTracker {
     return start();
   }
 
-  #hear(event: Unrecorded): void {
+  #onEvent(event: Unrecorded): void {
     if (event.type === 'invoke' && event.service === undefined) this.#underWay.set(event.op, event.process);
     if (isCompletion(event)) this.#underWay.delete(event.op);
     if (event.type !== 'life') return;

@@ -95,16 +95,16 @@ describe('starting a sandbox', function () {
     const sandbox = await start();
     await query(sandbox, 'redis', 'SET mine 42');
     const { signal } = new AbortController();
-    const laboratory = await testLabSession(
+    const session = await testLabSession(
       labs.filter(({ id }) => id === 'redis-lock'),
       { runtime: 'processes' },
     );
     try {
-      await laboratory.open('redis-lock', signal, () => {});
-      await laboratory.run({ scene: 'wrong-release', client: 'reference' }, signal);
-      await laboratory.reset();
+      await session.open('redis-lock', signal, () => {});
+      await session.run({ scene: 'wrong-release', client: 'reference' }, signal);
+      await session.reset();
     } finally {
-      await laboratory.close();
+      await session.close();
     }
     await sweep();
     assert.equal(await query(sandbox, 'redis', 'KEYS *'), 'mine');

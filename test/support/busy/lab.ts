@@ -22,10 +22,10 @@ export const busy: Lab = {
       processes: clients('lock', ...names),
       watch: ['busy:'],
       expect: {},
-      async play({ clients }: Stage) {
+      async run({ clients }: Stage) {
         await Promise.all(clients.map((client) => client.invoke('acquire', 'busy', length).ok()));
       },
-      judge: () => ({ outcome: 'holds', name: 'held-by-one', sentence: words, operations: [] }),
+      check: () => ({ outcome: 'holds', name: 'held-by-one', sentence: words, operations: [] }),
     },
   ],
 };

@@ -23,9 +23,9 @@ export const hazards: Lab = {
       id: 'ten-clients',
       processes: clients('lock', ...names),
       watch: ['ready'],
-      standstill: true,
+      allowBlocking: true,
       expect: {},
-      async play(stage: Stage) {
+      async run(stage: Stage) {
         await Promise.all(stage.clients.map((client) => client.invoke('acquire', 'warm', 60_000).ok()));
         for (const client of stage.clients.slice(0, 3)) client.invoke('acquire', 'endless-loop', 1);
         for (const name of names.slice(3, 6)) await stage.fault('freeze', name);
@@ -34,7 +34,7 @@ export const hazards: Lab = {
         // To the end of the run, which comes with the death of a process.
         await new Promise((resolve) => stage.signal.addEventListener('abort', resolve));
       },
-      judge: () => ({ outcome: 'holds', name: 'held-by-one', sentence: words, operations: [] }),
+      check: () => ({ outcome: 'holds', name: 'held-by-one', sentence: words, operations: [] }),
     },
   ],
 };

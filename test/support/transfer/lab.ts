@@ -34,14 +34,14 @@ export const banks = [
 export const mover = part('mover', { operations: ['transfer'], calls: ['north', 'south'] });
 
 /** A scene of the lab. */
-export function sceneOf(id: string, play: Scene['play'], processes: Scene['processes'] = banks): Scene {
+export function sceneOf(id: string, run: Scene['run'], processes: Scene['processes'] = banks): Scene {
   return {
     id,
     processes,
     watch: ['account', 'change'],
     expect: {},
-    play,
-    judge: () => ({ outcome: 'holds', name: 'money-conserved', sentence: words, operations: [] }),
+    run,
+    check: () => ({ outcome: 'holds', name: 'money-conserved', sentence: words, operations: [] }),
   };
 }
 
@@ -61,17 +61,17 @@ export async function openTransfers(
     ...(search ? { search } : {}),
   };
   const info = { ...redisLockInfo, id: lab.id, scenes: [] };
-  const laboratory = await testLabSession([lab], { runtime }, undefined, undefined, [info]);
-  await laboratory.open(lab.id, never, () => {});
-  return laboratory;
+  const session = await testLabSession([lab], { runtime }, undefined, undefined, [info]);
+  await session.open(lab.id, never, () => {});
+  return session;
 }
 
 /** Plays a scene of the lab: its verdict, and what happened, sorted by time. */
 export async function played(
-  laboratory: LabSession,
+  session: LabSession,
   { id }: Scene,
 ): Promise<{ readonly verdict: Verdict; readonly events: readonly HistoryEvent[]; readonly header: RunHeader }> {
-  const { verdict, file: path } = await laboratory.run({ scene: id, client: 'naive' }, never);
+  const { verdict, file: path } = await session.run({ scene: id, client: 'naive' }, never);
   const { header, events } = (await readHistory(path)).history;
   return { verdict, header, events: events.toSorted((a, b) => a.time - b.time || a.index - b.index) };
 }

@@ -16,7 +16,7 @@ function countReads({ history, scene }: CheckerCase, copies: number): number {
       return event[field as keyof HistoryEvent];
     },
   };
-  scene.judge(repeated(history.events, copies).map((event) => new Proxy(event, counter)));
+  scene.check(repeated(history.events, copies).map((event) => new Proxy(event, counter)));
   return reads;
 }
 

@@ -24,9 +24,9 @@ describe('docs/history.md', () => {
     assert.equal(truncated, false);
     const last = history.events.at(-1);
     assert.ok(last?.type === 'verdict');
-    const judgement = checkExclusion(history.events.slice(0, -1), 'lock:order-42');
+    const result = checkExclusion(history.events.slice(0, -1), 'lock:order-42');
     for (const field of ['outcome', 'name', 'operations', 'interval', 'guilty', 'line'] as const)
-      assert.deepEqual(judgement[field], last[field], field);
+      assert.deepEqual(result[field], last[field], field);
     assert.deepEqual([last.outcome, last.expected], ['violated', true]);
   });
 

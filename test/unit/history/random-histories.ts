@@ -121,9 +121,9 @@ const step = fc.tuple(
 export const anyHistory: fc.Arbitrary<History> = fc
   .tuple(header, fc.array(step, { maxLength: 12 }))
   // Cloned, for plain prototypes: that is what comes out of a file.
-  .map(([first, steps]) => structuredClone({ header: first, events: play(steps) }));
+  .map(([first, steps]) => structuredClone({ header: first, events: run(steps) }));
 
-function play(steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : never)[]): HistoryEvent[] {
+function run(steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : never)[]): HistoryEvent[] {
   const events: HistoryEvent[] = [];
   const open: Extract<HistoryEvent, { type: 'invoke' }>[] = [];
   let time = 0;

@@ -26,7 +26,7 @@ describe('what stands between a program and its Redis', () => {
             tracer,
             service: 'redis',
             within: (_, act) => within(act),
-            tell: assert.fail,
+            log: assert.fail,
           }),
           '127.0.0.1',
         );
@@ -62,7 +62,7 @@ describe('what stands between a program and its Redis', () => {
         service: 'redis',
         wire,
         within: (_, act) => act(),
-        tell: (line) => told.push(line),
+        log: (line) => told.push(line),
       });
       const program = connect(port, '127.0.0.1');
       program.write(sent);

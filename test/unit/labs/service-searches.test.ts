@@ -13,8 +13,8 @@ import { ServicesScript } from '../checkers/support/service-history-builder.ts';
 
 const base = { processes: [], watch: [] };
 
-function verdictOf({ judge }: Pick<ReturnType<typeof sagaSearch>, 'judge'>, script: ServicesScript): string {
-  const { outcome, name } = judge(script.events);
+function verdictOf({ check }: Pick<ReturnType<typeof sagaSearch>, 'check'>, script: ServicesScript): string {
+  const { outcome, name } = check(script.events);
   return `${outcome}: ${name}`;
 }
 
@@ -170,7 +170,7 @@ describe('a search of payments', () => {
   it('says what is wrong with a 201 that names another charge', () => {
     const script = paid(201);
     script.operation([50, 60], 'balancer', 'pay', payment, { reply: { status: 201, body: { charge: '7' } } });
-    assert.match(search.judge(script.events).sentence.en, /does not name that charge/);
+    assert.match(search.check(script.events).sentence.en, /does not name that charge/);
   });
 
   /** The verdict on a payment that is charged, and one more request that is answered with `status`. */
@@ -209,7 +209,7 @@ describe('a search of Consul', () => {
     script.fault(20, 'cut', 'consul-1');
     script.fault(50, 'cut', 'consul-1', 'end');
     script.operation(span, 'client-1', 'lookup', {}, { reply });
-    return twoLeaders.judge?.(script.events)?.name;
+    return twoLeaders.check?.(script.events)?.name;
   }
 
   it('blames an address that a server gives while it is cut off', () => {

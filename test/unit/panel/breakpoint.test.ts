@@ -27,7 +27,7 @@ describe('a client with a debugger', () => {
 
   it('waits at its breakpoint in the story, too, which a freeze does not', () => {
     const told = (debugged: string, language: 'en' | 'zh-cn'): string[] =>
-      faultEvents(paused(debugged)).map(({ tell }) => tell(stringsOf(language).story));
+      faultEvents(paused(debugged)).map(({ describe: tell }) => tell(stringsOf(language).story));
     assert.deepEqual(
       [told('A', 'en'), told('A', 'zh-cn'), told('B', 'en')],
       [['A waits at a breakpoint'], ['A 停在断点处'], ['A stands still']],

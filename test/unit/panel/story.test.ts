@@ -13,7 +13,9 @@ import { crash, oneAtATime, wrongRelease } from '../../support/redis-lock-histor
 /** What is told of a run; what is to blame has an asterisk. */
 function told({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): string[] {
   const words = stringsOf(language).story;
-  return storyOf(new RunModel(header, events)).map(({ isCause, tell }) => `${isCause ? '* ' : ''}${tell(words)}`);
+  return storyOf(new RunModel(header, events)).map(
+    ({ isCause, describe: tell }) => `${isCause ? '* ' : ''}${tell(words)}`,
+  );
 }
 
 describe('the story of a run', () => {
@@ -55,7 +57,7 @@ describe('the story of a run', () => {
     const blame = { sentence: text('', ''), operations: [late], guilty };
     const { header, events } = tape.verdict(900, { outcome: 'violated', expected: true, ...blame });
     const cause = storyOf(new RunModel(header, events)).find(({ isCause }) => isCause);
-    assert.equal(cause?.tell(stringsOf('en').story), 'A’s DEL removes B’s lock');
+    assert.equal(cause?.describe(stringsOf('en').story), 'A’s DEL removes B’s lock');
     assert.equal(Math.floor(cause.time / 1e6), 738);
   });
 

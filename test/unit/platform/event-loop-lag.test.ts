@@ -9,12 +9,12 @@ function work(ms: number): void {
 
 /** The delays that are told while `act` keeps the thread from its turns. */
 async function toldOf(act: (turns: LagMonitor) => void, excused?: () => number): Promise<number[]> {
-  const told: number[] = [];
-  const turns = new LagMonitor((late) => told.push(late), excused);
+  const notify: number[] = [];
+  const turns = new LagMonitor((late) => notify.push(late), excused);
   act(turns);
   await new Promise((resolve) => setTimeout(resolve, 50));
   turns.end();
-  return told;
+  return notify;
 }
 
 describe('turns of a thread', () => {
@@ -26,22 +26,22 @@ describe('turns of a thread', () => {
   it('are not late by the thread’s own work', async () => {
     // Another process may have the processor meanwhile: what was waited for that is told, the work is not.
     const began = performance.now();
-    const told = await toldOf(() => work(200), threadCpuTime);
+    const notify = await toldOf(() => work(200), threadCpuTime);
     const waited = performance.now() - began - 200;
-    assert.ok(Math.max(0, ...told) <= waited, `${told} ms told, ${waited} ms waited`);
+    assert.ok(Math.max(0, ...notify) <= waited, `${notify} ms told, ${waited} ms waited`);
   });
 
   it('are late when it stands still, unless that was meant', async () => {
     const stand = (): string => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
     assert.ok(Math.max(0, ...(await toldOf(stand, threadCpuTime))) >= 150);
     let forgiven = 0;
-    const told = await toldOf((turns) => {
+    const notify = await toldOf((turns) => {
       stand();
       turns.reset();
       forgiven = performance.now();
     }, threadCpuTime);
     // What a busy machine adds after that is told, too.
     const since = performance.now() - forgiven;
-    assert.ok(Math.max(0, ...told) <= since, `${told} ms told, ${since} ms since`);
+    assert.ok(Math.max(0, ...notify) <= since, `${notify} ms told, ${since} ms since`);
   });
 });

@@ -31,9 +31,9 @@ describe('jars from a mirror', () => {
   });
 
   it('are fetched with progress, from before the first', async () => {
-    const told: number[] = [];
-    await fetchJars({ 'a/a.jar': digest, 'b/b.jar': digest }, folder, never, (fraction) => told.push(fraction));
-    assert.deepEqual(told, [0, 0.5, 1]);
+    const notify: number[] = [];
+    await fetchJars({ 'a/a.jar': digest, 'b/b.jar': digest }, folder, never, (fraction) => notify.push(fraction));
+    assert.deepEqual(notify, [0, 0.5, 1]);
     assert.equal(readFileSync(join(folder, 'b.jar'), 'utf8'), 'classes');
   });
 

@@ -13,7 +13,7 @@ import { scratchFolder } from '../../support/scratch-folder.ts';
 
 describe('a password that is an ordinary word', () => {
   const scratch = scratchFolder();
-  const check = ({ header, events }: History): unknown => storedScene(redisLock, header.scene).judge(events);
+  const check = ({ header, events }: History): unknown => storedScene(redisLock, header.scene).check(events);
 
   /** Shares a run in which a key, a value and the recorded verdict contain the word `sunshine`. */
   async function share(...passwords: string[]): Promise<[stored: History, page: History]> {

@@ -5,7 +5,7 @@ import { cap } from '../../../src/labs/cap/lab.ts';
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 
 describe('the verdict on who answers', () => {
-  const judgeLookups = cap.scenes[0]?.judge ?? assert.fail();
+  const judgeLookups = cap.scenes[0]?.check ?? assert.fail();
   const { events } = parseHistory(readFileSync('test/fixtures/cap-deposed-leader-sync.jsonl')).history;
   const told = events.filter(({ type }) => type !== 'verdict');
 
@@ -32,7 +32,7 @@ describe('the verdict on who answers', () => {
   });
 
   it('takes it in a search that has struck a server, so that right code holds at every place', () => {
-    assert.equal(cap.search?.judge(told.map(refusing)).outcome, 'holds');
-    assert.equal(cap.search?.judge(told.map(refusing).filter(({ type }) => type !== 'fault')).outcome, 'violated');
+    assert.equal(cap.search?.check(told.map(refusing)).outcome, 'holds');
+    assert.equal(cap.search?.check(told.map(refusing).filter(({ type }) => type !== 'fault')).outcome, 'violated');
   });
 });

@@ -45,11 +45,11 @@ export interface ChangedRows {
   readonly same: number;
 }
 
-const toldOf = memoizeByRun((model) => (model.header.parts ? rowsOf(model) : []));
+const modelOf = memoizeByRun((model) => (model.header.parts ? rowsOf(model) : []));
 
 /** The rows at `t`, ns, against the first word of them; undefined: the run has none. */
 export function changedRowsAt(model: RunModel, t: number): ChangedRows | undefined {
-  const rows = toldOf(model);
+  const rows = modelOf(model);
   if (rows.length === 0) return undefined;
   const changed: ChangedRow[] = [];
   let same = 0;

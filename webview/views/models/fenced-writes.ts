@@ -36,7 +36,7 @@ export interface WriteState {
   readonly process: string;
   readonly value: string;
   readonly token: string | undefined;
-  readonly fate: WriteOutcome;
+  readonly outcome: WriteOutcome;
   /** When that was, ns. */
   readonly at: number;
   /** What the row holds is this write's. */
@@ -54,11 +54,11 @@ export interface RowState {
   readonly writes: readonly WriteState[];
 }
 
-const toldOf = memoizeByRun(rowsOf);
+const modelOf = memoizeByRun(rowsOf);
 
 /** The rows of a run at `t`, ns. */
 export function rowsAt(model: RunModel, t: number): RowState[] {
-  return toldOf(model).map((row) => momentOf(model, row, t));
+  return modelOf(model).map((row) => momentOf(model, row, t));
 }
 
 function momentOf(model: RunModel, { service, key, words, writes }: Row, t: number): RowState {
@@ -68,15 +68,15 @@ function momentOf(model: RunModel, { service, key, words, writes }: Row, t: numb
   const moments = shown.map((write): WriteState => {
     const { operation, token } = write;
     const value = String(operation.args);
-    const [fate, at] = fateOf(write, t);
-    const isLast = fate === 'taken' && word !== undefined && word.values.includes(value);
-    const isStale = fate === 'taken' && operation.op === stale;
-    return { process: operation.process, value, token, fate, at, isLast, isStale };
+    const [outcome, at] = outcomeOf(write, t);
+    const isLast = outcome === 'taken' && word !== undefined && word.values.includes(value);
+    const isStale = outcome === 'taken' && operation.op === stale;
+    return { process: operation.process, value, token, outcome, at, isLast, isStale };
   });
   return { service, key, fence: word?.fence ?? 0, writes: moments.sort((a, b) => a.at - b.at) };
 }
 
-function fateOf({ operation, taken, sent }: Write, t: number): readonly [WriteOutcome, number] {
+function outcomeOf({ operation, taken, sent }: Write, t: number): readonly [WriteOutcome, number] {
   if (taken !== undefined && taken <= t) return ['taken', taken];
   const { to, outcome, reply, from } = operation;
   if (to === undefined || to > t || taken !== undefined) return ['way', from];

@@ -62,11 +62,11 @@ interface Known {
   readonly waiting: readonly Waiting[];
 }
 
-const toldOf = memoizeByRun(foldOf);
+const modelOf = memoizeByRun(foldOf);
 
 /** What is in doubt at `t`, ns, and who waits; undefined: nothing was ever prepared or waited for in the run. */
 export function preparedAt(model: RunModel, t: number): PreparedState | undefined {
-  const fold = toldOf(model);
+  const fold = modelOf(model);
   if (fold.prepared.length + fold.waiting.length === 0) return undefined;
   const prepared = fold.prepared.filter(({ from }) => from <= t).map((one) => ({ ...one, inDoubt: covers(one, t) }));
   return {

@@ -81,7 +81,7 @@ export function branchesAt(
 ): BranchesState | undefined {
   if (!model.header.parts || !meanings) return undefined;
   const cache = cacheOf(model);
-  const told = cache.get(meanings) ?? toldOf(model, meanings.branches ?? []);
+  const told = cache.get(meanings) ?? modelOf(model, meanings.branches ?? []);
   cache.set(meanings, told);
   const aside = asideAt(model, meanings, t);
   if (told.length === 0 && aside.length === 0) return undefined;
@@ -138,7 +138,7 @@ function branchAt(told: readonly Told[], t: number): Branch | undefined {
   return { state: last.state, since: Math.min(...alike.map(startTime)), times };
 }
 
-function toldOf(model: RunModel, meanings: readonly BranchRows[]): Told[] {
+function modelOf(model: RunModel, meanings: readonly BranchRows[]): Told[] {
   const told = model.services.flatMap(({ keys }) =>
     keys.flatMap((lane) => meanings.flatMap((meaning) => rowTold(lane, meaning) ?? [])),
   );

@@ -45,11 +45,11 @@ export interface QueueState {
 /** What is told of one change arrives within this time of it, ns. */
 const wave = 400e6;
 
-const toldOf = memoizeByRun(queuesOf);
+const modelOf = memoizeByRun(queuesOf);
 
 /** The queues of a run at `t`, ns. */
 export function queuesAt(model: RunModel, t: number): QueueState[] {
-  return toldOf(model).map(({ service, key, nodes, watches, ends }) => {
+  return modelOf(model).map(({ service, key, nodes, watches, ends }) => {
     const set = new Map<string, Watch>();
     for (const watch of watches) if (covers(watch, t)) set.set(watch.process, watch);
     const last = ends.findLast((end) => end <= t);

@@ -49,13 +49,12 @@ export function explainRemoval(
   operations: Operations,
   key: string,
   removal: Operation,
-  victim: Hold,
+  loser: Hold,
   window: Interval,
 ): Explanation {
   const { process, operation, op, time } = removal.invoke;
   const command = commandName(operation);
-  const whose =
-    process === victim.process ? text('its own', '自己') : text(`${victim.process}'s`, ` ${victim.process} `);
+  const whose = process === loser.process ? text('its own', '自己') : text(`${loser.process}'s`, ` ${loser.process} `);
   const at = formatDuration(time);
   const why = explainRight(events, operations, key, removal, window);
   return {

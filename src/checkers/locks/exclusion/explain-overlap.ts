@@ -28,7 +28,7 @@ import { explainEarlyEntry, explainOldSession } from './explain-queue-jump.ts';
 
 /** The lock that was lost under its holder, and how the server saw it go. */
 interface Loss {
-  readonly victim: Hold;
+  readonly loser: Hold;
   readonly granted: ServerState;
   readonly gone: ServerState;
 }
@@ -47,31 +47,31 @@ export function explainExclusion(
   if (neverEntitled) return neverEntitled;
   const loss = findLoss(statesOf(events, key), operations, violation);
   if (loss === undefined) return explainUnseen(events, operations, key, violation);
-  const { victim, granted, gone } = loss;
-  if (gone.value === null && gone.cause === 'expired') return explainExpiry(events, operations, victim, gone);
+  const { loser, granted, gone } = loss;
+  if (gone.value === null && gone.cause === 'expired') return explainExpiry(events, operations, loser, gone);
   if (wasRestarted(events, granted, gone)) {
     const [name, at] = [serverName(gone.service), formatDuration(gone.time)];
     return {
       cause: text(
-        `${name} restarted and was back at ${at} without ${victim.process}'s lock.`,
-        `${name} 重启过，${at} 恢复时，${victim.process} 的锁已经没了。`,
+        `${name} restarted and was back at ${at} without ${loser.process}'s lock.`,
+        `${name} 重启过，${at} 恢复时，${loser.process} 的锁已经没了。`,
       ),
     };
   }
   if (gone.cause === 'seen') return undefined;
   // The other was told that it has the lock when it had been lost already.
-  const window = { from: grantedFrom(operations, victim), to: Math.min(gone.time, violation.from) };
+  const window = { from: grantedFrom(operations, loser), to: Math.min(gone.time, violation.from) };
   if (gone.value !== null && gone.session === undefined)
-    return explainOverwriting(operations, key, victim, gone, window);
+    return explainOverwriting(operations, key, loser, gone, window);
   const removal = findRemoval(operations, key, window);
-  if (removal !== undefined) return explainRemoval(events, operations, key, removal, victim, window);
+  if (removal !== undefined) return explainRemoval(events, operations, key, removal, loser, window);
   // Where sessions own nodes, whoever's turn was over has mostly left by itself.
   if (granted.session !== undefined) return undefined;
   const at = formatDuration(gone.time);
   return {
     cause: text(
-      `The key was deleted at ${at}, while ${victim.process} held the lock.`,
-      `key 在 ${at} 被删掉了，而当时锁在 ${victim.process} 手里。`,
+      `The key was deleted at ${at}, while ${loser.process} held the lock.`,
+      `key 在 ${at} 被删掉了，而当时锁在 ${loser.process} 手里。`,
     ),
   };
 }
@@ -122,12 +122,12 @@ function findLoss(
 ): Loss | undefined {
   const [one, two] = [grantOf(states, operations, first), grantOf(states, operations, second)];
   if (one === -1 || two === -1) return undefined;
-  const victim = one < two ? first : second;
+  const loser = one < two ? first : second;
   const granted = states[Math.min(one, two)];
   const gone = states
     .slice(Math.min(one, two) + 1)
-    .find((state) => state.service === granted?.service && state.owner !== victim.process);
-  return granted && gone && { victim, granted, gone };
+    .find((state) => state.service === granted?.service && state.owner !== loser.process);
+  return granted && gone && { loser, granted, gone };
 }
 
 /** Where among the states the server says that it granted the lock to this acquire; -1: nowhere. */
@@ -166,11 +166,11 @@ function grantedFrom(operations: Operations, hold: Hold): number {
 function explainExpiry(
   events: readonly HistoryEvent[],
   operations: Operations,
-  victim: Hold,
+  loser: Hold,
   gone: ServerState,
 ): Explanation {
   const at = formatDuration(gone.time);
-  const process = victim.process;
+  const process = loser.process;
   const cause = wasFrozen(events, process, gone.time)
     ? text(
         `${process}'s lease ran out at ${at}, while ${process} was frozen: it went on with a lock it no longer had.`,
@@ -180,13 +180,13 @@ function explainExpiry(
         `${process}'s lease ran out at ${at}, and ${process} went on with a lock it no longer had.`,
         `${process} 的租约在 ${at} 到期，${process} 却不知道，还以为锁在自己手里。`,
       );
-  return { cause, ...blame(operations, victim.op) };
+  return { cause, ...blame(operations, loser.op) };
 }
 
 function explainOverwriting(
   operations: Operations,
   key: string,
-  victim: Hold,
+  loser: Hold,
   gone: ServerState,
   window: Interval,
 ): Explanation | undefined {
@@ -202,8 +202,8 @@ function explainOverwriting(
   const at = formatDuration(write && writes.length === 1 ? write.invoke.time : gone.time);
   return {
     cause: text(
-      `${owner}'s SET at ${at} overwrote ${victim.process}'s lock, as if nobody had held it.`,
-      `${owner} 在 ${at} 的 SET 直接覆盖了 ${victim.process} 持有的锁。`,
+      `${owner}'s SET at ${at} overwrote ${loser.process}'s lock, as if nobody had held it.`,
+      `${owner} 在 ${at} 的 SET 直接覆盖了 ${loser.process} 持有的锁。`,
     ),
     ...(write && writes.length === 1 ? blame(operations, write.invoke.op) : {}),
   };

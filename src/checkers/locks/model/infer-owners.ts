@@ -16,10 +16,10 @@ export function withInferredOwners(events: readonly HistoryEvent[], key: string)
   );
   const answered = writes.filter(({ completion }) => completion?.type === 'ok');
   const byReply = Map.groupBy(answered, ({ completion }) => String(completion?.value));
-  const toldOf = memoized((value: string) => firstWrites(byReply.get(value) ?? []));
+  const firstWritesOf = memoized((value: string) => firstWrites(byReply.get(value) ?? []));
   const unheard = firstWrites(writes.filter(isUnanswered));
   return events.map((event) =>
-    isNameless(event) ? { ...event, owner: inferOwner(event, toldOf(event.value ?? ''), unheard) } : event,
+    isNameless(event) ? { ...event, owner: inferOwner(event, firstWritesOf(event.value ?? ''), unheard) } : event,
   );
 }
 

@@ -15,23 +15,23 @@ import { checkLeftoverVotes } from './leftover-votes.ts';
 import { asOneServer, quorumOf } from './majority-view.ts';
 
 /**
- * Judges a lock on `servers`: first what `judge` says of it, on leases as a majority gave them; then whether each client
+ * Judges a lock on `servers`: first what `check` says of it, on leases as a majority gave them; then whether each client
  * that thought that it had the lock had a majority at that moment; then whether anybody left votes behind.
  */
 export function checkQuorum(
   events: readonly HistoryEvent[],
   key: string,
   servers: readonly string[],
-  judge: LockChecker = checkExclusion,
+  check: LockChecker = checkExclusion,
 ): CheckResult {
   const group = asOneServer(events, key, servers);
   const eaten = acquisitionsOf(group, key).find(lacksMajority);
-  const judgement = checkLock(group, key, judge);
-  if (judgement.outcome === 'violated' && judgement.operations.length > 1) {
-    return { ...judgement, ...forgotten(events, key, servers, judgement) };
+  const result = checkLock(group, key, check);
+  if (result.outcome === 'violated' && result.operations.length > 1) {
+    return { ...result, ...forgotten(events, key, servers, result) };
   }
   if (eaten) return withoutMajority(events, key, servers, eaten);
-  return judgement.outcome === 'violated' ? judgement : (checkLeftoverVotes(events, key, servers) ?? judgement);
+  return result.outcome === 'violated' ? result : (checkLeftoverVotes(events, key, servers) ?? result);
 }
 
 /**
@@ -42,17 +42,17 @@ export function checkQuorumUnderFaults(
   events: readonly HistoryEvent[],
   key: string,
   servers: readonly string[],
-  patience: WaitLimits,
+  limits: WaitLimits,
 ): CheckResult {
   const group = asOneServer(events, key, servers);
-  const judgement = checkLockUnderFaults(group, key, patience);
+  const result = checkLockUnderFaults(group, key, limits);
   const acquisitions = acquisitionsOf(group, key);
-  const [accused] = judgement.outcome === 'violated' ? judgement.operations : [];
+  const [accused] = result.outcome === 'violated' ? result.operations : [];
   const unfounded = acquisitions.find(({ invoke, grant }) => invoke.op === accused && grant === undefined);
-  if (judgement.outcome === 'violated') return unfounded ? withoutMajority(events, key, servers, unfounded) : judgement;
+  if (result.outcome === 'violated') return unfounded ? withoutMajority(events, key, servers, unfounded) : result;
   const pausesOf = indexByGroup(group, pausedProcess, ({ time }) => time);
   const late = acquisitions.find((acquisition) => isLate(pausesOf, acquisition));
-  return late ? withoutMajority(events, key, servers, late) : judgement;
+  return late ? withoutMajority(events, key, servers, late) : result;
 }
 
 /**
@@ -150,19 +150,19 @@ function forgotten(
   const all = operationsOf(events);
   const [first, second] = operations.map((op) => all.get(op));
   const between = [first?.completion?.time ?? 0, second?.completion?.time ?? 0] as const;
-  const victim = first?.invoke.process ?? '';
+  const loser = first?.invoke.process ?? '';
   const owners = new Map<string, string | null>();
   for (const event of events) {
     if (event.type === 'state' && event.key === key) owners.set(event.service, event.owner);
     if (event.type !== 'fault' || event.fault !== 'restart-empty' || event.phase !== 'begin') continue;
     const { target, time } = event;
-    const had = servers.includes(target) && owners.get(target) === victim;
+    const had = servers.includes(target) && owners.get(target) === loser;
     if (!had || time < between[0] || time > between[1]) continue;
-    const [at, rival] = [formatDuration(time), second?.invoke.process ?? ''];
+    const [at, other] = [formatDuration(time), second?.invoke.process ?? ''];
     return {
       cause: text(
-        `${target} restarted empty at ${at} and forgot that it had voted for ${victim}: its second vote gave ${rival} a majority as well. No client can see that. A master that restarts has to stay away for as long as the longest lease.`,
-        `${target} 在 ${at} 重启，数据没了，忘了自己投过票给 ${victim}：加上它这一票，${rival} 也凑出了多数派。客户端看不出这件事；节点重启之后，要停够最长的那份租约再回来。`,
+        `${target} restarted empty at ${at} and forgot that it had voted for ${loser}: its second vote gave ${other} a majority as well. No client can see that. A master that restarts has to stay away for as long as the longest lease.`,
+        `${target} 在 ${at} 重启，数据没了，忘了自己投过票给 ${loser}：加上它这一票，${other} 也凑出了多数派。客户端看不出这件事；节点重启之后，要停够最长的那份租约再回来。`,
       ),
     };
   }

@@ -51,7 +51,7 @@ function majorityStates(states: readonly ServerState[], key: string, servers: re
   /** As it was told last. */
   let before: Vote | undefined;
 
-  const tell = (time: number, index: number, cause: string): void => {
+  const report = (time: number, index: number, cause: string): void => {
     const now = majorityOf(votes, servers);
     const group = { type: 'state', index, time, service: groupName(servers), key } as const;
     const passes = now === undefined || ownerOf(now) !== (before && ownerOf(before));
@@ -69,13 +69,13 @@ function majorityStates(states: readonly ServerState[], key: string, servers: re
     for (const [silent, vote] of [...votes].sort(([, a], [, b]) => a.leaseEnd - b.leaseEnd)) {
       if (vote.leaseEnd + lag > time || silent === service) continue;
       votes.delete(silent);
-      tell(vote.leaseEnd, index, 'expired');
+      report(vote.leaseEnd, index, 'expired');
     }
     const vote = votes.get(service);
     if (value === null) {
       votes.delete(service);
       if (vote && cause === 'del') returned.set(service, { vote, at: time });
-      tell(time, index, cause);
+      report(time, index, cause);
       continue;
     }
     votes.set(service, { value, owner, leaseEnd: left === null ? Number.POSITIVE_INFINITY : time + left });
@@ -85,13 +85,13 @@ function majorityStates(states: readonly ServerState[], key: string, servers: re
     if (majorityOf(votes, servers) === undefined && late.length > 0) {
       for (const [server, { vote: before }] of late) votes.set(server, before);
       if (majorityOf(votes, servers)) {
-        tell(time, index, cause);
+        report(time, index, cause);
         for (const [server] of late) returned.delete(server);
       }
       for (const [server] of late) votes.delete(server);
-      tell(time, index, 'del');
+      report(time, index, 'del');
     } else {
-      tell(time, index, cause);
+      report(time, index, cause);
     }
   }
   return told;

@@ -118,11 +118,11 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
  */
 function passOn(acquire: Acquire, state: ServerState, isLatest: boolean): void {
   const { grant, invoke, completion } = acquire;
-  const ours = state.owner === invoke.process;
+  const isOwn = state.owner === invoke.process;
   if (grant === undefined) {
-    if (ours && completion === undefined && !isLeft(acquire, state)) acquire.grant = state;
+    if (isOwn && completion === undefined && !isLeft(acquire, state)) acquire.grant = state;
   } else if (grant.service === state.service) {
-    if (!ours) acquire.gone ??= { at: state.time, cause: state.cause };
+    if (!isOwn) acquire.gone ??= { at: state.time, cause: state.cause };
     else if (isLatest) acquire.again ??= state;
   }
 }

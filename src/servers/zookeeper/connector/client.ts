@@ -18,14 +18,14 @@ export class ZooKeeperClient implements ZooKeeper {
   #driver: Driver;
   #timeout: number;
   /** undefined: no request of the present session was answered yet. */
-  #heard: SessionClock | undefined;
+  #clock: SessionClock | undefined;
   /** The connection is up, and a request was answered on it. */
   #linked = false;
   #asking = false;
   #triedAt = 0;
   #session = '';
   #state: SessionState = 'lost';
-  #told: SessionState = 'lost';
+  #reported: SessionState = 'lost';
   #timer: NodeJS.Timeout | undefined;
   /** When the timer ends. */
   #looksAt = Number.POSITIVE_INFINITY;
@@ -62,7 +62,7 @@ export class ZooKeeperClient implements ZooKeeper {
   }
 
   get validUntil(): number {
-    return this.#heard?.validUntil ?? 0;
+    return this.#clock?.validUntil ?? 0;
   }
 
   onState(listener: Listener): () => void {
@@ -107,7 +107,7 @@ export class ZooKeeperClient implements ZooKeeper {
   }
 
   #begin(): Driver {
-    this.#heard = undefined;
+    this.#clock = undefined;
     this.#linked = false;
     this.#triedAt = performance.now();
     const driver: Driver = this.#library.open(this.#address, this.#timeout, {
@@ -161,12 +161,12 @@ export class ZooKeeperClient implements ZooKeeper {
 
   #answered(driver: Driver, sent: number): void {
     if (driver !== this.#driver) return;
-    if (this.#heard) {
-      this.#heard.recordResponse(sent);
+    if (this.#clock) {
+      this.#clock.recordResponse(sent);
     } else {
       this.#timeout = driver.timeout;
       this.#session = driver.session;
-      this.#heard = new SessionClock(this.#timeout, sent);
+      this.#clock = new SessionClock(this.#timeout, sent);
     }
     this.#linked = true;
     this.#look();
@@ -196,17 +196,17 @@ export class ZooKeeperClient implements ZooKeeper {
   #look(): void {
     if (this.#closed) return;
     const now = performance.now();
-    const byClock = this.#heard?.at(now);
+    const byClock = this.#clock?.at(now);
     if (byClock === 'lost') return this.#lose();
     if (byClock) this.#state = byClock === 'connected' && this.#linked ? 'connected' : 'suspended';
     if (this.#state === 'connected') {
-      if (!this.#asking && now >= (this.#heard?.pingAt ?? 0)) void this.#ask();
+      if (!this.#asking && now >= (this.#clock?.pingAt ?? 0)) void this.#ask();
     } else {
       this.#giveUp('ConnectionLoss');
       this.#tryAgain(now);
     }
     this.#lookAgainBy(this.#nextChange(), now);
-    this.#tell();
+    this.#report();
   }
 
   /** Each answer puts the next change off. The timer is not set anew for that: ending early, it looks once for nothing. */
@@ -231,10 +231,10 @@ export class ZooKeeperClient implements ZooKeeper {
   }
 
   #nextChange(): number {
-    if (!this.#heard || this.#state !== 'connected') {
-      return Math.min(this.#heard?.validUntil ?? Number.POSITIVE_INFINITY, this.#triedAt + this.#timeout / 3);
+    if (!this.#clock || this.#state !== 'connected') {
+      return Math.min(this.#clock?.validUntil ?? Number.POSITIVE_INFINITY, this.#triedAt + this.#timeout / 3);
     }
-    return this.#asking ? this.#heard.suspectAt : Math.min(this.#heard.pingAt, this.#heard.suspectAt);
+    return this.#asking ? this.#clock.suspectAt : Math.min(this.#clock.pingAt, this.#clock.suspectAt);
   }
 
   /** The session is over. What the server still has of it goes with it, now or when the server notices. */
@@ -246,7 +246,7 @@ export class ZooKeeperClient implements ZooKeeper {
     this.#giveUp('SessionExpired');
     if (!this.#closed) this.#driver = this.#begin();
     leave(driver);
-    this.#tell();
+    this.#report();
     this.#look();
   }
 
@@ -255,9 +255,9 @@ export class ZooKeeperClient implements ZooKeeper {
     this.#underWay.clear();
   }
 
-  #tell(): void {
-    if (this.#told === this.#state) return;
-    this.#told = this.#state;
+  #report(): void {
+    if (this.#reported === this.#state) return;
+    this.#reported = this.#state;
     for (const listener of [...this.#listeners]) listener(this.#state);
   }
 }

@@ -57,11 +57,11 @@ const noNode = -101;
 const expired = -112;
 /** Loads the library; undefined where it was not made for this Node, or does not load. */
 export function nativeLibrary(): Library | undefined {
-  const place = addonPackage();
-  if (!place) return undefined;
+  const dir = addonPackage();
+  if (!dir) return undefined;
   let Client: RawModule;
   try {
-    Client = createRequire(import.meta.url)(place) as RawModule;
+    Client = createRequire(import.meta.url)(dir) as RawModule;
   } catch {
     // Made on another system, as in a home folder that two of them share.
     return undefined;

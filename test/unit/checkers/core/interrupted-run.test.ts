@@ -11,10 +11,10 @@ function* saidOf(name: string, parts: number): Generator<{ readonly soFar: Check
   const scene = labs.find(({ id }) => id === header.lab)?.scenes.find(({ id }) => id === header.scene);
   assert.ok(scene, name);
   const happened = events.filter(({ type }) => type !== 'verdict');
-  const whole = scene.judge(happened);
+  const whole = scene.check(happened);
   for (let part = 1; part < parts; part++) {
     const before = happened.slice(0, Math.ceil((happened.length * part) / parts));
-    yield { soFar: checkInterruptedRun(scene.judge(before)), whole };
+    yield { soFar: checkInterruptedRun(scene.check(before)), whole };
   }
 }
 

@@ -31,9 +31,9 @@ describe('the verdict on a crashed holder', () => {
     const { script, waiting } = crash();
     script.end(1570, waiting, 'ok', { lease: { from: 1_568_000_000, length: 1_500_000_000 } });
     const events = script.events.filter((event) => event.type !== 'state');
-    const judgement = checkCrashRecovery(events, key, options);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'recovered');
+    const result = checkCrashRecovery(events, key, options);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'recovered');
   });
 
   it('goes by the lease that only the clients know of, once somebody comes in after it', () => {
@@ -52,9 +52,9 @@ describe('the verdict on a crashed holder', () => {
     const { script, waiting } = crash();
     script.state(1501, null, null, 'expired');
     script.end(2000, waiting, 'ok', { lease: { from: 1_990_000_000, length: 1_500_000_000 } });
-    const judgement = checkCrashRecovery(script.events, key, options);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'recovered-late');
+    const result = checkCrashRecovery(script.events, key, options);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'recovered-late');
   });
 
   it('is violated when somebody gets in while the lease still runs', () => {
@@ -62,17 +62,17 @@ describe('the verdict on a crashed holder', () => {
     script.state(400, null, null, 'del');
     script.end(420, waiting, 'ok');
     script.log(500);
-    const judgement = checkCrashRecovery(script.events, key, options);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'taken-before-lease-end');
+    const result = checkCrashRecovery(script.events, key, options);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'taken-before-lease-end');
   });
 
   it('is violated when somebody gets in before the end that the dead client itself counted to, unseen by the server', () => {
     const { script, waiting } = crash();
     script.end(1100, waiting, 'ok');
-    const judgement = checkCrashRecovery(script.events, key, options);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'taken-before-lease-end');
+    const result = checkCrashRecovery(script.events, key, options);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'taken-before-lease-end');
   });
 
   it('looks at the process it is asked about, and at what came after its death', () => {
@@ -85,8 +85,8 @@ describe('the verdict on a crashed holder', () => {
     script.state(1561, null, null, 'expired');
     script.acquire(1570, 'C', 1500);
     assert.equal(verdictName(checkCrashRecovery(script.events, key, options)), 'recovered');
-    const judgement = checkCrashRecovery(script.events, key, { slack: 100 });
-    assert.equal(verdictName(judgement), 'recovered');
+    const result = checkCrashRecovery(script.events, key, { slack: 100 });
+    assert.equal(verdictName(result), 'recovered');
   });
 
   it('does not take a lease that the server ended a little early for a removal', () => {
@@ -102,9 +102,9 @@ describe('the verdict on a crashed holder', () => {
     assert.equal(verdictName(checkCrashRecovery(leased.script.events, key, options)), 'never-recovered');
     const endless = crash(false);
     endless.script.log(5200);
-    const judgement = checkCrashRecovery(endless.script.events, key, options);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'lock-without-lease');
+    const result = checkCrashRecovery(endless.script.events, key, options);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'lock-without-lease');
   });
 
   it('is unknown when the run ended too soon, nobody asked, or nobody died holding', () => {

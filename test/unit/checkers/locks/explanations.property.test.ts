@@ -25,14 +25,14 @@ describe('what is said of a history, against the truth', () => {
       fc.assert(
         fc.property(simulation, ({ events, truth }) => {
           const known = withServer ? events : events.filter(({ type }) => type !== 'state');
-          const judgement = checkExclusion(known, key);
-          if (judgement.outcome !== 'violated') return;
+          const result = checkExclusion(known, key);
+          if (result.outcome !== 'violated') return;
           violations++;
-          if (judgement.guilty === undefined) return;
+          if (result.guilty === undefined) return;
           blamed++;
-          const loss = trueLoss(truth, judgement);
-          assert.equal(judgement.guilty, loss?.what === 'expired' ? loss.operation : loss?.command);
-          assert.ok(judgement.cause);
+          const loss = trueLoss(truth, result);
+          assert.equal(result.guilty, loss?.what === 'expired' ? loss.operation : loss?.command);
+          assert.ok(result.cause);
         }),
         runs,
       );

@@ -6,7 +6,7 @@ import { checkSelfWait } from '../../../../src/checkers/locks/waiting/waiting-fo
 import { HistoryBuilder, lockKey } from '../../../support/history-builder.ts';
 import { verdictName } from '../support/golden-messages.ts';
 
-const judge = (tape: HistoryBuilder) => checkLock(tape.history().events, lockKey, checkExclusion);
+const check = (tape: HistoryBuilder) => checkLock(tape.history().events, lockKey, checkExclusion);
 
 describe('a lock, judged by the server’s word', () => {
   it('holds when each was granted and given back', () => {
@@ -15,17 +15,17 @@ describe('a lock, judged by the server’s word', () => {
     tape.release('A', 500, 'redis.eval', 1, 'a');
     tape.acquire('B', 110, 560, 'b', 1500);
     tape.release('B', 900, 'redis.eval', 1, 'b');
-    assert.equal(judge(tape).outcome, 'holds');
+    assert.equal(check(tape).outcome, 'holds');
   });
 
   it('is not held by one to whom no server gave it', () => {
     const tape = new HistoryBuilder('one-at-a-time', 'mine', ['A']);
     const op = tape.operation('A', 'acquire', [100, 101]);
     tape.operation('A', 'release', [500, 501]);
-    const judgement = judge(tape);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'never-granted');
-    assert.deepEqual(judgement.operations, [op]);
+    const result = check(tape);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'never-granted');
+    assert.deepEqual(result.operations, [op]);
   });
 
   it('is not proven by another’s grant', () => {
@@ -33,7 +33,7 @@ describe('a lock, judged by the server’s word', () => {
     tape.acquire('A', 100, 120, 'a', 1500);
     tape.operation('B', 'acquire', [130, 2000]);
     tape.release('A', 500, 'redis.eval', 1, 'a');
-    assert.equal(verdictName(judge(tape)), 'never-granted');
+    assert.equal(verdictName(check(tape)), 'never-granted');
   });
 
   it('is held as long as the server says, whatever the client says of its lease', () => {
@@ -47,7 +47,7 @@ describe('a lock, judged by the server’s word', () => {
       tape.operation(process, 'acquire', [at - 10, at + 1], { args: 1500, lease: { from: 0, length: 1 } });
     }
     tape.operation('A', 'release', [800, 801]);
-    assert.equal(verdictName(judge(tape)), 'held-by-two');
+    assert.equal(verdictName(check(tape)), 'held-by-two');
   });
 
   for (const [left, outcome, what] of [
@@ -62,7 +62,7 @@ describe('a lock, judged by the server’s word', () => {
       tape.state(left, 'A', 30_000, 'hincrby', 3510);
       tape.operation('A', 'release', [3500, 3511], { reply: true });
       tape.state(left, 'A', 29_000, 'seen', 4510);
-      assert.equal(judge(tape).outcome, outcome);
+      assert.equal(check(tape).outcome, outcome);
     });
   }
 
@@ -71,9 +71,9 @@ describe('a lock, judged by the server’s word', () => {
     tape.acquire('A', 100, 120, 'a', 1500);
     tape.operation('A', 'release', [500, 501], { reply: true });
     tape.state(null, null, undefined, 'expired', 1620);
-    const judgement = judge(tape);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'not-released');
+    const result = check(tape);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'not-released');
   });
 
   it('may be there yet when its client knows that its session is over, and the server does not', () => {
@@ -82,7 +82,7 @@ describe('a lock, judged by the server’s word', () => {
     tape.znode('A', 121);
     tape.operation('A', 'release', [500, 501], { reply: false });
     tape.state('a', 'A', 99_100, 'seen', 1000);
-    assert.equal(judge(tape).outcome, 'unknown');
+    assert.equal(check(tape).outcome, 'unknown');
   });
 
   it('may run out a moment after it was given back', () => {
@@ -90,7 +90,7 @@ describe('a lock, judged by the server’s word', () => {
     tape.acquire('A', 100, 120, 'a', 1500);
     tape.operation('A', 'release', [1600, 1601], { reply: false });
     tape.state(null, null, undefined, 'expired', 1622);
-    assert.equal(judge(tape).outcome, 'holds');
+    assert.equal(check(tape).outcome, 'holds');
   });
 
   it('is granted again when it was lost before its client was told, though the server is heard a moment later', () => {
@@ -121,7 +121,7 @@ describe('a lock, judged by the server’s word', () => {
     tape.operation('A', 'release', [2000, 2001]);
     tape.operation('B', 'release', [2100, 2101]);
     tape.state(null, null, undefined, 'del', 2100.5);
-    assert.equal(verdictName(judge(tape)), 'held-by-two');
+    assert.equal(verdictName(check(tape)), 'held-by-two');
   });
 
   /** The server has no lease of the lock: its clients compare a time with the server's clock. */
@@ -141,8 +141,8 @@ describe('a lock, judged by the server’s word', () => {
   }
 
   it('has the lease that its client tells of where the server has none', () => {
-    assert.equal(judge(withLeaseAsTime(1620)).outcome, 'holds');
-    assert.equal(verdictName(judge(withLeaseAsTime(1400))), 'held-by-two');
+    assert.equal(check(withLeaseAsTime(1620)).outcome, 'holds');
+    assert.equal(verdictName(check(withLeaseAsTime(1400))), 'held-by-two');
   });
 
   it('is over when the server has let it run out, should that be heard late', () => {
@@ -152,7 +152,7 @@ describe('a lock, judged by the server’s word', () => {
     // By what was heard of it, A's lease would end at 1,618 ms.
     tape.acquire('B', 200, 1612, 'b', 1500);
     tape.release('B', 1900, 'redis.eval', 1, 'b');
-    assert.equal(judge(tape).outcome, 'holds');
+    assert.equal(check(tape).outcome, 'holds');
   });
 
   for (const left of [undefined, 1500]) {
@@ -164,10 +164,10 @@ describe('a lock, judged by the server’s word', () => {
       tape.state('a', 'A', left, 'set', 106);
       tape.fault('freeze', 'A', 150, 5000);
       tape.operation('B', 'acquire', [200, undefined], { args: 1500 });
-      const judgement = judge(tape);
-      assert.equal(judgement.outcome, outcome);
-      assert.equal(verdictName(judgement), left === undefined ? 'lock-without-lease' : 'held-by-one');
-      assert.equal(judgement.line?.line, left === undefined ? 12 : undefined);
+      const result = check(tape);
+      assert.equal(result.outcome, outcome);
+      assert.equal(verdictName(result), left === undefined ? 'lock-without-lease' : 'held-by-one');
+      assert.equal(result.line?.line, left === undefined ? 12 : undefined);
     });
   }
 
@@ -181,7 +181,7 @@ describe('a lock, judged by the server’s word', () => {
     tape.state(null, null, undefined, 'expired', 1611);
     tape.operation('A', 'redis.eval', [1650, 1652], { parent: acquire, reply: '2' });
     tape.state('2', null, 1500, 'set', 1653);
-    const judgement = checkLock(tape.history().events, lockKey, checkSelfWait);
-    assert.equal(verdictName(judgement), 'waited-for-itself');
+    const result = checkLock(tape.history().events, lockKey, checkSelfWait);
+    assert.equal(verdictName(result), 'waited-for-itself');
   });
 });

@@ -5,8 +5,8 @@ import { checkLockUnderFaults } from '../../../../src/checkers/locks/lock-under-
 import { HistoryBuilder, lockKey } from '../../../support/history-builder.ts';
 import { verdictName } from '../support/golden-messages.ts';
 
-const patience = { toFindItself: 450, quiet: 3000 };
-const judge = (tape: HistoryBuilder): CheckResult => checkLockUnderFaults(tape.history().events, lockKey, patience);
+const timeout = { toFindItself: 450, quiet: 3000 };
+const check = (tape: HistoryBuilder): CheckResult => checkLockUnderFaults(tape.history().events, lockKey, timeout);
 const tapeOf = (...processes: string[]): HistoryBuilder => new HistoryBuilder('break', 'mine', processes);
 
 /** A's SET at 110 is granted, and its reply is lost: A hears so at `heard`, and asks on until its lease is over, and after. */
@@ -31,7 +31,7 @@ describe('a lock under faults', () => {
     tape.state('b', 'B', 600, 'set', 200);
     tape.operation('B', 'acquire', [190, 201], { token: 'b' });
     tape.release('A', 300, 'redis.eval', 0, 'a');
-    assert.equal(verdictName(judge(tape)), 'held-by-two');
+    assert.equal(verdictName(check(tape)), 'held-by-two');
   });
 
   it('is not wrong when a frozen holder works on beyond its lease', () => {
@@ -43,7 +43,7 @@ describe('a lock under faults', () => {
     tape.work('A', 120, 810);
     tape.release('A', 820, 'redis.eval', 0, 'a');
     tape.release('B', 900, 'redis.eval', 1, 'b');
-    assert.equal(judge(tape).outcome, 'holds');
+    assert.equal(check(tape).outcome, 'holds');
   });
 
   it('is wrong when its lease is counted from a reply that came late, unless the server has given that much', () => {
@@ -54,7 +54,7 @@ describe('a lock under faults', () => {
       tape.state('a', 'A', granted, 'set', 102);
       tape.fault('freeze', 'A', 102, 498);
       tape.release('A', 550, 'redis.eval', 1, 'a');
-      return judge(tape);
+      return check(tape);
     };
     assert.deepEqual([verdictName(counted(500, 600)), counted(500, 600).line?.line], ['lease-overstated', 9]);
     assert.deepEqual([counted(100, 600).outcome, counted(500, 1200).outcome], ['holds', 'holds']);
@@ -70,7 +70,7 @@ describe('a lock under faults', () => {
       tape.operation('A', 'redis.get', [495, 499], { parent: op, reply: 'a' });
       tape.state('a', 'A', left, 'seen', 510);
       tape.release('A', releases, 'redis.eval', 1, 'a');
-      return judge(tape).name;
+      return check(tape).name;
     };
     assert.equal(counted({ from: 494e6, stated: true }, 192), 'lease-overstated');
     const right = [
@@ -84,14 +84,14 @@ describe('a lock under faults', () => {
 
   describe('whose reply was lost', () => {
     it('is wrong when its client had the time to find that it was its own, and waited', () => {
-      const judgement = judge(lostReply());
-      assert.equal(judgement.outcome, 'violated');
-      assert.equal(verdictName(judgement), 'waited-for-itself');
-      assert.equal(judgement.line?.line, 9);
+      const result = check(lostReply());
+      assert.equal(result.outcome, 'violated');
+      assert.equal(verdictName(result), 'waited-for-itself');
+      assert.equal(result.line?.line, 9);
     });
 
     it('is not wrong when its client heard of the loss too late', () => {
-      assert.equal(judge(lostReply({ heard: 500 })).outcome, 'holds');
+      assert.equal(check(lostReply({ heard: 500 })).outcome, 'holds');
     });
 
     for (const [fault, target] of [
@@ -102,7 +102,7 @@ describe('a lock under faults', () => {
       it(`is not wrong when a ${fault} of ${target} kept its client from finding out`, () => {
         const tape = lostReply();
         tape.fault(fault, target, 300, 500);
-        assert.equal(judge(tape).outcome, 'holds');
+        assert.equal(check(tape).outcome, 'holds');
       });
     }
 
@@ -110,7 +110,7 @@ describe('a lock under faults', () => {
       const tape = lostReply();
       tape.fault('freeze', 'B', 200, 700);
       tape.operation('B', 'work', [150, 160]);
-      assert.equal(judge(tape).outcome, 'violated');
+      assert.equal(check(tape).outcome, 'violated');
     });
   });
 
@@ -121,7 +121,7 @@ describe('a lock under faults', () => {
         tape.operation('A', 'acquire', [100, 101]);
         if (fault) tape.fault('sever', 'A>redis', 90, 91);
         tape.operation('A', 'release', [300, 301], { reply: true });
-        assert.equal(verdictName(judge(tape)), 'never-granted');
+        assert.equal(verdictName(check(tape)), 'never-granted');
       }
     });
 
@@ -132,7 +132,7 @@ describe('a lock under faults', () => {
       tape.state('A', 'A', 600, 'set', 111);
       tape.operation('A', 'acquire', [130, 140]);
       tape.release('A', 300, 'redis.eval', 1, 'A');
-      assert.equal(judge(tape).outcome, 'holds');
+      assert.equal(check(tape).outcome, 'holds');
     });
 
     it('is not wrong when nobody was there to see it: the service was down', () => {
@@ -140,7 +140,7 @@ describe('a lock under faults', () => {
       tape.fault('restart', 'redis', 90, 200);
       tape.operation('A', 'acquire', [100, 150]);
       tape.operation('A', 'release', [160, 170], { reply: true });
-      assert.equal(judge(tape).outcome, 'holds');
+      assert.equal(check(tape).outcome, 'holds');
     });
   });
 
@@ -158,13 +158,13 @@ describe('a lock under faults', () => {
     }
 
     it('is wrong when the server had answered, and the client says that it is given back', () => {
-      assert.equal(verdictName(judge(kept({ reply: true, answered: true, commands: true }))), 'not-released');
+      assert.equal(verdictName(check(kept({ reply: true, answered: true, commands: true }))), 'not-released');
     });
 
     it('is left to its lease when the reply was lost, or the lease was over by the client’s clock', () => {
-      assert.equal(judge(kept({ reply: true, answered: false, commands: true })).outcome, 'holds');
-      assert.equal(judge(kept({ reply: false, answered: true, commands: true })).outcome, 'holds');
-      assert.equal(judge(kept({ reply: false, answered: true, commands: false })).outcome, 'holds');
+      assert.equal(check(kept({ reply: true, answered: false, commands: true })).outcome, 'holds');
+      assert.equal(check(kept({ reply: false, answered: true, commands: true })).outcome, 'holds');
+      assert.equal(check(kept({ reply: false, answered: true, commands: false })).outcome, 'holds');
     });
   });
 
@@ -193,15 +193,15 @@ describe('a lock under faults', () => {
     }
 
     it('is wrong when it has no lease and nobody can give it back', () => {
-      const judgement = judge(waiting({ left: undefined, end: 3500 }));
-      assert.equal(judgement.outcome, 'violated');
-      assert.equal(verdictName(judgement), 'waited-in-vain');
-      assert.equal(judgement.line?.line, 9);
+      const result = check(waiting({ left: undefined, end: 3500 }));
+      assert.equal(result.outcome, 'violated');
+      assert.equal(verdictName(result), 'waited-in-vain');
+      assert.equal(result.line?.line, 9);
     });
 
     it('is not wrong before the time is over, nor while or just after a fault stands in the way', () => {
-      assert.equal(judge(waiting({ left: undefined, end: 3000 })).outcome, 'holds');
-      assert.equal(judge(waiting({ left: undefined, end: 3500, fault: [1000, 1500] })).outcome, 'holds');
+      assert.equal(check(waiting({ left: undefined, end: 3000 })).outcome, 'holds');
+      assert.equal(check(waiting({ left: undefined, end: 3500, fault: [1000, 1500] })).outcome, 'holds');
     });
 
     it('is wrong when it is free, and its waiter was not woken', () => {
@@ -211,9 +211,9 @@ describe('a lock under faults', () => {
       tape.release('A', 200, 'redis.eval', 1, 'a');
       tape.life('A', 'ready', 201);
       tape.state(null, null, undefined, 'seen', 3400);
-      const judgement = judge(tape);
-      assert.equal(judgement.outcome, 'violated');
-      assert.equal(verdictName(judgement), 'waited-in-vain');
+      const result = check(tape);
+      assert.equal(result.outcome, 'violated');
+      assert.equal(verdictName(result), 'waited-in-vain');
     });
 
     it('is wrong when its release never ends', () => {
@@ -222,7 +222,7 @@ describe('a lock under faults', () => {
       tape.operation('A', 'release', [200, undefined]);
       tape.state(null, null, undefined, 'expired', 711);
       tape.state(null, null, undefined, 'seen', 3400);
-      assert.equal(verdictName(judge(tape)), 'release-without-end');
+      assert.equal(verdictName(check(tape)), 'release-without-end');
     });
   });
 });

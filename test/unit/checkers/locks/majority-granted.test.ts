@@ -17,7 +17,7 @@ function votes(tape: HistoryBuilder, process: string, numbers: readonly number[]
   }
 }
 
-function judge(tape: HistoryBuilder): CheckResult {
+function check(tape: HistoryBuilder): CheckResult {
   return checkQuorum(tape.history().events, lockKey, masters);
 }
 
@@ -32,17 +32,17 @@ describe('a lock of five masters, judged by their word', () => {
     votes(tape, 'B', [1, 2, 3], 525, 1500);
     tape.operation('B', 'release', [900, 910], { reply: true });
     votes(tape, 'B', [1, 2, 3], 905);
-    assert.equal(judge(tape).outcome, 'holds');
+    assert.equal(check(tape).outcome, 'holds');
   });
 
   it('is nobody’s with two votes', () => {
     const tape = new HistoryBuilder('minority-down', 'mine', ['A']);
     const op = tape.operation('A', 'acquire', [100, 110], { args: 1500 });
     votes(tape, 'A', [1, 2], 105, 1500);
-    const judgement = judge(tape);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'without-majority');
-    assert.deepEqual(judgement.operations, [op]);
+    const result = check(tape);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'without-majority');
+    assert.deepEqual(result.operations, [op]);
   });
 
   it('is nobody’s with two votes that are heard a moment after it was told, and they are counted', () => {
@@ -51,9 +51,9 @@ describe('a lock of five masters, judged by their word', () => {
     tape.work('A', 110.5, 300);
     votes(tape, 'A', [1], 108, 1500);
     votes(tape, 'A', [2], 112, 1500);
-    const judgement = judge(tape);
-    assert.equal(verdictName(judgement), 'without-majority');
-    assert.match(judgement.sentence.en, /when 2 of 5 masters/);
+    const result = check(tape);
+    assert.equal(verdictName(result), 'without-majority');
+    assert.match(result.sentence.en, /when 2 of 5 masters/);
   });
 
   it('is nobody’s where the votes were not there at the same time', () => {
@@ -63,16 +63,16 @@ describe('a lock of five masters, judged by their word', () => {
       votes(tape, 'A', [n + 1], at, 180);
       tape.state(null, null, undefined, 'expired', at + 181, `redis-${n + 1}`);
     }
-    const judgement = judge(tape);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'without-majority');
+    const result = check(tape);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'without-majority');
   });
 
   it('is lost to who is told of it when the majority’s lease is over', () => {
     const tape = new HistoryBuilder('slow-masters', 'mine', ['A']);
     votes(tape, 'A', [1, 2, 3, 4, 5], 105, 180);
     tape.operation('A', 'acquire', [100, 400], { args: 180 });
-    assert.equal(judge(tape).outcome, 'violated');
+    assert.equal(check(tape).outcome, 'violated');
   });
 
   /** A majority was there at the beginning; the client is told of it when it is over, at 703 ms. */
@@ -99,9 +99,9 @@ describe('a lock of five masters, judged by their word', () => {
   });
 
   it('is lost to who waited for a master for longer than the lease, whatever the faults', () => {
-    const judgement = late((tape) => tape.fault('cut', 'A>redis-4', 110, 995));
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'without-majority');
+    const result = late((tape) => tape.fault('cut', 'A>redis-4', 110, 995));
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'without-majority');
   });
 
   it('is not called lost to who was frozen when it was about to be told', () => {
@@ -125,9 +125,9 @@ describe('a lock of five masters, judged by their word', () => {
     votes(tape, 'A', [1, 2], 905);
     tape.operation('B', 'release', [920, 930], { reply: true });
     votes(tape, 'B', [3, 4, 5], 925);
-    const judgement = judge(tape);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'held-by-two');
+    const result = check(tape);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'held-by-two');
   });
 
   it('is held by one where the master that forgot stayed away for the lease', () => {
@@ -142,9 +142,9 @@ describe('a lock of five masters, judged by their word', () => {
     votes(tape, 'B', [1, 2, 3, 4, 5], 525, 300);
     tape.operation('B', 'release', [600, 610], { reply: true });
     votes(tape, 'B', [1, 2, 3, 4, 5], 605);
-    const judgement = checkQuorum(tape.history().events, lockKey, masters, checkDelayedRestart);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'delayed-restart');
+    const result = checkQuorum(tape.history().events, lockKey, masters, checkDelayedRestart);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'delayed-restart');
   });
 
   /** A has three votes and gives them back; two more came without A hearing of them. */
@@ -160,9 +160,9 @@ describe('a lock of five masters, judged by their word', () => {
   }
 
   it('is not given back while a minority keeps it', () => {
-    const judgement = judge(withVotesLeft());
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'votes-left-by-release');
+    const result = check(withVotesLeft());
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'votes-left-by-release');
   });
 
   it('is given back where those that keep it could not be told', () => {
@@ -170,7 +170,7 @@ describe('a lock of five masters, judged by their word', () => {
       tape.fault('cut', 'A>redis-4', 400, 900);
       tape.fault('freeze', 'redis-5', 400, 900);
     });
-    assert.equal(judge(struck).outcome, 'holds');
+    assert.equal(check(struck).outcome, 'holds');
   });
 
   /** A is refused within so long; two masters have voted for it. */
@@ -184,9 +184,9 @@ describe('a lock of five masters, judged by their word', () => {
   }
 
   it('is refused in time, with nothing left behind', () => {
-    const judgement = refused(20, 118);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'refused-in-time');
+    const result = refused(20, 118);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'refused-in-time');
   });
 
   it('is refused too late', () => assert.equal(verdictName(refused(1200, 1250)), 'refused-late'));

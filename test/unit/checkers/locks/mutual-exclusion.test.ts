@@ -21,9 +21,9 @@ describe('the verdict on mutual exclusion', () => {
   it('knows nothing where nobody ever got the lock', () => {
     const script = new Script();
     script.end(5, script.invoke(0, 'A', 'acquire'), 'fail');
-    const judgement = checkExclusion(script.events, key);
-    assert.equal(judgement.outcome, 'unknown');
-    assert.equal(verdictName(judgement), 'never-held');
+    const result = checkExclusion(script.events, key);
+    assert.equal(result.outcome, 'unknown');
+    assert.equal(verdictName(result), 'never-held');
   });
 
   /** A is frozen past its lease, B gets in, A deletes B's lock, C gets in beside B. */
@@ -73,23 +73,23 @@ describe('the verdict on mutual exclusion', () => {
     between(script);
     script.acquire(500, 'C');
     script.did(900, 'B', 'release', true);
-    const judgement = checkExclusion(script.events, key);
-    assert.equal(judgement.outcome, 'violated');
-    return judgement;
+    const result = checkExclusion(script.events, key);
+    assert.equal(result.outcome, 'violated');
+    return result;
   }
 
   it('names the client that releases a lock it never got', () => {
-    const judgement = lostUnderB((script) => {
+    const result = lostUnderB((script) => {
       script.end(101, script.invoke(100, 'A', 'acquire'), 'fail');
       script.did(120, 'A', 'redis.del', 1, { parent: script.invoke(120, 'A', 'release', { line: 31 }) });
       script.state(121, null, null);
     });
-    assert.equal(verdictName(judgement), 'held-by-two');
-    assert.deepEqual(judgement.line, { file: 'redis-lock/naive.ts', line: 31 });
+    assert.equal(verdictName(result), 'held-by-two');
+    assert.deepEqual(result.line, { file: 'redis-lock/naive.ts', line: 31 });
   });
 
   it('tells a removal that was held up on its way', () => {
-    const judgement = lostUnderB((script) => {
+    const result = lostUnderB((script) => {
       script.events.length = 0;
       script.acquire(0, 'A', 100);
       const del = script.invoke(90, 'A', 'redis.del', { parent: script.invoke(90, 'A', 'release') });
@@ -98,7 +98,7 @@ describe('the verdict on mutual exclusion', () => {
       script.state(300, null, null);
       script.end(301, del, 'ok', { value: 1 });
     });
-    assert.equal(verdictName(judgement), 'held-by-two');
+    assert.equal(verdictName(result), 'held-by-two');
   });
 
   it('does not blame what ended an earlier lock of the same token', () => {
@@ -117,28 +117,28 @@ describe('the verdict on mutual exclusion', () => {
     take(100, 'B');
     take(300, 'C');
     script.log(900);
-    const judgement = checkExclusion(script.events, key);
-    assert.equal(verdictName(judgement), 'held-by-two');
-    assert.deepEqual(judgement.line, { file: 'redis-lock/naive.ts', line: 9 });
+    const result = checkExclusion(script.events, key);
+    assert.equal(verdictName(result), 'held-by-two');
+    assert.deepEqual(result.line, { file: 'redis-lock/naive.ts', line: 9 });
   });
 
   it('names nobody when two can have deleted the key', () => {
-    const judgement = lostUnderB((script) => {
+    const result = lostUnderB((script) => {
       script.did(120, 'A', 'redis.del', 1);
       script.did(120, 'D', 'redis.del', 1);
       script.state(121, null, null);
     });
-    assert.equal(verdictName(judgement), 'held-by-two');
-    assert.equal(judgement.guilty, undefined);
+    assert.equal(verdictName(result), 'held-by-two');
+    assert.equal(result.guilty, undefined);
   });
 
   it('does not blame a script that deleted nothing', () => {
-    const judgement = lostUnderB((script) => {
+    const result = lostUnderB((script) => {
       script.did(120, 'A', 'redis.eval', 0, { parent: script.invoke(120, 'A', 'release') });
       script.state(121, null, null);
     });
-    assert.equal(verdictName(judgement), 'held-by-two');
-    assert.equal(judgement.guilty, undefined);
+    assert.equal(verdictName(result), 'held-by-two');
+    assert.equal(result.guilty, undefined);
   });
 
   it('tells a lease that ran out while its holder was frozen, and one that its holder ignored', () => {
@@ -152,12 +152,12 @@ describe('the verdict on mutual exclusion', () => {
   });
 
   it('tells a lock that went with its server', () => {
-    const judgement = lostUnderB((script) => {
+    const result = lostUnderB((script) => {
       script.fault(200, 'restart', 'redis');
       script.state(260, null, null, 'seen');
     });
-    assert.equal(verdictName(judgement), 'held-by-two');
-    assert.equal(judgement.guilty, undefined);
+    assert.equal(verdictName(result), 'held-by-two');
+    assert.equal(result.guilty, undefined);
   });
 
   it('blames a SET that overwrites', () => {
@@ -165,14 +165,14 @@ describe('the verdict on mutual exclusion', () => {
     script.acquire(0, 'B');
     const set = script.acquire(500, 'C');
     script.did(900, 'B', 'release', true);
-    const judgement = checkExclusion(script.events, key);
-    assert.equal(verdictName(judgement), 'held-by-two');
-    assert.equal(judgement.guilty, set);
-    assert.equal(judgement.line?.line, 9);
+    const result = checkExclusion(script.events, key);
+    assert.equal(verdictName(result), 'held-by-two');
+    assert.equal(result.guilty, set);
+    assert.equal(result.line?.line, 9);
   });
 
   it('does not take the removal of the lock before for that of this one', () => {
-    const judgement = lostUnderB((script) => {
+    const result = lostUnderB((script) => {
       script.events.length = 0;
       script.acquire(0, 'D', 1500);
       script.did(20, 'D', 'redis.del', 1, { parent: script.invoke(20, 'D', 'release') });
@@ -181,8 +181,8 @@ describe('the verdict on mutual exclusion', () => {
       script.did(120, 'A', 'redis.del', 1, { parent: script.invoke(120, 'A', 'release') });
       script.state(121, null, null);
     });
-    assert.equal(verdictName(judgement), 'held-by-two');
-    assert.notEqual(judgement.guilty, undefined);
+    assert.equal(verdictName(result), 'held-by-two');
+    assert.notEqual(result.guilty, undefined);
   });
 
   it('tells grants of one process apart by their tokens, however late the server is heard', () => {
@@ -203,8 +203,8 @@ describe('the verdict on mutual exclusion', () => {
     told(200, 'C', 'token-2');
     heard(201, 'C', 'token-2');
     script.log(400);
-    const judgement = checkExclusion(script.events, key);
-    assert.equal(verdictName(judgement), 'held-by-two');
+    const result = checkExclusion(script.events, key);
+    assert.equal(verdictName(result), 'held-by-two');
   });
 
   it('does not look for the removal after the other was in, though it is heard later', () => {
@@ -216,19 +216,19 @@ describe('the verdict on mutual exclusion', () => {
     script.state(205, null, null);
     script.state(205, 'C', null);
     script.did(900, 'B', 'release', true);
-    const judgement = checkExclusion(script.events, key);
-    assert.equal(verdictName(judgement), 'held-by-two');
+    const result = checkExclusion(script.events, key);
+    assert.equal(verdictName(result), 'held-by-two');
   });
 
   it('does not forget a DEL whose reply was lost: it may have come late', () => {
-    const judgement = lostUnderB((script) => {
+    const result = lostUnderB((script) => {
       script.events.length = 0;
       script.end(5, script.invoke(0, 'D', 'redis.del', { parent: script.invoke(0, 'D', 'release') }), 'info');
       script.acquire(10, 'B');
       script.did(120, 'A', 'redis.del', 1, { parent: script.invoke(120, 'A', 'release') });
       script.state(121, null, null);
     });
-    assert.equal(verdictName(judgement), 'held-by-two');
+    assert.equal(verdictName(result), 'held-by-two');
   });
 
   it('knows whose lock went although that one was told later that it had it', () => {
@@ -240,8 +240,8 @@ describe('the verdict on mutual exclusion', () => {
     script.acquire(60, 'B');
     script.end(100, late, 'ok');
     script.log(200);
-    const judgement = checkExclusion(script.events, key);
-    assert.equal(verdictName(judgement), 'held-by-two');
+    const result = checkExclusion(script.events, key);
+    assert.equal(verdictName(result), 'held-by-two');
   });
 
   it('does not blame a restart from before', () => {

@@ -53,19 +53,19 @@ describe('what a lock costs', () => {
   });
 
   it('is judged by its commands, and names who asked most and where', () => {
-    const judgement = checkPollingCost(handedOver(20).events, key, { most: 6, contended: 2 });
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'polling');
-    assert.equal(judgement.operations.length, 1);
-    assert.deepEqual(judgement.line, { file: 'redis-lock/naive.ts', line: 8 });
-    assert.deepEqual(judgement.figures, { commands: 11.5, handoverP50: 40e6, handoverP99: 40e6, fairness: 1 });
+    const result = checkPollingCost(handedOver(20).events, key, { most: 6, contended: 2 });
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'polling');
+    assert.equal(result.operations.length, 1);
+    assert.deepEqual(result.line, { file: 'redis-lock/naive.ts', line: 8 });
+    assert.deepEqual(result.figures, { commands: 11.5, handoverP50: 40e6, handoverP99: 40e6, fairness: 1 });
   });
 
   it('holds where waiters wait, and gives the same figures', () => {
-    const judgement = checkPollingCost(handedOver(1).events, key, { most: 6, contended: 2 });
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'no-polling');
-    assert.equal(judgement.figures?.['commands'], 2);
+    const result = checkPollingCost(handedOver(1).events, key, { most: 6, contended: 2 });
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'no-polling');
+    assert.equal(result.figures?.['commands'], 2);
   });
 
   it('is not known where nobody waited', () => {

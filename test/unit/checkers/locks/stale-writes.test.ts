@@ -6,7 +6,7 @@ import { orderStore } from '../../../../src/workloads/locks/protected-store.ts';
 import { HistoryBuilder, lockKey } from '../../../support/history-builder.ts';
 import { verdictName } from '../support/golden-messages.ts';
 
-const judge = (tape: HistoryBuilder): CheckResult =>
+const check = (tape: HistoryBuilder): CheckResult =>
   checkWrites(tape.history().events, lockKey, { store: orderStore, turnsOf: turnsAtOneServer });
 
 /** What happens at what time, ms, in the scene that all of these are variants of. */
@@ -53,51 +53,51 @@ function lateWriter({ fences, leaves, sends = true }: Late): HistoryBuilder {
 
 describe('what was written under a lock', () => {
   it('is damaged by a write that the store takes after one of a later turn', () => {
-    const judgement = judge(lateWriter({ leaves: { fence: 0 } }));
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'stale-write');
-    assert.deepEqual(judgement.line, { file: 'redis-lock/mine.ts', line: 21 });
-    assert.deepEqual(judgement.interval, { from: times.newer * 1e6, to: times.late * 1e6 });
+    const result = check(lateWriter({ leaves: { fence: 0 } }));
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'stale-write');
+    assert.deepEqual(result.line, { file: 'redis-lock/mine.ts', line: 21 });
+    assert.deepEqual(result.interval, { from: times.newer * 1e6, to: times.late * 1e6 });
   });
 
   it('is damaged by a token that is written and not compared', () => {
-    const judgement = judge(lateWriter({ fences: [33, 34], leaves: { fence: 33 } }));
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'stale-write');
+    const result = check(lateWriter({ fences: [33, 34], leaves: { fence: 33 } }));
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'stale-write');
   });
 
   it('is damaged by tokens that do not grow with the lock', () => {
-    const judgement = judge(lateWriter({ fences: [33, 33], leaves: { fence: 33 } }));
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'stale-write');
+    const result = check(lateWriter({ fences: [33, 33], leaves: { fence: 33 } }));
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'stale-write');
   });
 
   it('is safe when two believe that they have the lock and the store refuses the late one', () => {
-    const judgement = judge(lateWriter({ fences: [33, 34] }));
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'late-write-refused');
+    const result = check(lateWriter({ fences: [33, 34] }));
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'late-write-refused');
   });
 
   it('is safe when the late one knows that it is late', () => {
-    const judgement = judge(lateWriter({ sends: false }));
-    assert.equal(verdictName(judgement), 'late-write-withheld');
+    const result = check(lateWriter({ sends: false }));
+    assert.equal(verdictName(result), 'late-write-withheld');
   });
 
   it('is not what a client says it is', () => {
     const tape = new HistoryBuilder('one-at-a-time', 'mine', ['A']);
     tape.acquire('A', 100, 120, 'a', 1500);
     const op = tape.operation('A', 'write', [200, 210], { args: 'packed by A', reply: true });
-    const judgement = judge(tape);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'false-success');
-    assert.deepEqual(judgement.operations, [op]);
+    const result = check(tape);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'false-success');
+    assert.deepEqual(result.operations, [op]);
   });
 
   it('is lost when a holder does not write', () => {
     const tape = new HistoryBuilder('one-at-a-time', 'mine', ['A']);
     tape.acquire('A', 100, 120, 'a', 1500);
     tape.operation('A', 'write', [200, 210], { args: 'packed by A', reply: false });
-    assert.equal(verdictName(judge(tape)), 'held-and-wrote-nothing');
+    assert.equal(verdictName(check(tape)), 'held-and-wrote-nothing');
     // Given back at once: the turn lasted for as long as the holder wanted it.
     tape.release('A', 220, 'redis.eval', 1, 'a');
   });
@@ -106,9 +106,9 @@ describe('what was written under a lock', () => {
     const late = lateWriter({ fences: [33, 34] }).history().events;
     const options = { store: orderStore, turnsOf: turnsAtOneServer };
     assert.equal(checkWrites(late, lockKey, { ...options, slow: 'B' }).outcome, 'holds');
-    const judgement = checkWrites(late, lockKey, { ...options, slow: 'A' });
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'lost-while-working');
+    const result = checkWrites(late, lockKey, { ...options, slow: 'A' });
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'lost-while-working');
   });
 
   it('may be left out by a holder whose way to the lock was cut, or whose lease is nearly over', () => {
@@ -119,7 +119,7 @@ describe('what was written under a lock', () => {
     const late = new HistoryBuilder('cut-off', 'mine', ['A']);
     late.acquire('A', 100, 120, 'a', 1500);
     late.operation('A', 'write', [1590, 1600], { args: 'packed by A', reply: false });
-    for (const tape of [cut, late]) assert.equal(judge(tape).outcome, 'unknown');
+    for (const tape of [cut, late]) assert.equal(check(tape).outcome, 'unknown');
   });
 
   it('is judged by the order of the store, not by when a lease ended', () => {
@@ -132,14 +132,14 @@ describe('what was written under a lock', () => {
     tape.row('packed by A', 0, 705);
     tape.operation('B', 'write', [800, 810], { args: 'shipped by B', reply: true });
     tape.row('shipped by B', 0, 805);
-    const judgement = judge(tape);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'no-late-write');
+    const result = check(tape);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'no-late-write');
   });
 
   it('takes a token that is put into the row for no write', () => {
     const tape = lateWriter({ fences: [33, 34] });
     tape.row('shipped by B', 35, 1900);
-    assert.equal(judge(tape).outcome, 'holds');
+    assert.equal(check(tape).outcome, 'holds');
   });
 });

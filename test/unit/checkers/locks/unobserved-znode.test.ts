@@ -7,7 +7,7 @@ import { recorded } from '../../../support/read-recording.ts';
 function nameOf(run: string, keeps: (event: HistoryEvent) => boolean): string | undefined {
   const { header, events } = recorded(run);
   const scene = labs.find(({ id }) => id === header.lab)?.scenes.find(({ id }) => id === header.scene);
-  return scene?.judge(events.filter(keeps)).name;
+  return scene?.check(events.filter(keeps)).name;
 }
 
 describe('a lock whose node came and went unseen', () => {

@@ -61,9 +61,9 @@ describe('the verdict on a lost reply', () => {
     script.end(92, acquire, 'ok');
     script.did(500, 'A', 'release', true);
     script.state(501, null, null);
-    const judgement = checkSelfWait(script.events, key);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'lost-reply-survived');
+    const result = checkSelfWait(script.events, key);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'lost-reply-survived');
   });
 
   it('holds when it gives its own lock back and asks anew', () => {
@@ -79,9 +79,9 @@ describe('the verdict on a lost reply', () => {
   it('is violated when it gives up before its own lock', () => {
     const { script, acquire } = lostReply();
     script.end(300, acquire, 'fail');
-    const judgement = checkSelfWait(script.events, key);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'refused-its-own');
+    const result = checkSelfWait(script.events, key);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'refused-its-own');
   });
 
   it('is violated when its lease runs out while it waits, and it gives up', () => {

@@ -60,15 +60,15 @@ describe('a queue of znodes on a history', () => {
   }
 
   it('proves and explains that one got in while another was first', () => {
-    const judgement = checkLock(deadWaiter(true).events, key, checkExclusion);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'held-by-two');
-    assert.notEqual(judgement.guilty, undefined);
+    const result = checkLock(deadWaiter(true).events, key, checkExclusion);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'held-by-two');
+    assert.notEqual(result.guilty, undefined);
     assert.equal(checkLock(deadWaiter(false).events, key, checkExclusion).outcome, 'holds');
   });
 
   it('does not end a hold with a session that its holder had left before', () => {
-    const judged = (session: string): CheckResult => {
+    const result = (session: string): CheckResult => {
       const script = new Script();
       const a = stand(script, 0, 'A', 'A');
       const b = stand(script, 10, 'B', 'A');
@@ -79,9 +79,9 @@ describe('a queue of znodes on a history', () => {
       leave(script, 3200, 'B', null);
       return checkLock(script.events, key, checkExclusion);
     };
-    assert.equal(judged('0xA').outcome, 'holds');
-    const judgement = judged('0xA2');
-    assert.deepEqual([verdictName(judgement), judgement.line?.line], ['held-by-two', 8]);
+    assert.equal(result('0xA').outcome, 'holds');
+    const checked = result('0xA2');
+    assert.deepEqual([verdictName(checked), checked.line?.line], ['held-by-two', 8]);
   });
 
   it('ends a hold with the session, not later', () => {
@@ -117,15 +117,15 @@ describe('the verdict on the order', () => {
   }
 
   it('holds when each gets it in the order of asking', () => {
-    const judgement = checkFifoOrder(three(['B', 'C', 'D']).events, key);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'first-come-first-served');
+    const result = checkFifoOrder(three(['B', 'C', 'D']).events, key);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'first-come-first-served');
   });
 
   it('is violated when one who came later is first', () => {
-    const judgement = checkFifoOrder(three(['B', 'D', 'C']).events, key);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'overtaken');
+    const result = checkFifoOrder(three(['B', 'D', 'C']).events, key);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'overtaken');
   });
 
   it('goes by the server’s word for who stood in the queue, should the answer be late', () => {
@@ -176,16 +176,16 @@ describe('the verdict on the herd', () => {
   }
 
   it('holds when the next alone is woken', () => {
-    const judgement = checkThunderingHerd(release(['B']).events, key, { mostWoken: 2 });
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'no-herd');
+    const result = checkThunderingHerd(release(['B']).events, key, { mostWoken: 2 });
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'no-herd');
   });
 
   it('is violated when all are, and counts them', () => {
-    const judgement = checkThunderingHerd(release(['B', 'C', 'D']).events, key, { mostWoken: 2 });
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'thundering-herd');
-    assert.equal(judgement.line?.line, 8);
+    const result = checkThunderingHerd(release(['B', 'C', 'D']).events, key, { mostWoken: 2 });
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'thundering-herd');
+    assert.equal(result.line?.line, 8);
   });
 
   it('counts what watches tell, where there are some, and not what is asked besides', () => {
@@ -233,9 +233,9 @@ describe('the verdict on a lost reply to create', () => {
   it('holds when the node is found', () => {
     const { script, op } = lost();
     script.end(90, op, 'ok');
-    const judgement = checkOrphanNode(script.events, key);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'lost-reply-survived');
+    const result = checkOrphanNode(script.events, key);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'lost-reply-survived');
   });
 
   it('is violated when a second stands behind the first for long, and not when one of them is removed at once', () => {
@@ -275,9 +275,9 @@ describe('the verdict on a session that ends', () => {
   const options = { dead: 'A', timeout: 1500, slack: 1000 };
 
   it('holds within the timeout and the slack, with both times', () => {
-    const judgement = checkSessionExpiry(crash(1900).events, key, options);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'recovered');
+    const result = checkSessionExpiry(crash(1900).events, key, options);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'recovered');
   });
 
   it('is violated when the next comes late, or nobody', () => {
@@ -307,9 +307,9 @@ describe('the verdict on stopping in time', () => {
   }
 
   it('holds for one that was stopped before the next was in', () => {
-    const judgement = checkStoppedBeforeExpiry(cut(1200, false).events, key, 'A');
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'stopped-in-time');
+    const result = checkStoppedBeforeExpiry(cut(1200, false).events, key, 'A');
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'stopped-in-time');
   });
 
   it('is violated for one that is stopped later, and unknown for one that only happened to be done', () => {
@@ -330,9 +330,9 @@ describe('the verdict on a session that was in doubt', () => {
   }
 
   it('holds for one that goes on, with the time that it took', () => {
-    const judgement = checkKeptAfterReconnect(doubt(true).events, key, 'A');
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'kept-its-lock');
+    const result = checkKeptAfterReconnect(doubt(true).events, key, 'A');
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'kept-its-lock');
   });
 
   it('is violated for one that gives up, and unknown where nothing was written', () => {

@@ -37,13 +37,13 @@ function take(script: ServicesScript, at: number, message: string): void {
 }
 
 describe('an effect', () => {
-  const judge = (script: ServicesScript) => checkExactlyOnce(script.events, { effect, wanted });
+  const check = (script: ServicesScript) => checkExactlyOnce(script.events, { effect, wanted });
 
   it('is had once by each message that was committed', () => {
     const script = new ServicesScript();
     promise(script, 100, 'm-1');
     take(script, 200, 'm-1');
-    assert.deepEqual([judge(script).outcome, verdictName(judge(script))], ['holds', 'exactly-once']);
+    assert.deepEqual([check(script).outcome, verdictName(check(script))], ['holds', 'exactly-once']);
     promise(script, 300, 'm-2');
     take(script, 400, 'm-2');
   });
@@ -53,10 +53,10 @@ describe('an effect', () => {
     promise(script, 100, 'm-1');
     take(script, 200, 'm-1');
     take(script, 1500, 'm-1');
-    const judgement = judge(script);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'duplicate-effect');
-    assert.deepEqual([judgement.operations, judgement.line?.line], [[2, 4], 1500]);
+    const result = check(script);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'duplicate-effect');
+    assert.deepEqual([result.operations, result.line?.line], [[2, 4], 1500]);
   });
 
   it('is told by the operation that had it, where no row says of which message', () => {
@@ -72,24 +72,24 @@ describe('an effect', () => {
       script.command([at - 2, at], op, target, ['UPDATE stock SET quantity = quantity - 1']);
       script.state(at, 'inventory', 'stock/book', { quantity }, { by: 'stock-service' });
     }
-    const judgement = checkExactlyOnce(script.events, {
+    const result = checkExactlyOnce(script.events, {
       effect(_, __, madeIn) {
         const { operation, value } = madeIn()?.invoke ?? {};
         return operation === 'consume' ? { id: (value as { id: string }).id } : undefined;
       },
       wanted,
     });
-    assert.equal(verdictName(judgement), 'duplicate-effect');
-    assert.equal(judgement.line?.line, 300);
+    assert.equal(verdictName(result), 'duplicate-effect');
+    assert.equal(result.line?.line, 300);
   });
 
   it('is not left out', () => {
     const script = new ServicesScript();
     const op = promise(script, 100, 'm-1');
     script.log(900);
-    const judgement = judge(script);
-    assert.equal(verdictName(judgement), 'missing-effect');
-    assert.deepEqual([judgement.operations, judgement.line?.line], [[op], 100]);
+    const result = check(script);
+    assert.equal(verdictName(result), 'missing-effect');
+    assert.deepEqual([result.operations, result.line?.line], [[op], 100]);
   });
 
   it('is not had by a message that never was', () => {
@@ -97,9 +97,9 @@ describe('an effect', () => {
     promise(script, 100, 'm-1');
     take(script, 200, 'm-1');
     take(script, 300, 'm-9');
-    const judgement = judge(script);
-    assert.equal(verdictName(judgement), 'unconfirmed-effect');
-    assert.equal(judgement.line?.line, 300);
+    const result = check(script);
+    assert.equal(verdictName(result), 'unconfirmed-effect');
+    assert.equal(result.line?.line, 300);
   });
 
   it('may be had or not by a request whose answer never came', () => {
@@ -108,19 +108,19 @@ describe('an effect', () => {
     );
     const script = new ServicesScript();
     script.operation([100], 'orders', 'pay', { id: 'm-1' });
-    const judged = (): string => checkExactlyOnce(script.events, { effect, wanted: asked }).outcome;
-    assert.equal(judged(), 'holds');
+    const result = (): string => checkExactlyOnce(script.events, { effect, wanted: asked }).outcome;
+    assert.equal(result(), 'holds');
     take(script, 200, 'm-1');
-    assert.equal(judged(), 'holds');
+    assert.equal(result(), 'holds');
     script.operation([300, 310], 'orders', 'pay', { id: 'm-2' }, { type: 'fail' });
-    assert.equal(judged(), 'holds');
+    assert.equal(result(), 'holds');
     take(script, 400, 'm-2');
-    assert.equal(judged(), 'violated');
+    assert.equal(result(), 'violated');
     const retried = new ServicesScript();
     retried.operation([100], 'orders', 'pay', { id: 'm-1' });
     retried.operation([200, 210], 'orders', 'pay', { id: 'm-1' });
-    const judgement = checkExactlyOnce(retried.events, { effect, wanted: asked });
-    assert.equal(verdictName(judgement), 'missing-effect');
+    const checked = checkExactlyOnce(retried.events, { effect, wanted: asked });
+    assert.equal(verdictName(checked), 'missing-effect');
   });
 });
 
@@ -132,9 +132,9 @@ describe('several judgements', () => {
   const order = { ...once, name: 'in-order', sentence: text('All came in order.', '顺序都对。') };
 
   it('hold together, in a sentence each and under the first one’s name', () => {
-    const judgement = allOf(once, order);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), once.name);
+    const result = allOf(once, order);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), once.name);
   });
 
   it('are the first violation, else the first that is unknown', () => {

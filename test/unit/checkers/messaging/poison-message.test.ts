@@ -36,42 +36,42 @@ function tried(times: number, ...effects: readonly string[]): ServicesScript {
 describe('messages of one key', () => {
   it('take effect in their order, whatever those of other keys do', () => {
     assert.equal(checkKeyOrder(tried(0, 'o-4', 'o-1', 'o-2').events, options.effect, ['o-1', 'o-2', 'o-3']), undefined);
-    const judgement = checkKeyOrder(tried(0, 'o-1', 'o-3', 'o-2').events, options.effect, ['o-1', 'o-2', 'o-3']);
-    assert.ok(judgement);
-    assert.deepEqual([verdictName(judgement), judgement.line?.line], ['message-overtaken', 44]);
+    const result = checkKeyOrder(tried(0, 'o-1', 'o-3', 'o-2').events, options.effect, ['o-1', 'o-2', 'o-3']);
+    assert.ok(result);
+    assert.deepEqual([verdictName(result), result.line?.line], ['message-overtaken', 44]);
   });
 });
 
 describe('what becomes of a poison message', () => {
   it('is that others wait behind it', () => {
-    const judgement = checkPoisonMessage(tried(11, 'o-4').events, options);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'poison-blocks-others');
-    assert.deepEqual([judgement.guilty, judgement.line?.line, judgement.operations], [11, 33, [0]]);
+    const result = checkPoisonMessage(tried(11, 'o-4').events, options);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'poison-blocks-others');
+    assert.deepEqual([result.guilty, result.line?.line, result.operations], [11, 33, [0]]);
   });
 
   it('is that a later one of its key overtakes it', () => {
     const script = tried(5, 'o-3', 'o-2', 'o-4');
     script.state(340, 'inventory', 'trouble/o-1', { id: 'o-1', tries: 5 }, { cause: 'insert' });
-    const judgement = checkPoisonMessage(script.events, options);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'poison-overtaken');
-    assert.equal(judgement.line?.line, 44);
+    const result = checkPoisonMessage(script.events, options);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'poison-overtaken');
+    assert.equal(result.line?.line, 44);
   });
 
   it('is that it is dropped', () => {
-    const judgement = checkPoisonMessage(tried(1, 'o-3', 'o-4').events, options);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'poison-dropped');
-    assert.equal(judgement.line?.line, 33);
+    const result = checkPoisonMessage(tried(1, 'o-3', 'o-4').events, options);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'poison-dropped');
+    assert.equal(result.line?.line, 33);
   });
 
   it('is that it is parked, and its key waits', () => {
     const script = tried(5, 'o-3', 'o-4');
     script.state(340, 'inventory', 'trouble/o-1', { id: 'o-1', tries: 5 }, { cause: 'insert' });
-    const judgement = checkPoisonMessage(script.events, options);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'poison-parked');
+    const result = checkPoisonMessage(script.events, options);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'poison-parked');
   });
 
   it('is not known where nothing has failed', () => {

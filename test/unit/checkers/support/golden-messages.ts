@@ -23,19 +23,15 @@ beforeEach(function () {
 after(() => keepGolden(file, [...told].map(([test, all]) => `# ${test}\n\n${all.join('\n\n')}\n\n`).join('')));
 
 /** The name of what was found. */
-export function verdictName(judgement: CheckResult): string {
-  return withoutMessages(judgement).name;
+export function verdictName(result: CheckResult): string {
+  return withoutMessages(result).name;
 }
 
 /** A judgement without its words. */
-export function withoutMessages({
-  sentence,
-  cause,
-  ...judgement
-}: CheckResult): Omit<CheckResult, 'sentence' | 'cause'> {
+export function withoutMessages({ sentence, cause, ...result }: CheckResult): Omit<CheckResult, 'sentence' | 'cause'> {
   const before = told.get(title) ?? [];
   const words = wordsOf({ sentence, ...(cause ? { cause } : {}) }).trimEnd();
   told.set(title, [...before, words]);
   sameAsGolden(file, words, known.get(title)?.[before.length] ?? '');
-  return judgement;
+  return result;
 }

@@ -18,9 +18,9 @@ const move = fc.record({
 type Move = typeof move extends fc.Arbitrary<infer M> ? M : never;
 
 /** A history of a few moves in which each process does one thing at a time; everything else may happen. */
-export const smallHistory: fc.Arbitrary<HistoryEvent[]> = fc.array(move, { maxLength: 14, size: 'max' }).map(play);
+export const smallHistory: fc.Arbitrary<HistoryEvent[]> = fc.array(move, { maxLength: 14, size: 'max' }).map(run);
 
-function play(moves: readonly Move[]): HistoryEvent[] {
+function run(moves: readonly Move[]): HistoryEvent[] {
   const events: HistoryEvent[] = [];
   const open = new Map<string, { op: number; since: number }>();
   let time = 0;

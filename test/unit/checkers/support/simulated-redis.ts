@@ -65,7 +65,7 @@ class World {
   #now = 0;
   #ops = 0;
   #owner: (Change & { readonly until: number }) | undefined;
-  #heardAt = 0;
+  #receivedAt = 0;
 
   constructor(net: Network) {
     this.#net = net;
@@ -169,11 +169,11 @@ class World {
   #change(change: Change): void {
     this.#truth.push(change);
     // Heard late, but in order.
-    this.#heardAt = Math.max(this.#heardAt, this.#now + this.#net.heard.next().value);
+    this.#receivedAt = Math.max(this.#receivedAt, this.#now + this.#net.heard.next().value);
     const owner = change.what === 'set' ? change.process : null;
-    const left = owner === null ? null : Math.max(0, lease - (this.#heardAt - this.#now));
+    const left = owner === null ? null : Math.max(0, lease - (this.#receivedAt - this.#now));
     const seen = { service: 'redis', key, value: owner, owner, left, cause: change.what };
-    this.#events.push({ type: 'state', time: this.#heardAt, ...seen });
+    this.#events.push({ type: 'state', time: this.#receivedAt, ...seen });
   }
 
   #begin(process: string, operation: string, parent?: number): number {

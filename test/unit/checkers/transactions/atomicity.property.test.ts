@@ -85,12 +85,12 @@ function truthOf(moves: readonly Move[], transaction: string): Truth | undefined
 }
 
 function agrees(checker: Pick<Checker, 'transactionOutcomes'>, moves: readonly Move[]): boolean {
-  const fates = checker.transactionOutcomes(write(moves).events, transactions);
+  const outcomes = checker.transactionOutcomes(write(moves).events, transactions);
   return names.every((name) => {
-    const fate = fates.find(({ transaction }) => transaction === name);
+    const outcome = outcomes.find(({ transaction }) => transaction === name);
     const truth = truthOf(moves, name);
-    if (!fate || !truth) return fate === truth;
-    const { done, undone, said } = fate;
+    if (!outcome || !truth) return outcome === truth;
+    const { done, undone, said } = outcome;
     return (
       done.join() === truth.done.join() &&
       said?.word === truth.said &&

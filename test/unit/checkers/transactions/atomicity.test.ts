@@ -16,7 +16,7 @@ const transfers: Transactions = {
   said: (reply) => (reply as { outcome?: 'done' | 'refused' } | null)?.outcome,
 };
 
-const judge = (script: ServicesScript) => checkAtomicity(script.events, transfers);
+const check = (script: ServicesScript) => checkAtomicity(script.events, transfers);
 
 /** The coordinator prepares everywhere, then commits in the services named; it dies unless it replies. */
 function transfer(commits: readonly string[], reply?: unknown): ServicesScript {
@@ -47,66 +47,66 @@ function transfer(commits: readonly string[], reply?: unknown): ServicesScript {
 
 describe('a transaction of several services', () => {
   it('is whole when all of its branches took effect', () => {
-    const judgement = judge(transfer(transfers.branches, { outcome: 'done' }));
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'all-or-nothing');
+    const result = check(transfer(transfers.branches, { outcome: 'done' }));
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'all-or-nothing');
   });
 
   it('is whole when it was refused and took effect nowhere', () => {
-    const judgement = judge(transfer([], { outcome: 'refused' }));
-    assert.deepEqual([judgement.outcome, verdictName(judgement)], ['holds', 'all-or-nothing']);
+    const result = check(transfer([], { outcome: 'refused' }));
+    assert.deepEqual([result.outcome, verdictName(result)], ['holds', 'all-or-nothing']);
   });
 
   it('is half done when its coordinator dies between two commits', () => {
-    const judgement = judge(transfer(['orders']));
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'half-done');
-    assert.deepEqual([judgement.operations, judgement.guilty], [[0], 4]);
-    assert.deepEqual(judgement.line, { file: 'saga/mine.ts', line: 200 });
-    assert.deepEqual(judgement.interval, { from: 100e6, to: 1000e6 });
+    const result = check(transfer(['orders']));
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'half-done');
+    assert.deepEqual([result.operations, result.guilty], [[0], 4]);
+    assert.deepEqual(result.line, { file: 'saga/mine.ts', line: 200 });
+    assert.deepEqual(result.interval, { from: 100e6, to: 1000e6 });
   });
 
   it('is half done still when a recovery has not finished it', () => {
     const script = transfer(['orders']);
     const idle = script.operation([400, 450], 'coordinator', 'recover', {});
-    const judgement = judge(script);
-    assert.equal(verdictName(judgement), 'half-done');
-    assert.deepEqual([judgement.operations, judgement.line?.line], [[0, idle], 200]);
+    const result = check(script);
+    assert.equal(verdictName(result), 'half-done');
+    assert.deepEqual([result.operations, result.line?.line], [[0, idle], 200]);
     const active = script.operation([500, 550], 'coordinator', 'recover', {});
     script.command([510, 520], active, { process: 'coordinator', service: 'log', line: 77 }, [
       'SELECT * FROM decisions',
     ]);
-    assert.deepEqual([judge(script).operations, judge(script).line?.line], [[0, active], 77]);
+    assert.deepEqual([check(script).operations, check(script).line?.line], [[0, active], 77]);
   });
 
   it('is half done whatever its coordinator says of it', () => {
-    const done = judge(transfer(['orders', 'inventory'], { outcome: 'done' }));
+    const done = check(transfer(['orders', 'inventory'], { outcome: 'done' }));
     assert.equal(verdictName(done), 'half-done');
-    const refused = judge(transfer(['orders', 'inventory'], { outcome: 'refused' }));
+    const refused = check(transfer(['orders', 'inventory'], { outcome: 'refused' }));
     assert.equal(verdictName(refused), 'half-done');
   });
 
   it('is neither done nor undone for a coordinator that says the contrary', () => {
-    const claimed = judge(transfer([], { outcome: 'done' }));
+    const claimed = check(transfer([], { outcome: 'done' }));
     assert.equal(verdictName(claimed), 'false-success');
-    const denied = judge(transfer(transfers.branches, { outcome: 'refused' }));
+    const denied = check(transfer(transfers.branches, { outcome: 'refused' }));
     assert.equal(verdictName(denied), 'false-refusal');
     assert.deepEqual([claimed.outcome, denied.outcome, claimed.operations], ['violated', 'violated', [0]]);
   });
 
   it('may be either when no reply came', () => {
-    const done = judge(transfer(transfers.branches));
+    const done = check(transfer(transfers.branches));
     assert.equal(done.outcome, 'holds');
     assert.equal(verdictName(done), 'all-or-nothing');
-    assert.equal(verdictName(judge(transfer([]))), 'all-or-nothing');
+    assert.equal(verdictName(check(transfer([]))), 'all-or-nothing');
   });
 
   it('is undone by a compensation, and not by one that is only begun', () => {
     const script = transfer(['orders'], { outcome: 'refused' });
     script.state(400, 'orders', 'parts/t-1', { state: 'compensating' });
-    assert.equal(judge(script).outcome, 'holds');
+    assert.equal(check(script).outcome, 'holds');
     script.state(500, 'orders', 'parts/t-1', { state: 'done' });
-    assert.equal(judge(script).outcome, 'violated');
+    assert.equal(check(script).outcome, 'violated');
   });
 
   it('may be told of by a row that tells of others, too', () => {
@@ -115,7 +115,7 @@ describe('a transaction of several services', () => {
     for (const id of Object.keys(orders)) script.operation([100, 200], 'orders', 'transfer', { id });
     for (const id of Object.keys(orders)) script.state(150, 'orders', `parts/${id}`, { state: 'done' });
     script.state(300, 'inventory', 'stock/book', { quantity: 8 });
-    const judgement = checkAtomicity(script.events, {
+    const result = checkAtomicity(script.events, {
       ...transfers,
       branches: ['orders', 'inventory'],
       branch(state) {
@@ -126,17 +126,17 @@ describe('a transaction of several services', () => {
         });
       },
     });
-    assert.equal(verdictName(judgement), 'half-done');
+    assert.equal(verdictName(result), 'half-done');
   });
 
   it('is counted beside others', () => {
     const script = transfer(transfers.branches, { outcome: 'done' });
     script.operation([600, undefined], 'coordinator', 'transfer', { id: 't-2' });
-    const judgement = judge(script);
-    assert.equal(verdictName(judgement), 'all-or-nothing');
+    const result = check(script);
+    assert.equal(verdictName(result), 'all-or-nothing');
   });
 
   it('is none where nobody asked for one', () => {
-    assert.equal(judge(new ServicesScript()).outcome, 'unknown');
+    assert.equal(check(new ServicesScript()).outcome, 'unknown');
   });
 });

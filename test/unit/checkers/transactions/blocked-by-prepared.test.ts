@@ -25,11 +25,11 @@ describe('who waits for a prepared transaction', () => {
   it('is found when nobody ends it, with whoever prepared it', () => {
     const script = blocked();
     script.state(700, 'inventory', 'waiting/till', behind({ prepared: 'o-1:inventory' }), { cause: 'seen' });
-    const judgement = checkBlockedByPrepared(script.events);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'blocked-by-prepared');
-    assert.deepEqual([judgement.operations, judgement.guilty, judgement.line?.line], [[0, 2], 1, 33]);
-    assert.deepEqual(judgement.interval, { from: 200e6, to: 700e6 });
+    const result = checkBlockedByPrepared(script.events);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'blocked-by-prepared');
+    assert.deepEqual([result.operations, result.guilty, result.line?.line], [[0, 2], 1, 33]);
+    assert.deepEqual(result.interval, { from: 200e6, to: 700e6 });
   });
 
   it('is told with the length of the wait when it is over', () => {
@@ -37,16 +37,16 @@ describe('who waits for a prepared transaction', () => {
     script.state(630, 'inventory', 'prepared/o-1:inventory', null, { cause: 'aborted' });
     script.state(640, 'inventory', 'waiting/till', null, { cause: 'over' });
     script.log(900);
-    const judgement = checkBlockedByPrepared(script.events);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'blocked-for-a-while');
+    const result = checkBlockedByPrepared(script.events);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'blocked-for-a-while');
   });
 
   it('is nobody who waits for a session', () => {
     const script = new ServicesScript();
     script.state(290, 'inventory', 'waiting/till', behind({ pid: 9, name: 'coordinator' }), { cause: 'waiting' });
-    const judgement = checkBlockedByPrepared(script.events);
-    assert.deepEqual([judgement.outcome, verdictName(judgement)], ['holds', 'nobody-blocked']);
+    const result = checkBlockedByPrepared(script.events);
+    assert.deepEqual([result.outcome, verdictName(result)], ['holds', 'nobody-blocked']);
   });
 
   it('waits for it no more once it is ended, though a session may have what was locked', () => {

@@ -36,18 +36,18 @@ function script(...balances: readonly [service: string, id: string, balance: num
 
 describe('money', () => {
   it('is neither made nor lost, although it is on its way meanwhile', () => {
-    const judgement = checkMoneyConserved(script(['north', 'alice', 7_000], ['south', 'bob', 8_000]).events, money);
-    assert.equal(judgement.outcome, 'holds');
-    assert.equal(verdictName(judgement), 'money-conserved');
+    const result = checkMoneyConserved(script(['north', 'alice', 7_000], ['south', 'bob', 8_000]).events, money);
+    assert.equal(result.outcome, 'holds');
+    assert.equal(verdictName(result), 'money-conserved');
   });
 
   it('is lost to the cent, with a change that is named', () => {
     const { events } = script(['north', 'alice', 7_000], ['south', 'bob', 7_999]);
-    const judgement = checkMoneyConserved(events, money);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'money-lost');
-    assert.deepEqual([judgement.operations, judgement.line?.line], [[0], 11]);
-    assert.deepEqual(judgement.interval, { from: 350e6, to: 1000e6 });
+    const result = checkMoneyConserved(events, money);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'money-lost');
+    assert.deepEqual([result.operations, result.line?.line], [[0], 11]);
+    assert.deepEqual(result.interval, { from: 350e6, to: 1000e6 });
     const never = checkMoneyConserved(
       script(['north', 'alice', 7_000], ['north', 'alice', 5_000], ['south', 'bob', 7_000]).events,
       money,
@@ -57,15 +57,15 @@ describe('money', () => {
 
   it('is made by a second credit, since that', () => {
     const { events } = script(['north', 'alice', 7_000], ['south', 'bob', 8_000], ['south', 'bob', 11_000]);
-    const judgement = checkMoneyConserved(events, money);
-    assert.equal(verdictName(judgement), 'money-from-nowhere');
-    assert.equal(judgement.line?.line, 12);
+    const result = checkMoneyConserved(events, money);
+    assert.equal(verdictName(result), 'money-from-nowhere');
+    assert.equal(result.line?.line, 12);
   });
 
   it('has to be all there after each transaction where the lab says so', () => {
     const written = script(['north', 'alice', 7_000], ['south', 'bob', 8_000]);
-    const judgement = checkMoneyConserved(written.events, { ...money, throughout: true });
-    assert.equal(verdictName(judgement), 'money-lost');
+    const result = checkMoneyConserved(written.events, { ...money, throughout: true });
+    assert.equal(verdictName(result), 'money-lost');
     // Both sides in one transaction of one server.
     const together = script();
     together.state(500, 'north', 'accounts/alice', { balance: 7_000 }, { transaction: '7' });
@@ -80,8 +80,8 @@ describe('money', () => {
   it('goes with a row that is deleted', () => {
     const written = script();
     written.state(500, 'south', 'accounts/bob', null, { cause: 'delete' });
-    const judgement = checkMoneyConserved(written.events, money);
-    assert.equal(verdictName(judgement), 'money-lost');
+    const result = checkMoneyConserved(written.events, money);
+    assert.equal(verdictName(result), 'money-lost');
   });
 
   it('is not judged where there is none', () => {

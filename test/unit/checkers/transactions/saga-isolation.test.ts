@@ -44,7 +44,7 @@ class Account extends ServicesScript {
 
 const take = { saga: 's-1', compensation: false, change: -3_000 };
 const giveBack = { saga: 's-1', compensation: true, change: 3_000 };
-const judge = (account: Account) => checkIsolation(account.events, isolation);
+const check = (account: Account) => checkIsolation(account.events, isolation);
 
 describe('a saga without isolation', () => {
   it('shows a value that it takes back: a dirty read', () => {
@@ -52,11 +52,11 @@ describe('a saga without isolation', () => {
     const taken = account.write(1000, 7_000, take);
     const read = account.read(1400, 7_000);
     account.write(2000, 10_000, giveBack);
-    const judgement = judge(account);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'dirty-read');
-    assert.deepEqual([judgement.operations, judgement.line?.line], [[taken, read], 1000]);
-    assert.deepEqual(judgement.interval, { from: 1000e6, to: 2000e6 });
+    const result = check(account);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'dirty-read');
+    assert.deepEqual([result.operations, result.line?.line], [[taken, read], 1000]);
+    assert.deepEqual(result.interval, { from: 1000e6, to: 2000e6 });
   });
 
   it('shows it also with what others have put on top', () => {
@@ -65,7 +65,7 @@ describe('a saga without isolation', () => {
     account.write(1200, 12_000);
     account.read(1500, 12_000);
     account.write(2000, 15_000, giveBack);
-    assert.equal(verdictName(judge(account)), 'dirty-read');
+    assert.equal(verdictName(check(account)), 'dirty-read');
   });
 
   it('has shown nothing when it goes through, or when nobody looked in between', () => {
@@ -77,8 +77,8 @@ describe('a saga without isolation', () => {
     unseen.write(1000, 7_000, take);
     unseen.write(2000, 10_000, giveBack);
     unseen.read(2500, 10_000);
-    for (const account of [through, unseen]) assert.equal(judge(account).outcome, 'holds');
-    assert.equal(verdictName(judge(through)), 'isolated');
+    for (const account of [through, unseen]) assert.equal(check(account).outcome, 'holds');
+    assert.equal(verdictName(check(through)), 'isolated');
   });
 
   it('is not accused by a value that the row had before, too', () => {
@@ -89,9 +89,9 @@ describe('a saga without isolation', () => {
     // The server's word may be late: it cannot be told which of the two was read.
     account.read(940, 7_000);
     account.write(2000, 10_000, giveBack);
-    assert.equal(judge(account).outcome, 'holds');
+    assert.equal(check(account).outcome, 'holds');
     account.read(960, 7_000);
-    assert.equal(judge(account).outcome, 'violated');
+    assert.equal(check(account).outcome, 'violated');
   });
 
   it('overwrites with its compensation what it has not read: a lost update', () => {
@@ -99,27 +99,27 @@ describe('a saga without isolation', () => {
     account.write(1000, 7_000, take);
     const other = account.write(1500, 12_000);
     const compensation = account.write(2000, 10_000, giveBack);
-    const judgement = judge(account);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'lost-update');
-    assert.deepEqual([judgement.operations, judgement.line?.line], [[other, compensation], 2000]);
-    assert.deepEqual(judgement.interval, { from: 1500e6, to: 2000e6 });
+    const result = check(account);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'lost-update');
+    assert.deepEqual([result.operations, result.line?.line], [[other, compensation], 2000]);
+    assert.deepEqual(result.interval, { from: 1500e6, to: 2000e6 });
   });
 
   it('overwrites with a step what it has not read', () => {
     const account = new Account();
     account.write(1000, 12_000);
     account.write(1500, 7_000, take);
-    assert.equal(verdictName(judge(account)), 'lost-update');
+    assert.equal(verdictName(check(account)), 'lost-update');
     const fine = new Account();
     fine.write(1000, 12_000);
     fine.write(1500, 9_000, take);
-    assert.equal(judge(fine).outcome, 'holds');
+    assert.equal(check(fine).outcome, 'holds');
   });
 
   it('is not judged where it wrote nothing', () => {
     const account = new Account();
     account.write(1000, 12_000);
-    assert.equal(judge(account).outcome, 'unknown');
+    assert.equal(check(account).outcome, 'unknown');
   });
 });

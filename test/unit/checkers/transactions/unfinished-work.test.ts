@@ -33,11 +33,11 @@ describe('what is left open', () => {
     script.command([110, 112], op, target, [`PREPARE TRANSACTION 't-1'`]);
     script.state(180, 'inventory', 'prepared/t-1', '{"gid":"t-1"}', { cause: 'prepared', since: 111 });
     script.state(2411, 'inventory', 'prepared/t-1', '{"gid":"t-1"}', { cause: 'seen', since: 111 });
-    const judgement = checkUnfinished(script.events);
-    assert.equal(judgement.outcome, 'violated');
-    assert.equal(verdictName(judgement), 'left-open');
-    assert.deepEqual([judgement.operations, judgement.guilty, judgement.line?.line], [[0], 1, 33]);
-    assert.deepEqual(judgement.interval, { from: 111e6, to: 2411e6 });
+    const result = checkUnfinished(script.events);
+    assert.equal(result.outcome, 'violated');
+    assert.equal(verdictName(result), 'left-open');
+    assert.deepEqual([result.operations, result.guilty, result.line?.line], [[0], 1, 33]);
+    assert.deepEqual(result.interval, { from: 111e6, to: 2411e6 });
   });
 
   it('keeps others waiting, the longest of whom is named', () => {
@@ -50,8 +50,8 @@ describe('what is left open', () => {
     script.state(800, 'accounts', 'waiting/account-service', waits(8), { cause: 'waiting', since: 450 });
     script.state(900, 'inventory', 'waiting/stock-service', waits(9), { cause: 'waiting', since: 0 });
     script.log(1000);
-    const judgement = checkUnfinished(script.events);
-    assert.equal(verdictName(judgement), 'left-open');
+    const result = checkUnfinished(script.events);
+    assert.equal(verdictName(result), 'left-open');
     assert.deepEqual(
       waitsOf(script.events).map(({ process, from, to }) => [process, from / 1e6, to / 1e6]),
       [
@@ -66,8 +66,8 @@ describe('what is left open', () => {
     const script = new ServicesScript();
     script.state(180, 'inventory', 'prepared/t-1', '{"gid":"t-1"}', { cause: 'prepared' });
     script.state(280, 'inventory', 'prepared/t-1', null, { cause: 'committed' });
-    const judgement = checkUnfinished(script.events);
-    assert.deepEqual([judgement.outcome, verdictName(judgement)], ['holds', 'nothing-left-open']);
+    const result = checkUnfinished(script.events);
+    assert.deepEqual([result.outcome, verdictName(result)], ['holds', 'nothing-left-open']);
   });
 
   it('is an entry that a consumer took and never acknowledged', () => {
@@ -76,8 +76,8 @@ describe('what is left open', () => {
     script.state(200, 'broker', 'messages', stream('1-2'), { cause: 'pending' });
     script.state(300, 'broker', 'messages', stream('1-2', '1-3'), { cause: 'pending' });
     script.log(600);
-    const judgement = checkUnfinished(script.events);
-    assert.equal(verdictName(judgement), 'left-open');
+    const result = checkUnfinished(script.events);
+    assert.equal(verdictName(result), 'left-open');
     script.state(700, 'broker', 'messages', stream(), { cause: 'pending' });
     assert.equal(checkUnfinished(script.events).outcome, 'holds');
   });
@@ -90,9 +90,9 @@ describe('what is left open', () => {
     script.state(150, 'orders', 'outbox/m-1', { sent: false }, { cause: 'insert', by: 'orders', since: 101 });
     script.state(160, 'orders', 'outbox/m-1', { sent: false, tries: 1 });
     script.log(601);
-    const judgement = checkUnfinished(script.events, openIn);
-    assert.equal(verdictName(judgement), 'left-open');
-    assert.equal(judgement.line?.line, 9);
+    const result = checkUnfinished(script.events, openIn);
+    assert.equal(verdictName(result), 'left-open');
+    assert.equal(result.line?.line, 9);
     script.state(700, 'orders', 'outbox/m-1', { sent: true });
     assert.equal(checkUnfinished(script.events, openIn).outcome, 'holds');
     script.state(800, 'orders', 'outbox/m-1', { sent: false });

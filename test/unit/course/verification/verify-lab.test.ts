@@ -13,8 +13,8 @@ const scene: Scene = {
   processes: clients('lock', 'A'),
   watch: [],
   expect: { naive: 'violated' },
-  play: () => Promise.reject(new Error('is not played here')),
-  judge: () => assert.fail('is not judged here'),
+  run: () => Promise.reject(new Error('is not played here')),
+  check: () => assert.fail('is not judged here'),
 };
 const lab: Lab = {
   id: 'lab',
@@ -30,7 +30,7 @@ type Came = { readonly outcome: SavedRun['verdict']['outcome']; readonly reason?
 /** What is said of a lab whose runs come to this. */
 async function claimsOf(came: (choice: RunChoice) => Came, info = redisLockInfo): Promise<Map<string, boolean>> {
   let content = 'what another lab has left';
-  const laboratory: Pick<LabSession, 'open' | 'runInBackground' | 'search' | 'reset' | 'fingerprint'> = {
+  const session: Pick<LabSession, 'open' | 'runInBackground' | 'search' | 'reset' | 'fingerprint'> = {
     open: async () => {},
     search: () => assert.fail('It was not asked for.'),
     reset: async () => {
@@ -43,7 +43,7 @@ async function claimsOf(came: (choice: RunChoice) => Came, info = redisLockInfo)
     },
   };
   const claims: Claim[] = [];
-  for await (const claim of verifyLab(lab, info, laboratory, new AbortController().signal, 0)) claims.push(claim);
+  for await (const claim of verifyLab(lab, info, session, new AbortController().signal, 0)) claims.push(claim);
   return new Map(claims.map(({ claim, proven }) => [claim, proven]));
 }
 

@@ -77,8 +77,8 @@ describe('faults on a group of servers', () => {
       recorder.until(() => false, wait),
       { code: 'scene-stuck' },
     );
-    const cast = { clients: new Map([['A', {}]]), connects: () => healed } as unknown as ClientGroup;
-    const stage = new Stage({ cast, faults, recorder, signal: wait.signal, look: nothing, patient: false });
+    const group = { clients: new Map([['A', {}]]), connects: () => healed } as unknown as ClientGroup;
+    const stage = new Stage({ group, faults, recorder, signal: wait.signal, look: nothing, debugging: false });
     Object.defineProperty(stage, 'bounds', { value: wait });
     const connected = stage.client('A').connects('accounts');
     // The same wait, begun last and with no excuse, has run out: so would the others have.

@@ -48,7 +48,7 @@ async function together(sideBySide: RunScheduler, runs: number): Promise<{ most:
   const underWay = new Set<ServerSet>();
   const used = new Set<ServerSet>();
   let most = 0;
-  const play = async (services: ServerSet): Promise<RunTiming> => {
+  const run = async (services: ServerSet): Promise<RunTiming> => {
     assert.ok(!underWay.has(services), 'two runs have the same servers');
     underWay.add(services);
     used.add(services);
@@ -57,7 +57,7 @@ async function together(sideBySide: RunScheduler, runs: number): Promise<{ most:
     underWay.delete(services);
     return good;
   };
-  await Promise.all(Array.from({ length: runs }, () => sideBySide.schedule(redisLock.services, never, play)));
+  await Promise.all(Array.from({ length: runs }, () => sideBySide.schedule(redisLock.services, never, run)));
   return { most, servers: used.size };
 }
 
@@ -67,11 +67,11 @@ describe('runs side by side', () => {
     await open();
     const used = new Set<ServerSet>();
     const { promise: allBegun, resolve } = Promise.withResolvers<RunTiming>();
-    const play = (services: ServerSet): Promise<RunTiming> => {
+    const run = (services: ServerSet): Promise<RunTiming> => {
       if (used.add(services).size === 5) resolve(good);
       return allBegun;
     };
-    await Promise.all(Array.from({ length: 5 }, () => sideBySide.schedule(redisLock.services, never, play)));
+    await Promise.all(Array.from({ length: 5 }, () => sideBySide.schedule(redisLock.services, never, run)));
     assert.equal(used.size, 5);
     await sideBySide.close();
   });
@@ -123,11 +123,11 @@ describe('runs side by side', () => {
     const { sideBySide, open } = world();
     await open();
     const told: boolean[] = [];
-    const play = async (_: ServerSet, alone: boolean): Promise<RunTiming> => {
+    const run = async (_: ServerSet, alone: boolean): Promise<RunTiming> => {
       told.push(alone);
       return good;
     };
-    await Promise.all([together(sideBySide, 10), sideBySide.schedule(redisLock.services, never, play, 'alone')]);
+    await Promise.all([together(sideBySide, 10), sideBySide.schedule(redisLock.services, never, run, 'alone')]);
     assert.deepEqual(told, [true]);
     await sideBySide.close();
   });
@@ -144,9 +144,9 @@ describe('runs side by side', () => {
     await open();
     const abort = new AbortController();
     const reason = new Error('enough');
-    const play = (): Promise<RunTiming> =>
+    const run = (): Promise<RunTiming> =>
       new Promise((_, reject) => abort.signal.addEventListener('abort', () => reject(reason)));
-    const runs = Array.from({ length: 50 }, () => sideBySide.schedule(redisLock.services, abort.signal, play));
+    const runs = Array.from({ length: 50 }, () => sideBySide.schedule(redisLock.services, abort.signal, run));
     setImmediate(() => abort.abort(reason));
     for (const { status } of await Promise.allSettled(runs)) assert.equal(status, 'rejected');
     assert.ok((await together(sideBySide, 1)).most === 1, 'others can be played after that');

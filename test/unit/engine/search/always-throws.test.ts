@@ -26,9 +26,9 @@ describe('an operation that throws during a search', () => {
   });
 
   it('is reported as the cause of a stuck workload', async () => {
-    const play = (): Promise<void> => Promise.reject(waitTimeoutError('the release', 1000));
-    await assert.rejects(failIfAlwaysThrows(stageWith(threw, threw), play), { code: 'threw' });
-    await assert.rejects(failIfAlwaysThrows(stageWith(), play), { code: 'scene-stuck' });
+    const run = (): Promise<void> => Promise.reject(waitTimeoutError('the release', 1000));
+    await assert.rejects(failIfAlwaysThrows(stageWith(threw, threw), run), { code: 'threw' });
+    await assert.rejects(failIfAlwaysThrows(stageWith(), run), { code: 'scene-stuck' });
   });
 
   it('is tolerated once, if another call succeeds, or after a fault or an unanswered command', async () => {

@@ -101,16 +101,16 @@ describe('the places of a client’s code', () => {
     const statements = ['BEGIN', 'UPDATE stock SET left = 1', 'commit prepared $1'].map(
       (sql) => ['postgres.query', 7, [sql]] as [string, number, unknown],
     );
-    const places = findPoints(does('A', 'order', ...statements), [{ process: 'A' }]);
-    assert.deepEqual(places.map(told), [
+    const points = findPoints(does('A', 'order', ...statements), [{ process: 'A' }]);
+    assert.deepEqual(points.map(told), [
       ...['A order before BEGIN', 'A order after BEGIN', 'A order after UPDATE', 'A order after COMMIT PREPARED'],
     ]);
-    assert.equal(boundaryOf(places[3] as InjectionPoint).words, 'COMMIT PREPARED');
+    assert.equal(boundaryOf(points[3] as InjectionPoint).words, 'COMMIT PREPARED');
   });
 
   it('are each struck in every way that can strike there', () => {
     const attempts = injectionsAt(findPoints(run, trials.visited), trials);
-    const of = (id: string): string[] => attempts.flatMap((one) => (one.caseId === id ? [told(one.place)] : []));
+    const of = (id: string): string[] => attempts.flatMap((one) => (one.caseId === id ? [told(one.point)] : []));
     assert.equal(of('kill').length, 7);
     assert.deepEqual(of('freeze:long'), of('kill'));
     // There is no answer before the first command, and B's link is not among those that may fail.
@@ -122,7 +122,7 @@ describe('the places of a client’s code', () => {
     const lost = attempts.find(({ caseId }) => caseId === 'hold:discard-once')?.fault;
     assert.deepEqual([lost?.kind, lost?.target, lost?.from.at?.side], ['hold', 'A>store', 'before']);
     assert.equal(lost?.until?.sever, true);
-    const still = attempts.find(({ caseId, place }) => caseId === 'freeze:long' && place.process === 'B')?.fault;
+    const still = attempts.find(({ caseId, point }) => caseId === 'freeze:long' && point.process === 'B')?.fault;
     assert.equal(still?.until?.moment?.process, 'B');
   });
 
@@ -213,7 +213,7 @@ describe('the places of a client’s code', () => {
     assert.deepEqual(followUp(map, 1), [late, never]);
     map.record(late, { verdict: verdict('holds'), events: [dies] });
     assert.deepEqual([followUp(map, 2), followUp(map, 3)], [[never], []]);
-    const deaths = map.result.places?.map((place) => place.trials.find(({ name }) => name === 'dies')?.outcome);
+    const deaths = map.result.places?.map((point) => point.trials.find(({ name }) => name === 'dies')?.outcome);
     assert.deepEqual(deaths?.slice(0, 2), ['holds', 'unknown']);
   });
 
@@ -308,9 +308,9 @@ describe('the places of a client’s code', () => {
     }
     map.record(deaths[3] as Schedule, { verdict: verdict('holds'), events: run });
     // In the order of the code, whatever was tried first.
-    const places = map.result.places ?? [];
-    assert.deepEqual(places.map(told), findPoints(run, trials.visited).map(told));
-    const dying = places.map((place) => place.trials.find(({ name }) => name === 'dies'));
+    const points = map.result.places ?? [];
+    assert.deepEqual(points.map(told), findPoints(run, trials.visited).map(told));
+    const dying = points.map((point) => point.trials.find(({ name }) => name === 'dies'));
     assert.deepEqual(
       dying.map((trial) => trial?.outcome),
       ['holds', 'broke', 'unknown', 'unreached', 'untried', 'untried', 'untried'],

@@ -48,7 +48,7 @@ async function searchedWith(
     },
   };
   const result = await runSearch(runner, {
-    plan: searchPlanOf(lab, { ...consul, situations: [twoLeaders] }, { id: 'mine', file: '/mine.ts' }),
+    plan: searchPlanOf(lab, { ...consul, scenarios: [twoLeaders] }, { id: 'mine', file: '/mine.ts' }),
     label: { lab: lab.id, scene: 'search', client: 'mine' },
     ...{ seed: 1, seconds: 60, extent: 'brief', signal: new AbortController().signal, map: new InjectionCoverage() },
   });
@@ -69,8 +69,8 @@ describe('the moment in which a Consul has two leaders', () => {
 
   it('is said to be untried when no run was in time, or none came to its end', async () => {
     for (const { said } of [await searchedWith(25), await searchedWith(600, 'aborted')]) {
-      assert.ok(said.en.endsWith(`Not tried, since no run came to it: ${twoLeaders.words.en}`), said.en);
-      assert.ok(said['zh-cn'].endsWith(twoLeaders.words['zh-cn']));
+      assert.ok(said.en.endsWith(`Not tried, since no run came to it: ${twoLeaders.description.en}`), said.en);
+      assert.ok(said['zh-cn'].endsWith(twoLeaders.description['zh-cn']));
     }
     assert.doesNotMatch((await searchedWith(600)).said.en, /Not tried/);
   });

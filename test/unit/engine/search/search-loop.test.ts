@@ -43,13 +43,13 @@ describe('a search', () => {
   it('plays orders beside the run without faults, and every place even where one of these has broken the code', async () => {
     const order: Schedule = { seed: 1, faults: [], order: [0, 1] };
     const from = { when: 'start', process: 'A', nth: 1 } as const;
-    const places = ['A', 'B', 'C'].map((target): Schedule => ({ seed: 1, faults: [{ kind: 'kill', target, from }] }));
+    const points = ['A', 'B', 'C'].map((target): Schedule => ({ seed: 1, faults: [{ kind: 'kill', target, from }] }));
     const calm = Promise.withResolvers<Verdict>();
     const tried: Schedule[] = [];
     const found = await search(
       options(() => verdict('holds'), {
         room: { width: 2, widened: () => new Promise(() => {}) },
-        rounds: [() => places],
+        rounds: [() => points],
         orders: () => [order],
         async tryOut(schedule) {
           if (tried.push(schedule) === 1) return calm.promise;
@@ -58,8 +58,8 @@ describe('a search', () => {
         },
       }),
     );
-    assert.deepEqual(tried.slice(1, 5), [order, ...places]);
-    assert.equal(found.found && found.schedule, places[2]);
+    assert.deepEqual(tried.slice(1, 5), [order, ...points]);
+    assert.equal(found.found && found.schedule, points[2]);
   });
 
   it('runs every interleaving after the time limit only if it has to be complete', async () => {
@@ -194,11 +194,11 @@ describe('a search', () => {
   });
 
   it('tries all of what is to be tried first, whatever breaks, and only then goes by chance', async () => {
-    const strike = (target: string): Schedule => ({
+    const inject = (target: string): Schedule => ({
       seed: 1,
       faults: [{ kind: 'kill', target, from: { when: 'begins', process: target, operation: 'acquire', nth: 1 } }],
     });
-    const first = ['A', 'B', 'C'].map(strike);
+    const first = ['A', 'B', 'C'].map(inject);
     for (const breaking of [first[1], undefined]) {
       const tried: Schedule[] = [];
       const result = await search(

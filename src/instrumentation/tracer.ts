@@ -75,7 +75,7 @@ export class Tracer {
     this.#send = (message) => {
       if (!this.#isOver) send(message);
     };
-    this.points = new CrashPoints((id, at) => this.#send({ type: 'stands', client: this.name, id, at }));
+    this.points = new CrashPoints((id, at) => this.#send({ type: 'crash-point', client: this.name, id, at }));
   }
 
   /** The run begins: its clock has this zero. */

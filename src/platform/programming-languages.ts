@@ -4,7 +4,7 @@ import { basename, extname } from 'node:path';
 
 const isWindows = process.platform === 'win32';
 
-/** Commands on the PATH. For Java and Python, `programOf` in libraries/own-program.ts chooses a specific installation first. */
+/** Commands on the PATH. For Java and Python, `prepareProgram` chooses a specific installation first. */
 const interpreters: Readonly<Record<string, readonly [program: string, ...args: string[]]>> = {
   '.go': ['go', 'run'],
   '.jar': ['java', '-jar'],

@@ -124,7 +124,7 @@ export const fromClient = v.variant('type', [
   /** It will stand where it was told to. */
   v.object({ type: v.literal('armed'), ...speaker, id: v.number() }),
   /** It stands there. */
-  v.object({ type: v.literal('stands'), ...speaker, id: v.number(), at: passed }),
+  v.object({ type: v.literal('crash-point'), ...speaker, id: v.number(), at: passed }),
   v.object({ type: v.literal('thawed') }),
   /** Nothing of the run that it was to leave goes on any more. */
   v.object({ type: v.literal('left') }),

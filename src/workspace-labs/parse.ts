@@ -9,7 +9,7 @@ import { type LabFile, labFile, stepKeywords } from './schema.ts';
 
 /**
  * @param file its name, for errors
- * @throws BrokenLab with line and column
+ * @throws LabFileError with line and column
  */
 export function parseLab(json: string, file: string): LabFile {
   const refuse = (flaw: JsonError): never => {

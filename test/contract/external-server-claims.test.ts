@@ -70,12 +70,12 @@ describe('a claim on an external server', () => {
 
   it("removes a crashed window's data, but not data that was added after the crash", async () => {
     const window = `
-      import { serviceOf } from '../../src/servers/registry.ts';
-      import { hands } from './support/server-operations.ts';
+      import { adminOf } from '../../src/servers/registry.ts';
+      import { serverOperations } from './support/server-operations.ts';
       for (const [kind, endpoint] of Object.entries(JSON.parse(process.env.SERVERS))) {
-        const claim = await serviceOf(kind).claim(endpoint, 'crashed@here');
+        const claim = await adminOf(kind).claim(endpoint, 'crashed@here');
         const run = await claim.beginRun();
-        await hands[kind].put({ ...claim.endpoint, ...run.address }, 'lab');
+        await serverOperations[kind].put({ ...claim.endpoint, ...run.address }, 'lab');
         await run.end();
       }
       process.exit();`;

@@ -114,7 +114,7 @@ describe('a client’s connection to Redis', function () {
     const heard: unknown[] = [];
     await tracer.operation({ op: 7, operation: 'act' }, async () => {
       const done = redis.multi().set('lock', 'A').get('lock').exec();
-      const stood = (): boolean => sent.some(({ type }) => type === 'stands');
+      const stood = (): boolean => sent.some(({ type }) => type === 'crash-point');
       while (!stood()) await setImmediate();
       const closed = new Promise<void>((resolve) => redis.once('close', resolve));
       link.sever();

@@ -50,7 +50,7 @@ describe('the first lab in a real VS Code', function () {
     assert.deepEqual(window.violations, []);
   });
 
-  // That one is fetched and holds, `labs/libraries.test.ts` shows; that the panel asks for it, `panel/controls.test.ts`.
+  // That one is fetched and holds, `labs/library-build.test.ts` shows; that the panel asks for it, `panel/controls.test.ts`.
   itInFullSuite('plays the lock of a library, beside its code', async () => {
     const window = await begin();
     const panel = new PanelPage(window);

@@ -3,7 +3,7 @@ import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
-// `chinese.test.ts` has such a window, too, and `trust.test.ts` a setting that leads to an error.
+// `chinese.test.ts` has such a window, too, and `workspace-trust.test.ts` a setting that leads to an error.
 describe('a window without a folder', function () {
   this.timeout(300_000);
   let window: Window;

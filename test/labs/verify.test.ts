@@ -34,7 +34,7 @@ async function verified(
   }
 }
 
-// What is left to the long proof here, `unit/authoring/verify.test.ts` shows without servers.
+// What is left to the long proof here, `verify-lab.test.ts` shows without servers.
 describe('verifying labs', function () {
   this.timeout(480_000);
   let workspace: string;

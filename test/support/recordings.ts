@@ -99,13 +99,13 @@ function digestOf(lab: Lab, { file }: Code, { processes }: Scene): string {
   return hash.digest('hex').slice(0, 16);
 }
 
-/** A file of the labs or the patterns, and those of them that it imports; but what only judges or searches may change. */
+/** A file and the lab, workload and pattern files that it imports, except checkers and searches, which do not affect a run. */
 function withImports(lab: Lab, file: string, found = new Set<string>()): ReadonlySet<string> {
   found.add(file);
   for (const [, path = ''] of codeIn(lab, file).matchAll(/\b(?:import|export) (?!type )[^;']*from '(\.[^']+)'/g)) {
     const next = join(dirname(file), path);
-    const isOwned = /[/\\]src[/\\](labs|patterns)[/\\]/.test(next);
-    if (isOwned && !found.has(next) && !/\/(check-result|workload)\.ts'/.test(codeIn(lab, next)))
+    const isOwned = /[/\\]src[/\\](labs|patterns|workloads)[/\\]/.test(next);
+    if (isOwned && !found.has(next) && !/\/(check-result|lab-search)\.ts'/.test(codeIn(lab, next)))
       withImports(lab, next, found);
   }
   return found;

@@ -10,7 +10,7 @@ import type { Strings } from '../strings/strings.ts';
 import type { Lanes } from './fit-to-window.ts';
 import type { Speed } from './playback.ts';
 
-/** What the pointer rests on: see `facts.ts`. */
+/** What the pointer rests on: see `tooltip-content.ts`. */
 export interface Hover {
   readonly ref: string;
   /** Of the pointer, px in the window. */

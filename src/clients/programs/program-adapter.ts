@@ -13,7 +13,7 @@ import { ProgramProcess } from './program-process.ts';
 /**
  * Starts the program and waits until it is ready.
  * @returns what such a file exports, and the links that its role is to connect by
- * @throws Misfit when it cannot be started, or does not speak as it should
+ * @throws InvalidClientError when it cannot be started, or does not speak as it should
  */
 export async function adaptProgram(
   file: string,

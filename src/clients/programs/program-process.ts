@@ -57,7 +57,7 @@ export class ProgramProcess {
     }, lookEvery);
   }
 
-  /** @throws as {@link ask}; Misfit when it is not ready in time */
+  /** @throws as {@link ask}; InvalidClientError when it is not ready in time */
   async begin(who: { readonly name: string; readonly part?: string }): Promise<void> {
     const late = new InvalidClientError(
       `The program has not answered {"id":0,"op":"init"} in ${toBegin / 1000} s with a line {"id":0,"ok":true}. Is what it writes flushed?`,

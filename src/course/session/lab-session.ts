@@ -182,8 +182,11 @@ export class LabSession {
     const { search } = lab;
     if (!search) throw noSearch(lab.id);
     this.#servers.requireReady(lab);
+    // A workspace lab can be reloaded before the search starts; the new definition must not get this map.
+    const open = this.#open;
+    delete open?.map;
     const onStart = (map: InjectionCoverage): void => {
-      if (this.#open) this.#open.map = map;
+      if (open) open.map = map;
     };
     const options = { ...limits, lab, search, progress, onStart, onFound: this.#addScene.bind(this) };
     return this.#startInBackground(codeOf(lab, client, program), signal, (code, ends) =>

@@ -36,7 +36,7 @@ export class ArmedCrashPoints {
   }
 
   /** A client speaks of a crash point: one that was placed on it, and that it reaches for the first time. */
-  receive(name: string, message: Extract<FromClient, { type: 'armed' | 'stands' }>): void {
+  receive(name: string, message: Extract<FromClient, { type: 'armed' | 'crash-point' }>): void {
     const point = this.#armed.get(message.id);
     if (point?.name !== name) return;
     if (message.type === 'armed') return point.armed();

@@ -4,7 +4,7 @@ import type { SourceLine } from '../../protocol/history.ts';
 import type { Text } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import { redactOutput } from '../../redaction/process-secrets.ts';
-import { adviceFor, memoryAdvice, outputAdvice } from './error-advice.ts';
+import { adviceFor, loadAdvice, memoryAdvice, outputAdvice } from './error-advice.ts';
 
 export const clientFailureKinds = [
   'does-not-compile',
@@ -50,24 +50,10 @@ function at({ line }: ClientFailure): Text {
   return text(` at ${place}`, `（${place}）`);
 }
 
-function nextOfUnloaded(error: string): Text {
-  const [, what, name] = /Cannot find (package|module) '([^']+)'/.exec(error) ?? [];
-  if (what === 'package') {
-    return text(`Install it in your project: npm install ${name}`, `请在你的项目里安装它：npm install ${name}`);
-  }
-  if (what === 'module') {
-    return text(
-      "Check the path. An import names its file with the ending: './helper.ts'.",
-      "请检查路径。import 要写上文件的扩展名，比如 './helper.ts'。",
-    );
-  }
-  return text('Mend that, save, and run it again.', '改好后保存，再运行一次。');
-}
-
 const messages: Readonly<Record<ClientFailureKind, (failure: ClientFailure) => { sentence: Text; next: Text }>> = {
   'does-not-compile': ({ error }) => ({
     sentence: text(`The code does not compile: ${error}`, `代码无法编译：${error}`),
-    next: nextOfUnloaded(error),
+    next: loadAdvice(error),
   }),
   'does-not-fit': ({ error }) => ({
     sentence: text(`The code does not fit its role: ${error}`, `代码不符合角色的要求：${error}`),

@@ -222,7 +222,7 @@ export class ClientGroup {
         this.#options.onLate(message.late);
         break;
       case 'armed':
-      case 'stands':
+      case 'crash-point':
         this.#points.receive(name, message);
         break;
       case 'done':

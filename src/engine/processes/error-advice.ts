@@ -66,3 +66,17 @@ export function adviceFor(error: string): Text {
     text('Fix the cause of this error or handle it, then run again.', '请修复或处理这个错误，然后重新运行。')
   );
 }
+
+export function loadAdvice(error: string): Text {
+  const [, what, name] = /Cannot find (package|module) '([^']+)'/.exec(error) ?? [];
+  if (what === 'package') {
+    return text(`Install it in your project: npm install ${name}`, `请在你的项目里安装它：npm install ${name}`);
+  }
+  if (what === 'module') {
+    return text(
+      "Check the path. An import names its file with the ending: './helper.ts'.",
+      "请检查路径。import 要写上文件的扩展名，比如 './helper.ts'。",
+    );
+  }
+  return text('Mend that, save, and run it again.', '改好后保存，再运行一次。');
+}

@@ -6,7 +6,7 @@ import type { Stage } from '../stage/stage.ts';
 
 /**
  * Runs a workload. A fault, or a command without a response, excuses all errors in it.
- * @throws TroubleError 'threw' if an operation was called several times and threw every time
+ * @throws ClientError 'threw' if an operation was called several times and threw every time
  */
 export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, run: () => Promise<void>): Promise<void> {
   const calls: string[] = [];

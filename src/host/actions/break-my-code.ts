@@ -49,7 +49,7 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
 
 const caseArgument = v.object({ place: v.number(), trial: v.picklist(publishedCaseNames) });
 
-/** Plays one of the trials of the last search, in sight. @param argument a link of {@link FaultMap} */
+/** Plays one of the trials of the last search, in sight. @param argument a link of {@link SearchDecorations} */
 export async function runFaultCase(host: Host, argument: unknown): Promise<void> {
   const trial = v.parse(caseArgument, argument);
   await host.process.request({ method: 'take', ...trial });

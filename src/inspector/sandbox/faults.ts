@@ -9,7 +9,7 @@ import type { SandboxProxy } from '../proxy/proxy.ts';
 import { expireLock, lockGone } from './expire-lock.ts';
 import type { SandboxServer } from './servers.ts';
 
-export class FaultInjector {
+export class SandboxFaults {
   readonly clientFaults: ClientFaults;
   readonly #proxies: ReadonlyMap<string, SandboxProxy>;
   readonly #inspector: Inspector;

@@ -12,7 +12,7 @@ import { monitorServer } from '../server-monitor.ts';
 import type { Sandbox } from '../session.ts';
 import { applicationAccount } from './accounts.ts';
 import { connectionVariables } from './environment-variables.ts';
-import { FaultInjector } from './faults.ts';
+import { SandboxFaults } from './faults.ts';
 import { accessFor } from './saved-access.ts';
 import { type ServerOptions, startServers } from './servers.ts';
 
@@ -81,7 +81,7 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
   const sink = sourceLines.wrap(inspector.traffic);
   const identifier = new ClientIdentifier();
   const proxies = new Map<string, SandboxProxy>();
-  const injector = own(new FaultInjector(inspector, servers, proxies));
+  const injector = own(new SandboxFaults(inspector, servers, proxies));
   const endpoints = new Map<InspectedKind, Endpoint>();
   const monitors: { refresh(): Promise<void> }[] = [];
   for (const { kind, node, port: savedPort, password } of servers) {

@@ -11,7 +11,7 @@ const failuresUntilLost = 2;
 
 /**
  * Retries a read that opens a new connection when the previous one has broken.
- * @throws NoAnswer if the server stays unreachable; the read's own error once the signal has aborted
+ * @throws NoResponseError if the server stays unreachable; the read's own error once the signal has aborted
  */
 export async function readWithRetries(read: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
   for (const deadline = performance.now() + reconnectTimeoutMs; ; await delay(reconnectPauseMs)) {

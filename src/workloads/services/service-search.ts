@@ -35,7 +35,7 @@ export function processFaults(process: string, { boundaries, links }: Exposure):
   return [
     { kind: 'kill', ...onProcess, weight: 4 },
     { kind: 'freeze', ...onProcess, weight: 1 },
-    { kind: 'sever', targets: linkTargets([process], links), from, weight: 2 },
+    ...(links.length > 0 ? [{ kind: 'sever', targets: linkTargets([process], links), from, weight: 2 } as const] : []),
   ];
 }
 

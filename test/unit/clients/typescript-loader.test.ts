@@ -20,7 +20,7 @@ describe('syntax that is more than types', () => {
   }
 
   it('is in none of our clients and patterns: the compiler would double their time to start', () => {
-    const files = globSync(['src/patterns/*.ts', 'src/labs/*/**/*.ts', 'src/clients/**/*.ts']);
+    const files = globSync(['src/patterns/*.ts', 'src/labs/*/**/*.ts', 'src/{clients,instrumentation}/**/*.ts']);
     assert.ok(files.length > 100);
     assert.deepEqual(
       files.filter((file) => mayNeedCompiling(readFileSync(file, 'utf8'))),

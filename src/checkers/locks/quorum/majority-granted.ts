@@ -57,7 +57,7 @@ export function checkQuorumUnderFaults(
 
 /**
  * A client is heard of so much later than it decided at the most, ns: where a process got its turn later than that, as on a busy
- * machine, the run is not judged (`tolerable` in `src/engine/scheduling/concurrency-limit.ts`).
+ * machine, the run is not judged (`maxLag` in `src/engine/scheduling/concurrency-limit.ts`).
  */
 const maxReportLag = 200e6;
 

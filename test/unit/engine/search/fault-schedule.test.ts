@@ -16,7 +16,7 @@ const { faults, ...workload } = lockSearch({ key: 'k', services: ['store'], surv
 const processes = namesOf(workload.processes);
 const seeds = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 
-/** What a kind can be done to, as `engine/faults.ts` has it. */
+/** What a kind can be done to, as `engine/faults/active-faults.ts` has it. */
 function isTarget({ kind, target }: PlannedFault): boolean {
   const [process = '', service] = target.split('>');
   const isLink = processes.includes(process) && service === 'store';

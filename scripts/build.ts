@@ -9,7 +9,7 @@ import { basename, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import type { BuildOptions, BuildResult, Metafile, Plugin } from 'esbuild';
 import * as esbuild from 'esbuild';
-import { preloadBundle } from '../src/hooks/node/bundle-options.ts';
+import { preloadBundle } from '../src/driver-hooks/node/bundle-options.ts';
 import { typePackageManifests, writeTypes } from './generate/learner-types.ts';
 import { noticesFile, noticesFor } from './generate/license-notices.ts';
 import { writeLibrary } from './generate/npm-library.ts';
@@ -213,7 +213,7 @@ const client: BuildOptions = {
 const nodePreload: BuildOptions = {
   ...common,
   ...preloadBundle,
-  entryPoints: ['src/hooks/node/preload.ts'],
+  entryPoints: ['src/driver-hooks/node/preload.ts'],
   outfile: 'dist/node-preload.cjs',
 };
 

@@ -5,7 +5,7 @@
  */
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { SessionContext } from '../src/cli/labs/with-lab-session.ts';
+import type { SessionContext } from '../src/cli/with-lab-session.ts';
 import type { Lab } from '../src/course/lab.ts';
 import { withAnswerFile } from '../src/course/verification/sample-answers.ts';
 import { isFailure } from '../src/engine/search/schedule-runner.ts';

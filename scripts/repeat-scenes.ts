@@ -2,7 +2,7 @@
  * `npm run test:repeat -- <lab> <times> [runtime…]` repeats every scene with every client and counts the outcomes, by default on
  * both processes and containers. It retries nothing, and exits with code 1 if any verdict is unexpected.
  */
-import type { SessionContext } from '../src/cli/labs/with-lab-session.ts';
+import type { SessionContext } from '../src/cli/with-lab-session.ts';
 import type { Lab } from '../src/course/lab.ts';
 import { labs } from '../src/labs/index.ts';
 import { withLab } from '../test/support/with-labs.ts';

@@ -10,7 +10,7 @@ import { exerciseCard } from './parts/exercise.ts';
 import { panelHeader, statusLine } from './parts/header.ts';
 import { playbackBar } from './parts/playback-bar.ts';
 import { comparisonCard } from './parts/run-comparison.ts';
-import { sceneCard } from './parts/scene.ts';
+import { sceneCard } from './parts/scene-and-client-controls.ts';
 import { storyCard } from './parts/story.ts';
 import { tooltip } from './parts/tooltip.ts';
 import { verdictCard } from './parts/verdict.ts';

@@ -6,11 +6,11 @@ import { newSeed } from '../engine/search/random.ts';
 import type { SearchResult } from '../protocol/search-result.ts';
 import { text } from '../protocol/text.ts';
 import type { Arguments } from './arguments/command-definitions.ts';
-import type { SessionContext } from './labs/with-lab-session.ts';
 import type { Report } from './output/collect-results.ts';
 import { progress } from './output/output.ts';
 import { formatSearch } from './output/search-result.ts';
 import { clientLabel } from './resolve-client.ts';
+import type { SessionContext } from './with-lab-session.ts';
 
 interface SearchRequest extends Pick<SearchLimits, 'seconds' | 'extent'> {
   readonly lab: string;

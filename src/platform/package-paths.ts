@@ -35,4 +35,4 @@ export const labProcessEntry: string = bundled ? join(here, 'lab-process.mjs') :
 /** The driver hooks for users' Node programs: a bundle when packaged, otherwise its entry point. */
 export const nodePreloadEntry: string = bundled
   ? join(here, 'node-preload.cjs')
-  : join(here, 'hooks', 'node', 'preload.ts');
+  : join(here, 'driver-hooks', 'node', 'preload.ts');

@@ -1,7 +1,7 @@
 /** Runs the fault search for scripts and tests, and reports the inconclusive runs that its result does not list. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { SessionContext } from '../../src/cli/labs/with-lab-session.ts';
+import type { SessionContext } from '../../src/cli/with-lab-session.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { SearchLimits } from '../../src/course/session/break-my-code.ts';
 import type { CodeChoice } from '../../src/course/session/lab-session.ts';

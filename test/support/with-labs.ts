@@ -1,7 +1,7 @@
 /** Runs built-in labs for scripts and long tests. Servers and clients are cleaned up even if the process is killed. */
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { type SessionContext, withLabSession } from '../../src/cli/labs/with-lab-session.ts';
+import { type SessionContext, withLabSession } from '../../src/cli/with-lab-session.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { labs as builtIn } from '../../src/labs/index.ts';

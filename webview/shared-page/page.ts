@@ -3,7 +3,7 @@ import { html, type TemplateResult } from 'lit';
 import type { Language } from '../../src/protocol/text.ts';
 import { run } from '../page.ts';
 import { statusLine } from '../parts/header.ts';
-import { prose } from '../parts/scene.ts';
+import { prose } from '../parts/scene-and-client-controls.ts';
 import { tooltip } from '../parts/tooltip.ts';
 import { clientTitle, type Frame, say } from '../state/frame.ts';
 import type { CodePane } from './code-pane.ts';

@@ -1,12 +1,12 @@
 import { noSearch } from '../../course/lookup.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { allLabs, knownLab } from '../find-labs.ts';
-import { withLabSession } from '../labs/with-lab-session.ts';
 import { collectResults } from '../output/collect-results.ts';
 import { progress } from '../output/output.ts';
 import { resolveClient } from '../resolve-client.ts';
 import { search } from '../run-search.ts';
 import { readSettings } from '../settings-file.ts';
+import { withLabSession } from '../with-lab-session.ts';
 
 /** `dlab break <lab>` */
 export function breakCommand({ values, positionals: [id = ''] }: Arguments<'break'>): Promise<number> {

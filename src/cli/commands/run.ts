@@ -13,7 +13,6 @@ import { sharePage } from '../../sharing/run-page.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab, unknownName } from '../find-labs.ts';
-import { type SessionContext, withLabSession } from '../labs/with-lab-session.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { indented, progress, verbatim, warn } from '../output/output.ts';
 import { searchStatus } from '../output/search-result.ts';
@@ -21,6 +20,7 @@ import { verdictJson, verdictSigns, verdictStatus } from '../output/verdict.ts';
 import { clientLabel, resolveClient } from '../resolve-client.ts';
 import { search } from '../run-search.ts';
 import { readSettings } from '../settings-file.ts';
+import { type SessionContext, withLabSession } from '../with-lab-session.ts';
 
 type SceneRun = CodeChoice & { readonly scene: string };
 

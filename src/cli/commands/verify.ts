@@ -6,11 +6,11 @@ import { text } from '../../protocol/text.ts';
 import { type Arguments, verifySeed } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab, unknownName } from '../find-labs.ts';
-import { withLabSession } from '../labs/with-lab-session.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { indented, progress, verbatim, warn } from '../output/output.ts';
 import { incompleteSearch, searchStatus } from '../output/search-result.ts';
 import { readSettings } from '../settings-file.ts';
+import { withLabSession } from '../with-lab-session.ts';
 
 /** `dlab verify [<lab>]` */
 export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): Promise<number> {

@@ -11,10 +11,10 @@ import { PendingOperations } from '../recording/pending-operations.ts';
 import type { Recorder } from '../recording/recorder.ts';
 import { ValueOwners } from '../recording/value-owners.ts';
 import { ArmedCrashPoints } from './armed-crash-points.ts';
+import { debugTimeout, type LoadOptions, loadMessage, sourceRootOf } from './client-config.ts';
 import { type ClientFailure, clientError } from './client-errors.ts';
 import type { ClientProcess, ExceededLimit } from './client-process.ts';
 import { watchForHang } from './hang-detection.ts';
-import { debugTimeout, type LoadOptions, loadMessage, sourceRootOf } from './load-message.ts';
 import { ProcessAllocator, type ProcessOptions } from './process-allocator.ts';
 import { namesOf, type ProcessSpec } from './process-spec.ts';
 

@@ -2,8 +2,8 @@
 
 import { randomBytes } from 'node:crypto';
 import { isModule } from '../../platform/programming-languages.ts';
+import type { LoadOptions } from './client-config.ts';
 import { ClientProcess } from './client-process.ts';
-import type { LoadOptions } from './load-message.ts';
 import { killOrphanProcesses } from './orphan-processes.ts';
 import type { ProcessPool } from './process-pool.ts';
 import type { ProcessSpec } from './process-spec.ts';

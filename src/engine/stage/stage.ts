@@ -3,8 +3,8 @@
 import type { FaultKind } from '../../protocol/faults.ts';
 import type { Invoke, ServerState, Unrecorded } from '../../protocol/history.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';
+import { debugTimeout } from '../processes/client-config.ts';
 import type { ClientGroup } from '../processes/client-group.ts';
-import { debugTimeout } from '../processes/load-message.ts';
 import type { Recorder, WaitBounds } from '../recording/recorder.ts';
 import { stateEvent } from '../recording/state-event.ts';
 import { ClientHandle } from './client-handle.ts';

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { channelVersion } from '../../hooks/channel.ts';
-import { preloadBundle } from '../../hooks/node/bundle-options.ts';
+import { channelVersion } from '../../driver-hooks/channel.ts';
+import { preloadBundle } from '../../driver-hooks/node/bundle-options.ts';
 import { nodePreloadEntry } from '../../platform/package-paths.ts';
 
 async function preloadCode(): Promise<string> {

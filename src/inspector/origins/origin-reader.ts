@@ -1,8 +1,8 @@
-/** Reads the hook records of one connection. src/hooks/channel.ts describes the format. */
+/** Reads the hook records of one connection. src/driver-hooks/channel.ts describes the format. */
 import { closeSync, constants, openSync, readSync, unlinkSync } from 'node:fs';
 import { isAbsolute, join, sep } from 'node:path';
 import * as v from 'valibot';
-import { channelVersion, maxRecordBytes, segmentBytes, segmentName } from '../../hooks/channel.ts';
+import { channelVersion, maxRecordBytes, segmentBytes, segmentName } from '../../driver-hooks/channel.ts';
 import type { Command } from '../traffic.ts';
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));

@@ -1,7 +1,7 @@
 /** Joins the records of driver hooks to the commands that pass through the sandbox proxies. */
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { channelVariable } from '../../hooks/channel.ts';
+import { channelVariable } from '../../driver-hooks/channel.ts';
 import { cacheFolder } from '../../platform/files/cache-folder.ts';
 import type { Connection, TrafficSink } from '../traffic.ts';
 import { installNodePreload, withPreload } from './node-preload.ts';

@@ -8,7 +8,7 @@ import { errorMessage, HumanError } from '../../protocol/errors.ts';
 import type { Settings } from '../../protocol/settings.ts';
 import { text } from '../../protocol/text.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
-import type { Running, ServerInstance } from '../managed-node.ts';
+import type { Running, ServerInstance } from '../managed-server.ts';
 import type { PeerNetwork } from '../runtime.ts';
 import type { ContainerNetwork } from './cluster-network.ts';
 import { ContainerLog } from './container-log.ts';

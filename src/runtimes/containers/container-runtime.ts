@@ -8,7 +8,7 @@ import type { Settings } from '../../protocol/settings.ts';
 import { text } from '../../protocol/text.ts';
 import { registerPassword } from '../../redaction/process-secrets.ts';
 import { adminOf, servers } from '../../servers/registry.ts';
-import { ManagedNode } from '../managed-node.ts';
+import { ManagedNode } from '../managed-server.ts';
 import { NodeSet } from '../node-set.ts';
 import type { Runtime, ServerNode, StartOptions } from '../runtime.ts';
 import { ContainerNetwork } from './cluster-network.ts';

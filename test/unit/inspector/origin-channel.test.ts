@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import fc from 'fast-check';
-import { channelVariable, maxRecordBytes, segmentBytes } from '../../../src/hooks/channel.ts';
-import { OriginWriter } from '../../../src/hooks/node/origin-writer.ts';
-import { budget } from '../../../src/hooks/node/token-bucket.ts';
+import { channelVariable, maxRecordBytes, segmentBytes } from '../../../src/driver-hooks/channel.ts';
+import { OriginWriter } from '../../../src/driver-hooks/node/origin-writer.ts';
+import { budget } from '../../../src/driver-hooks/node/token-bucket.ts';
 import { OriginReader } from '../../../src/inspector/origins/origin-reader.ts';
 import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
 

@@ -1,14 +1,14 @@
 /** The laboratory of a call: made for it, ended with it, also when it is interrupted. */
-import { LabSession } from '../../course/session/lab-session.ts';
-import { withInterpreter } from '../../libraries/user-program.ts';
-import { bypassProxyForLoopback } from '../../platform/downloads/http-proxy.ts';
-import { withResolvedPaths } from '../../platform/files/user-path.ts';
-import type { Settings } from '../../protocol/settings.ts';
-import { registerPasswordsIn } from '../../redaction/process-secrets.ts';
-import { chooseRuntime } from '../../runtimes/choose-runtime.ts';
-import { cleanUpWhenKilled, releaseAll, sweep } from '../../runtimes/cleanup/sweep.ts';
-import type { AllLabs } from '../find-labs.ts';
-import { interruptible } from '../signals.ts';
+import { LabSession } from '../course/session/lab-session.ts';
+import { withInterpreter } from '../libraries/user-program.ts';
+import { bypassProxyForLoopback } from '../platform/downloads/http-proxy.ts';
+import { withResolvedPaths } from '../platform/files/user-path.ts';
+import type { Settings } from '../protocol/settings.ts';
+import { registerPasswordsIn } from '../redaction/process-secrets.ts';
+import { chooseRuntime } from '../runtimes/choose-runtime.ts';
+import { cleanUpWhenKilled, releaseAll, sweep } from '../runtimes/cleanup/sweep.ts';
+import type { AllLabs } from './find-labs.ts';
+import { interruptible } from './signals.ts';
 
 export interface SessionContext {
   readonly session: LabSession;

@@ -50,7 +50,7 @@ async function record({ session, signal }: SessionContext, lab: Lab, run: Run): 
   const wasCalled = readFileSync(file, 'utf8').includes('"type":"invoke"');
   const isExpected = wasCalled && isAsClaimed(run, outcome) && (outcome !== 'aborted' || isFailure(verdict));
   const line = `${lab.id} · ${scene.id} · ${code.id} · ${outcome} ${name} · ${(duration / 1000).toFixed(1)} s`;
-  if (isExpected) keep(lab, run, file);
+  if (isExpected) await keep(lab, run, file);
   else failures.push(`${line}\n    ${sentence.en}\n    History: ${file}`);
   console.log(isExpected ? `✓ ${line}` : `✗ ${failures.at(-1)}`);
   runCount++;

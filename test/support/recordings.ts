@@ -6,7 +6,8 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import { promisify } from 'node:util';
+import { brotliCompress, brotliDecompressSync } from 'node:zlib';
 import type { CheckResult } from '../../src/checkers/core/check-result.ts';
 import { hardestFirst, isInExercise, type Lab, type Scene } from '../../src/course/lab.ts';
 import { answersOf, sourceOf } from '../../src/course/verification/sample-answers.ts';
@@ -80,13 +81,14 @@ export function isAsClaimed({ code, scene }: Run, outcome: Verdict['outcome'] | 
 }
 
 /** Keeps a history as a run's recording, with a digest in its header of all that it was made of. @throws HumanError when it cannot be read */
-export function keep(lab: Lab, { code, scene, file }: Run, history: string): void {
+export async function keep(lab: Lab, { code, scene, file }: Run, history: string): Promise<void> {
   const content = readFileSync(history, 'utf8');
   parseHistory(content, history);
   const [header = '', ...events] = content.split('\n');
   const told = JSON.stringify({ ...JSON.parse(header), digest: digestOf(lab, code, scene) });
   mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, brotliCompressSync([told, ...events].join('\n')));
+  // Compression can take over 100 ms, and this thread also relays the traffic of the runs still in progress.
+  writeFileSync(file, await promisify(brotliCompress)([told, ...events].join('\n')));
 }
 
 /** A digest of the code that runs, and of the lab's files that play the scene: its steps, and the processes that are the lab's. */

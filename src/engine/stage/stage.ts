@@ -12,7 +12,7 @@ import { CrashPoint, type CrashPointFilter } from './crash-point.ts';
 import { isCompletion, type Operation } from './operation.ts';
 
 // Whoever writes a scene needs this file alone.
-export { type ClientHandle as Actor, isCompletion, type Operation };
+export { type ClientHandle, isCompletion, type Operation };
 
 /** No event of a scene takes longer, ms: a lease is 1.5 s. The time that a server takes to come back does not count. */
 const waitTimeout = 15_000;

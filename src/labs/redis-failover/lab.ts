@@ -5,7 +5,7 @@ import { checkLock } from '../../checkers/locks/granted-and-released.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
-import type { Actor, Stage } from '../../engine/stage/stage.ts';
+import type { ClientHandle, Stage } from '../../engine/stage/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { acquireAndWrite, clientPair } from '../../workloads/locks/frozen-holder-scenes.ts';
@@ -38,7 +38,7 @@ function waitForGrant(stage: Stage, service: (typeof redisServers)[number]): Pro
 }
 
 /** @param goesOn who has something to do at the new primary: resolves when they are connected to it */
-async function failOver(stage: Stage, goesOn: readonly Actor[]): Promise<void> {
+async function failOver(stage: Stage, goesOn: readonly ClientHandle[]): Promise<void> {
   const connected = Promise.all(goesOn.map((client) => client.connects('primary')));
   await stage.fault('kill', 'primary');
   await stage.fault('promote', 'replica');
@@ -46,12 +46,12 @@ async function failOver(stage: Stage, goesOn: readonly Actor[]): Promise<void> {
 }
 
 /** Whether it was told that it has the lock; a client may refuse what no replica has. */
-async function wins(client: Actor): Promise<boolean> {
+async function wins(client: ClientHandle): Promise<boolean> {
   return (await client.invoke('acquire', key, ttl).done).type === 'ok';
 }
 
 /** What a holder does when all goes well. */
-async function finish(client: Actor, value: string): Promise<void> {
+async function finish(client: ClientHandle, value: string): Promise<void> {
   await client.invoke('write', key, value).ok();
   await client.invoke('work', key, task).ok();
   await client.invoke('release', key).ok();

@@ -5,7 +5,7 @@ import { checkSelfWait } from '../../checkers/locks/waiting/waiting-for-own-lock
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
-import type { Actor, Operation, Stage } from '../../engine/stage/stage.ts';
+import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
 import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = 'lock:order-42';
@@ -23,7 +23,7 @@ const mostRounds = 500;
 
 /** A client's use of the lock, which it may have asked for already. */
 interface Use {
-  readonly client: Actor;
+  readonly client: ClientHandle;
   readonly asking?: Operation;
   readonly length?: number;
   readonly got?: () => void;
@@ -42,7 +42,7 @@ async function use({ client, asking = client.invoke('acquire', key, ttl), length
  */
 async function together(
   { debugged }: Stage,
-  parts: readonly { readonly client: Actor; run(got: () => void): Promise<void> }[],
+  parts: readonly { readonly client: ClientHandle; run(got: () => void): Promise<void> }[],
 ): Promise<void> {
   let over = debugged === undefined;
   let turn = 0;
@@ -95,7 +95,7 @@ const wrongRelease: Scene = {
   processes: clients('lock', 'A', 'B', 'C'),
   expect: { naive: 'violated', reference: 'holds' },
   async run(stage: Stage) {
-    const [a, b, c] = ['A', 'B', 'C'].map((name) => stage.client(name)) as [Actor, Actor, Actor];
+    const [a, b, c] = ['A', 'B', 'C'].map((name) => stage.client(name)) as [ClientHandle, ClientHandle, ClientHandle];
     await a.invoke('acquire', key, ttl).ok();
     const work = a.invoke('work', key, task / 2);
     await stage.fault('freeze', 'A');

@@ -10,7 +10,7 @@ import { checkPollingCost } from '../../checkers/locks/waiting/polling-cost.ts';
 import { defineLab } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
-import type { Actor, Operation, Stage } from '../../engine/stage/stage.ts';
+import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { lockSearch } from '../../workloads/locks/lock-search.ts';
@@ -34,17 +34,17 @@ const mostCommands = 6;
 
 const lockScene = { watch: [key] } as const;
 
-function ask(client: Actor, lease = longLease): Operation {
+function ask(client: ClientHandle, lease = longLease): Operation {
   return client.invoke('acquire', key, lease);
 }
 
 /** Takes the lock, and does something under it: who gives it back at once may not be seen to have had it. */
-async function hold(client: Actor, lease?: number): Promise<void> {
+async function hold(client: ClientHandle, lease?: number): Promise<void> {
   await ask(client, lease).ok();
   await client.invoke('work', key, task.short).ok();
 }
 
-async function use(client: Actor, asking: Operation = ask(client), got?: () => void): Promise<void> {
+async function use(client: ClientHandle, asking: Operation = ask(client), got?: () => void): Promise<void> {
   await asking.ok();
   got?.();
   await client.invoke('work', key, got ? task.long : task.short).ok();
@@ -93,7 +93,12 @@ const inLine: Scene = {
   expect: { polling: 'violated', zookeeper: 'holds', waking: 'holds' },
   faults: false,
   async run(stage) {
-    const [a, b, c, d] = ['A', 'B', 'C', 'D'].map((name) => stage.client(name)) as [Actor, Actor, Actor, Actor];
+    const [a, b, c, d] = ['A', 'B', 'C', 'D'].map((name) => stage.client(name)) as [
+      ClientHandle,
+      ClientHandle,
+      ClientHandle,
+      ClientHandle,
+    ];
     for (let round = 0; round < rounds; round++) {
       await hold(a);
       // Each has its answer before the next comes.
@@ -115,7 +120,7 @@ const crash: Scene = {
   processes: clients('lock', 'A', 'B', 'C'),
   expect: { polling: 'holds', zookeeper: 'holds', waking: 'holds' },
   async run(stage: Stage) {
-    const [a, b, c] = ['A', 'B', 'C'].map((name) => stage.client(name)) as [Actor, Actor, Actor];
+    const [a, b, c] = ['A', 'B', 'C'].map((name) => stage.client(name)) as [ClientHandle, ClientHandle, ClientHandle];
     await hold(a, ttl);
     const second = ask(b, ttl);
     await second.asked();

@@ -4,7 +4,7 @@ import { checkQuorum } from '../../checkers/locks/quorum/majority-granted.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
-import type { Actor, Operation, Stage } from '../../engine/stage/stage.ts';
+import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
 import type { FaultKind } from '../../protocol/faults.ts';
 import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
@@ -29,7 +29,7 @@ const lockScene = {
   check: (events) => checkQuorum(events, key, masters),
 } satisfies Partial<Scene>;
 
-async function workAndRelease(client: Actor): Promise<void> {
+async function workAndRelease(client: ClientHandle): Promise<void> {
   await client.invoke('work', key, task).ok();
   await client.invoke('release', key).ok();
 }

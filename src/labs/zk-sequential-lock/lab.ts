@@ -7,7 +7,7 @@ import { checkFifoOrder } from '../../checkers/locks/waiting/fifo-order.ts';
 import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
-import type { Actor, Operation, Stage } from '../../engine/stage/stage.ts';
+import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
 import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = '/order-42';
@@ -20,11 +20,11 @@ const toTidyUp = 800;
 /** A lock of ZooKeeper has no lease. */
 const noLease = 0;
 
-function ask(client: Actor): Operation {
+function ask(client: ClientHandle): Operation {
   return client.invoke('acquire', key, noLease);
 }
 
-async function use(client: Actor): Promise<void> {
+async function use(client: ClientHandle): Promise<void> {
   await client.invoke('work', key, task).ok();
   await client.invoke('release', key).ok();
 }
@@ -37,7 +37,7 @@ const inLine: Scene = {
   processes: clients('lock', 'A', 'B', 'C', 'D'),
   expect: { naive: 'holds', reference: 'holds' },
   async run(stage: Stage) {
-    const asked: { readonly client: Actor; readonly asking: Operation }[] = [];
+    const asked: { readonly client: ClientHandle; readonly asking: Operation }[] = [];
     for (const client of stage.clients) {
       const asking = ask(client);
       // The next one comes when this one stands in the queue.
@@ -58,7 +58,12 @@ const middleWaiter: Scene = {
   processes: clients('lock', 'A', 'B', 'C', 'D'),
   expect: { naive: 'violated', reference: 'holds' },
   async run(stage: Stage) {
-    const [a, b, c, d] = ['A', 'B', 'C', 'D'].map((name) => stage.client(name)) as [Actor, Actor, Actor, Actor];
+    const [a, b, c, d] = ['A', 'B', 'C', 'D'].map((name) => stage.client(name)) as [
+      ClientHandle,
+      ClientHandle,
+      ClientHandle,
+      ClientHandle,
+    ];
     await ask(a).ok();
     const second = ask(b);
     await stage.queued(key, 'B');
@@ -89,7 +94,7 @@ const lostReply: Scene = {
   processes: clients('lock', 'A', 'B'),
   expect: { naive: 'violated', reference: 'holds' },
   async run(stage: Stage) {
-    const [a, b] = ['A', 'B'].map((name) => stage.client(name)) as [Actor, Actor];
+    const [a, b] = ['A', 'B'].map((name) => stage.client(name)) as [ClientHandle, ClientHandle];
     const asking = ask(a);
     // ZooKeeper has made the node and says so; the answer stays on the way, and then the connection breaks.
     await stage.loseGrant(asking, 'zookeeper', key);

@@ -1,5 +1,5 @@
 /** One client's acquire, work and release loop in a lock search. */
-import type { Actor, Stage } from '../../engine/stage/stage.ts';
+import type { ClientHandle, Stage } from '../../engine/stage/stage.ts';
 import type { Completion } from '../../protocol/history.ts';
 
 /** How often each client takes the lock; others go on until all have, so that who comes late meets rivals, but not for ever. */
@@ -14,7 +14,7 @@ export interface Task {
 }
 
 interface LockLoopOptions {
-  readonly client: Actor;
+  readonly client: ClientHandle;
   readonly tasks: readonly Task[];
   readonly writes: boolean;
   /** Asked when it has the lock: so long it works at the least, ms. */

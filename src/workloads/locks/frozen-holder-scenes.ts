@@ -1,5 +1,5 @@
 /** What two labs play alike: a holder stands still while its lock goes to another, and then does what it was about to do. */
-import type { Actor, Stage } from '../../engine/stage/stage.ts';
+import type { ClientHandle, Stage } from '../../engine/stage/stage.ts';
 
 /** The lock as a scene asks for it. */
 export interface LockRequest {
@@ -10,12 +10,12 @@ export interface LockRequest {
   readonly task: number;
 }
 
-export function clientPair(stage: Stage): readonly [a: Actor, b: Actor] {
+export function clientPair(stage: Stage): readonly [a: ClientHandle, b: ClientHandle] {
   return [stage.client('A'), stage.client('B')];
 }
 
 /** B comes for the lock, writes once it has it, and has more to do. */
-export async function acquireAndWrite(b: Actor, { key, lease, task }: LockRequest): Promise<void> {
+export async function acquireAndWrite(b: ClientHandle, { key, lease, task }: LockRequest): Promise<void> {
   await b.invoke('acquire', key, lease).ok();
   await b.invoke('write', key, 'shipped by B').ok();
   await b.invoke('work', key, task).ok();

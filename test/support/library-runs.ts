@@ -68,7 +68,10 @@ export function unexpectedResults({ id }: Library, { scenes, search }: LibraryRu
   const { trials, unreached, unknown } = countOutcomes(places);
   if (trials === unreached || unknown > 0)
     unexpected.push(`search: ${unknown} of ${trials - unreached} injected faults were inconclusive.`);
-  if (!isDeepStrictEqual(failed, published.failedFaultCases) || search.found !== failed.length > 0) {
+  // If a scenario finds the failure first, the search ends before it repeats a fault case that only hit a NOSCRIPT reply.
+  const allPublished = failed.every((one) => published.failedFaultCases.some((known) => isDeepStrictEqual(one, known)));
+  const violation = search.found ? (search.verdict.name ?? search.verdict.outcome) : undefined;
+  if (!allPublished || violation !== published.searchViolation) {
     const history = search.found ? ` History: ${search.file}` : '';
     unexpected.push(`search: ${searchSummary(search).en} Failed fault cases: ${JSON.stringify(failed)}.${history}`);
   }

@@ -435,6 +435,7 @@ const further: readonly Case[] = [
     scenarios: ['crash-with-clock-ahead'],
   },
   { id: 'redlock', answer: 'searched/an-error-is-a-vote', names: ['without-majority'], scenarios: ['majority-down'] },
+  { id: 'saga', answer: 'searched/recovers-only-what-is-new', names: ['left-open'], scenarios: ['late-recovery'] },
   {
     id: 'saga',
     answer: 'searched/approves-twenty-times',
@@ -535,6 +536,28 @@ describe('a targeted search', function () {
   it('best-effort-notification: reports a query that throws without a fault', async () => {
     const result = await searched(narrowSearch(labOf('best-effort-notification')), 'searched/a-duplicate-is-an-error');
     assert.equal(result.found && result.verdict.name, 'never-succeeded');
+  });
+
+  itInFullSuite('zk-session-pause: detects a stale write from a holder that reconnects slowly', async () => {
+    const lab = restrict(labOf('zk-session-pause'), { scenarios: [] });
+    assert.ok(lab.search);
+    const scenario = scenarioOf(labOf(lab.id), 'stale-write-during-next-hold');
+    // A cannot open a new session until two of its writes have failed.
+    const run: typeof scenario.run = (stage) => {
+      let failedWrites = 0;
+      stage.listen((event) => {
+        if (event.type === 'ok' && event.process === 'B' && event.operation === 'acquire') {
+          void stage.fault('cut', 'A>zookeeper');
+        }
+        if (event.type === 'info' && event.operation === 'write' && ++failedWrites === 2) {
+          void stage.heal('cut', 'A>zookeeper');
+        }
+      });
+      return scenario.run(stage);
+    };
+    const search = { ...lab.search, scenarios: [{ ...scenario, run }] };
+    const result = await searched({ ...lab, search }, 'searched/writes-under-the-queues-token');
+    assert.equal(result.found && result.verdict.name, 'stale-write');
   });
 
   itInFullSuite('local-message-table: runs the backlog scenario when handled messages are deleted', async () => {

@@ -85,6 +85,18 @@ export function sagaSearch(
         },
       },
       {
+        id: 'late-recovery',
+        description: text(
+          'coordinator crashes during an order and restarts several seconds later.',
+          'coordinator 在处理订单时宕机，几秒后才重启。',
+        ),
+        async run(stage) {
+          const begun = await stage.crashPoint('coordinator', { side: 'after', service: 'order-service' });
+          await begun.reached(stage.client('coordinator').ask('order', requests[0]));
+          await dieAndRecover(stage, longDelay);
+        },
+      },
+      {
         id: 'crash-during-compensation',
         description: text(
           'account-service is silent until coordinator turns back, and then coordinator dies.',
@@ -187,9 +199,10 @@ async function whileBefore(
   point.release();
 }
 
-async function dieAndRecover(stage: Stage): Promise<void> {
+async function dieAndRecover(stage: Stage, whileDown?: (stage: Stage) => Promise<void>): Promise<void> {
   const tracker = new ProcessTracker(stage);
   await stage.fault('kill', 'coordinator');
+  await whileDown?.(stage);
   await stage.heal('kill', 'coordinator');
   await succeeds(stage.client('coordinator').ask('recover', {}));
   await tracker.waitUntilIdle('coordinator', ...services);

@@ -11,8 +11,8 @@ import { runUntilStalled, type StallOptions } from './stall-detection.ts';
 
 /** So many commands a lock may take before it is won. */
 const toWin = 3;
-/** A client that wakes up has so long to connect anew; not every one needs to. ms */
-const toReconnect = 300;
+/** A resumed client may have to reconnect before it can write. Not every client reports when it has. */
+const staleWrites = { intervalMs: 300, maxAttempts: 8 };
 
 /** So much of a long lease is left after the work, ms. */
 const toRelease = 1500;
@@ -77,7 +77,7 @@ export function delayedLockCommands(lock: LockSetup): Scenario[] {
   });
 }
 
-/** Whatever A looks up for its write is B's by then. It writes twice: the first may go with a connection that has ended meanwhile. */
+/** Any token that A looks up for its write belongs to B. A writes at least twice, and retries while its writes throw. */
 export function staleHolderWrites(lock: LockSetup): Scenario {
   const { key, quiet, lease } = lock;
   return {
@@ -96,8 +96,10 @@ export function staleHolderWrites(lock: LockSetup): Scenario {
         await Promise.race([written.hit, second, delay(quiet, undefined, { ref: false })]);
         await stage.heal('freeze', 'A');
         await a.invoke('write', key, 'A’s 1').done;
-        await delay(toReconnect);
-        await a.invoke('write', key, 'A’s 2').done;
+        for (let attempt = 2; attempt <= staleWrites.maxAttempts; attempt++) {
+          await delay(staleWrites.intervalMs);
+          if ((await a.invoke('write', key, `A’s ${attempt}`).done).type !== 'info') break;
+        }
         written.release();
         await Promise.all([a.invoke('release', key).done, second]);
       }),

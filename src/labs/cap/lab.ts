@@ -12,7 +12,7 @@ import { registrySearch } from '../../workloads/registry/registry-search.ts';
  */
 const sessionTimeout = 18_000;
 
-const registry: Registry = {
+export const registry: Registry = {
   servers: ['zookeeper-1', 'zookeeper-2', 'zookeeper-3'],
   registered: '/services/payments',
   hasSessions: true,

@@ -50,10 +50,11 @@ async function wins(client: ClientHandle): Promise<boolean> {
   return (await client.invoke('acquire', key, ttl).done).type === 'ok';
 }
 
-/** What a holder does when all goes well. */
-async function finish(client: ClientHandle, value: string): Promise<void> {
+/** Writes, works and releases the lock. The release needs a connection to Redis, so it waits for `reconnected`. */
+async function finish(client: ClientHandle, value: string, reconnected?: Promise<void>): Promise<void> {
   await client.invoke('write', key, value).ok();
   await client.invoke('work', key, task).ok();
+  await reconnected;
   await client.invoke('release', key).ok();
 }
 
@@ -65,9 +66,10 @@ async function loseLockWhileFrozen(stage: Stage, won: boolean, lost: () => Promi
   const [a, b] = clientPair(stage);
   const work = a.invoke('work', key, task);
   await stage.fault('freeze', 'A');
+  const reconnected = a.connects('primary');
   const ending = (async () => {
     await work.ok();
-    if (won) await finish(a, 'packed by A');
+    if (won) await finish(a, 'packed by A', reconnected);
   })();
   // The scene may end, or fail, before it looks at this.
   ending.catch(() => {});

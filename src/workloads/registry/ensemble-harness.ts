@@ -4,6 +4,7 @@ import { waitTimeoutError } from '../../engine/recording/wait-timeout.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import type { ServerState } from '../../protocol/history.ts';
 import { ProcessTracker } from '../services/service-search.ts';
+import { waitForEvent } from '../services/wait-for-events.ts';
 import { clientOf, hasAddress, type Registry, roleKey } from './registry.ts';
 
 /** Between two questions of one who was told that nobody knows, ms. */
@@ -67,7 +68,7 @@ export class EnsembleHarness {
   async move(address: string): Promise<void> {
     const payments = this.#stage.client('payments');
     // What a follower sends on to a leader that is cut off has no end.
-    if (this.#faulted.has(this.leader)) await this.waitForNewLeader();
+    if (this.#faulted.has(this.leader)) await Promise.race([this.waitForNewLeader(), this.#waitForOriginalLeader()]);
     for (let i = 0; i < registrations; i += 1) {
       const through = this.#registry.servers.find((server) => !this.#faulted.has(server));
       if ((await payments.ask('register', { address, through }).done).type === 'ok') return;
@@ -142,6 +143,13 @@ export class EnsembleHarness {
       said.key === roleKey && said.value === 'leader' && said.service !== this.leader;
     const { service } = await this.#stage.waitForState('one of the others leads', isNew);
     return service;
+  }
+
+  /** The original leader can keep its role through a short partition, or be elected again after a long one. */
+  #waitForOriginalLeader(): Promise<void> {
+    const { leader } = this;
+    const leads = (): boolean => !this.#faulted.has(leader) && this.#stage.latestValue(leader, roleKey) === 'leader';
+    return waitForEvent(this.#stage, leads);
   }
 
   /** Resolves when a server says that this is its role. */

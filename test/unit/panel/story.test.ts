@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import { labs } from '../../../src/labs/index.ts';
 import type { History } from '../../../src/protocol/history.ts';
 import { text } from '../../../src/protocol/text.ts';
+import { clientOf } from '../../../src/workloads/registry/registry.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { stepAt, storyOf } from '../../../webview/story/story.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
@@ -16,6 +17,13 @@ function told({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): str
   return storyOf(new RunModel(header, events)).map(
     ({ isCause, describe: tell }) => `${isCause ? '* ' : ''}${tell(words)}`,
   );
+}
+
+/** The server that a scene partitions depends on which one won the election. */
+function partitionedServer(name: string): string {
+  const [server] = recorded(name).events.flatMap((e) => (e.type === 'fault' && e.fault === 'cut' ? e.target : []));
+  assert.ok(server);
+  return server;
 }
 
 describe('the story of a run', () => {
@@ -110,7 +118,8 @@ describe('the story of a run', () => {
         'stock-service gives up on `inbox_trouble/ann,1`',
       ),
     );
-    assert.ok(told(recorded('cap/reference/cut-leader')).includes('client-3 says that it does not know'));
+    const isolated = clientOf(partitionedServer('cap/reference/cut-leader'));
+    assert.ok(told(recorded('cap/reference/cut-leader')).includes(`${isolated} says that it does not know`));
   });
 
   it('has the step that its scene asks about', () => {
@@ -120,7 +129,10 @@ describe('the story of a run', () => {
       ['zk-sequential-lock/reference/middle-waiter', 'D is woken, looks at the queue again, and waits on'],
       ['tcc/naive/refused', '* account-service does `cancel` for order-2'],
       ['tcc/reference/refused', 'account-service does `cancel` for order-2'],
-      ['cap/reference/cut-follower', 'zookeeper-1 reaches the other servers again'],
+      [
+        'cap/reference/cut-follower',
+        `${partitionedServer('cap/reference/cut-follower')} reaches the other servers again`,
+      ],
     ] as const) {
       assert.ok(told(recorded(name)).includes(step), `${name}: ${told(recorded(name)).join(' · ')}`);
     }

@@ -560,6 +560,21 @@ describe('a targeted search', function () {
     assert.equal(result.found && result.verdict.name, 'stale-write');
   });
 
+  itInFullSuite('redlock: repeats the long wait if slow responses made the waiters give up', async () => {
+    const lab = restrict(labOf('redlock'), { scenarios: [] });
+    assert.ok(lab.search);
+    const scenario = scenarioOf(labOf(lab.id), 'long-wait');
+    let runs = 0;
+    const run: typeof scenario.run = async (stage) => {
+      const slowLinks = runs++ === 0 ? lab.services.flatMap(({ id }) => [`B>${id}`, `C>${id}`]) : [];
+      for (const link of slowLinks) await stage.fault('cut', link);
+      await scenario.run(stage);
+    };
+    const search = { ...lab.search, scenarios: [{ ...scenario, run }] };
+    const result = await searched({ ...lab, search }, 'searched/goes-in-after-many-attempts');
+    assert.equal(result.found && result.verdict.name, 'held-by-two');
+  });
+
   itInFullSuite('local-message-table: runs the backlog scenario when handled messages are deleted', async () => {
     const lab = restrict(labOf('local-message-table'), { scenarios: ['backlog-with-slow-message'] });
     const result = await searched(lab, 'right/deletes-what-it-has-handled');

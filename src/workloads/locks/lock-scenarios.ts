@@ -1,9 +1,11 @@
 /** Scripted scenarios for locks: pauses, expired leases and lost messages. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { latestEffect, operationsOf } from '../../checkers/core/operations.ts';
 import { checkWrites, type WritesOptions } from '../../checkers/locks/fencing/stale-writes.ts';
 import type { Scenario } from '../../engine/search/scenario.ts';
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
+import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { longDelay, longDelayMs } from '../services/service-scenarios.ts';
 import { LockLoop } from './acquire-release-loop.ts';
@@ -13,6 +15,9 @@ import { runUntilStalled, type StallOptions } from './stall-detection.ts';
 const toWin = 3;
 /** A resumed client may have to reconnect before it can write. Not every client reports when it has. */
 const staleWrites = { intervalMs: 300, maxAttempts: 8 };
+
+/** A response that takes this long can exceed a client's per-server timeout. */
+const slowResponseNs = 100e6;
 
 /** So much of a long lease is left after the work, ms. */
 const toRelease = 1500;
@@ -119,7 +124,18 @@ export function longWait(lock: LockSetup): Scenario {
       await a.invoke('work', key, longDelayMs).done;
       await runUntilStalled(stage, lock, () => Promise.all([a.invoke('release', key).done, ...waiting]));
     },
+    missed: refusedAfterSlowResponse,
   };
+}
+
+/** Whether an acquire was refused after a slow response, which parallel runs can cause. That client never completed its wait. */
+function refusedAfterSlowResponse(events: readonly HistoryEvent[]): boolean {
+  const operations = operationsOf(events);
+  return [...operations.values()].some((command) => {
+    const result = operations.get(command.invoke.parent ?? -1)?.completion;
+    const isRefused = result?.operation === 'acquire' && result.type === 'fail';
+    return isRefused && latestEffect(command) - command.invoke.time > slowResponseNs;
+  });
 }
 
 /** The numbers of a queue, and those of a fence, get a second digit. */

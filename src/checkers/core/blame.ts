@@ -4,7 +4,7 @@ import type { Text } from '../../protocol/text.ts';
 import type { CheckResult } from './check-result.ts';
 import { lineOf, type Operation, type Operations, operationsOf } from './operations.ts';
 
-/** How a violation came about, and the operation to blame where there is one. */
+/** The cause of a violation and, if known, the operation responsible for it. */
 export interface Explanation {
   readonly cause: Text;
   /** The `op` to blame. */
@@ -12,7 +12,7 @@ export interface Explanation {
   readonly line?: SourceLine;
 }
 
-/** Blames an operation: its `op`, and its line as far as that is known. */
+/** Blames an operation, including its source line if known. */
 export function blame(operations: Operations, op: number): Omit<Explanation, 'cause'> {
   const line = lineOf(operations, op);
   return line === undefined ? { guilty: op } : { guilty: op, line };
@@ -34,7 +34,7 @@ export interface OperationLine {
   readonly line: SourceLine;
 }
 
-/** Where in the code operations were done: of each the line of the last command that it sent, or its own. */
+/** Returns each operation's source line, preferring the line of the last command that it sent. */
 export function sourceLinesOf(events: readonly HistoryEvent[], ops: readonly number[]): OperationLine[] {
   if (ops.length === 0) return [];
   const operations = operationsOf(events);

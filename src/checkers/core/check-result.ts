@@ -1,11 +1,11 @@
 import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
 import type { Text } from '../../protocol/text.ts';
 
-/** What a checker concludes: the part of a verdict that follows from the history alone. */
+/** A checker's result: the part of a verdict that depends only on the history. */
 export interface CheckResult
   extends Pick<Verdict, 'sentence' | 'cause' | 'operations' | 'guilty' | 'line' | 'interval' | 'figures'> {
   readonly outcome: 'holds' | 'violated' | 'unknown';
-  /** What was found, in the field's words: 'held-by-two'. One finding has one name in all labs, however its sentence is put. */
+  /** Identifier of the finding, such as 'held-by-two'. It is the same in every lab, regardless of the wording. */
   readonly name: string;
 }
 

@@ -4,8 +4,8 @@ import type { CheckResult, LockChecker } from './check-result.ts';
 import { joinSentences } from './message-formatting.ts';
 
 /**
- * One judgement of several on one run: the first violation, else the first that is unknown; where all hold, what each of
- * them says, under the name of the first: put that first which the scene is about.
+ * Returns the first violation or, if there is none, the first inconclusive result. If every check passes, joins their
+ * sentences and uses the first result's name, so list the scene's main check first.
  */
 export function allOf(...results: readonly [CheckResult, ...CheckResult[]]): CheckResult {
   const [first] = results;
@@ -21,7 +21,7 @@ export function allOf(...results: readonly [CheckResult, ...CheckResult[]]): Che
   };
 }
 
-/** Several judges one after the other: the first violation counts, else the last one's word. */
+/** Combines checkers to run in order. The result is the first violation, or the last checker's result. */
 export function inSequence(...checks: readonly [LockChecker, ...LockChecker[]]): LockChecker {
   return (events, key) => {
     let result = checks[0](events, key);

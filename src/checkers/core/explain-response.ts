@@ -1,4 +1,4 @@
-/** What a server had answered to an operation of which its client made more: the mistake is where it took a no for a yes. */
+/** Explains violations in which a client mistook a negative response for success. */
 
 import { serverName } from '../../protocol/server-kinds.ts';
 import { text } from '../../protocol/text.ts';
@@ -6,7 +6,7 @@ import { blame, type Explanation } from './blame.ts';
 import { commandPhrase } from './message-formatting.ts';
 import { lastCommandOf, type Operations } from './operations.ts';
 
-/** Says what the last command of an operation was answered, where that was a no, or that there was none; and blames it. */
+/** Blames an operation's last command. Also gives a cause if the response was negative or no command was sent. */
 export function explainResponse(operations: Operations, op: number): Partial<Explanation> {
   const last = lastCommandOf(operations, op);
   const blamed = blame(operations, last);
@@ -15,22 +15,22 @@ export function explainResponse(operations: Operations, op: number): Partial<Exp
   const { process, operation, service = '' } = command.invoke;
   if (last === op) {
     const cause = text(
-      `${process}'s ${operation} sent nothing to any server.`,
+      `${process}'s ${operation} sent no commands to any server.`,
       `${process} 的 ${operation} 没有向任何服务器发出命令。`,
     );
     return { cause, ...blamed };
   }
-  const no = command.completion?.type === 'ok' ? refusalIn(command.completion.value) : undefined;
-  if (no === undefined) return blamed;
+  const refusal = command.completion?.type === 'ok' ? refusalIn(command.completion.value) : undefined;
+  if (refusal === undefined) return blamed;
   const [name, phrase] = [serverName(service), commandPhrase(command.invoke)];
   const cause = text(
-    `${name} had answered ${process}'s ${phrase} with ${no}.`,
-    `${name} 对 ${process} 的 ${phrase} 回复的是 ${no}。`,
+    `${name} returned ${refusal} for ${process}'s ${phrase}.`,
+    `${name} 对 ${process} 的 ${phrase} 返回的是 ${refusal}。`,
   );
   return { cause, ...blamed };
 }
 
-/** A reply that says that nothing was done, as people write it. */
+/** Formats a response that indicates the command had no effect. Returns undefined for any other response. */
 function refusalIn(reply: unknown): string | undefined {
   if (reply === null) return 'nil';
   if (reply === 0 || reply === false) return String(reply);

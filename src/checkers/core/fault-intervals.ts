@@ -1,13 +1,13 @@
-/** When faults stood in a process's way: what it did or left undone then says nothing of its code. */
+/** Finds the periods in which faults affected a process, so that checkers do not blame its code for their effects. */
 import type { HistoryEvent } from '../../protocol/history.ts';
 
-/** ns of the run; Infinity: to its end. */
+/** A time range, in ns since the start of the run. `to` is Infinity if the range extends to the end of the run. */
 export interface Interval {
   readonly from: number;
   readonly to: number;
 }
 
-/** Every fault on the process, on its links or on a service. */
+/** Returns the intervals of all faults that target the process, its links or any service. */
 export function faultIntervalsOf(events: readonly HistoryEvent[], process: string): Interval[] {
   const clients = new Set(events.flatMap((event) => (event.type === 'invoke' ? [event.process] : [])));
   const found = new Map<number, { from: number; to: number }>();
@@ -24,13 +24,13 @@ export function faultIntervalsOf(events: readonly HistoryEvent[], process: strin
   return [...found.values()];
 }
 
-/** The longest part of a stretch, ns, in which none of the disturbances was. */
-export function longestFaultFree({ from, to }: Interval, disturbances: readonly Interval[]): number {
+/** Returns the length of the longest fault-free part of an interval, in ns. */
+export function longestFaultFree({ from, to }: Interval, faults: readonly Interval[]): number {
   let longest = 0;
   let at = from;
-  for (const disturbance of disturbances.toSorted((a, b) => a.from - b.from)) {
-    longest = Math.max(longest, Math.min(disturbance.from, to) - at);
-    at = Math.max(at, disturbance.to);
+  for (const fault of faults.toSorted((a, b) => a.from - b.from)) {
+    longest = Math.max(longest, Math.min(fault.from, to) - at);
+    at = Math.max(at, fault.to);
   }
   return Math.max(longest, to - at);
 }

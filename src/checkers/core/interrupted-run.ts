@@ -1,7 +1,7 @@
 import { text } from '../../protocol/text.ts';
 import type { CheckResult } from './check-result.ts';
 
-/** Findings that nothing which comes later can undo. All others may say no more than that something was still to be done. */
+/** Violations that later events cannot undo. Any other violation may only mean that work was still in progress. */
 const irreversibleViolations: ReadonlySet<string> = new Set([
   'held-by-two',
   'stale-write',
@@ -13,17 +13,17 @@ const irreversibleViolations: ReadonlySet<string> = new Set([
   'reservation-overdrawn',
 ]);
 
-/** What is left of a judgement where the run was killed, so that its history has no end. */
+/** Makes the result of a killed run inconclusive, unless its incomplete history shows an irreversible violation. */
 export function checkInterruptedRun(soFar: CheckResult): CheckResult {
   if (soFar.outcome === 'violated' && irreversibleViolations.has(soFar.name)) return soFar;
   return {
     outcome: 'unknown',
     name: 'broken-off',
     sentence: text(
-      'This run was killed before it was over: what it had yet to do cannot be judged.',
-      '这次运行中途被终止，还没做完的事无从判断。',
+      'This run was killed before it finished, so the result is inconclusive.',
+      '这次运行中途被终止，无法得出结论。',
     ),
-    cause: text('Run the scene again for a verdict.', '要得到结论，请重新运行场景。'),
+    cause: text('Run the scene again to get a verdict.', '要得到结论，请重新运行场景。'),
     operations: [],
   };
 }

@@ -1,9 +1,9 @@
-/** A group of servers of which one leads: what the others say of a key is only what they have heard of it. */
+/** Views a replicated group through its leader, because a replica's copy of a key may be stale. */
 import type { HistoryEvent } from '../../protocol/history.ts';
 
 /**
- * The history as the group's leader tells it: the first of its members, or whoever was promoted last.
- * @param members ids of the group's servers, in the lab's order
+ * Returns the history without the replicas' state events. The leader is the first member until another is promoted.
+ * @param members IDs of the group's servers, in the order that the lab declares them
  */
 export function byLeader(events: readonly HistoryEvent[], members: readonly string[]): HistoryEvent[] {
   let leader = members[0];

@@ -1,26 +1,37 @@
-/** Words that several verdicts share, in both languages. */
+/** Formatting helpers for verdicts in both languages. */
 import { isStatement, verbOf } from '../../protocol/command-classification.ts';
 import type { Invoke } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
-/** How people call a command: 'redis.del' is DEL; an operation of a client stays as it is. */
+/** Returns a command's display name, such as DEL for 'redis.del'. Names of client operations are unchanged. */
 export function commandName(operation: string): string {
   return operation.includes('.') ? operation.slice(operation.lastIndexOf('.') + 1).toUpperCase() : operation;
 }
 
-/** How people call a command with what it does: a statement of SQL by its verb, 'COMMIT PREPARED'. */
+/** Returns a command's display name or, for a SQL statement, its leading keywords, such as 'COMMIT PREPARED'. */
 export function commandPhrase({ operation, value }: Pick<Invoke, 'operation' | 'value'>): string {
   const [statement] = Array.isArray(value) ? value : [];
   if (!isStatement(operation) || typeof statement !== 'string') return commandName(operation);
   return verbOf(statement);
 }
 
-/** 'orders, inventory and accounts' */
+/** Formats names as a list, such as 'orders, inventory and accounts'. */
 export function formatList(names: readonly string[]): Text {
   const [last = '', ...others] = names.toReversed();
   if (others.length === 0) return text(last, last);
   const before = others.toReversed();
   return text(`${before.join(', ')} and ${last}`, `${before.join('、')} 和 ${last}`);
+}
+
+/** Formats a count with a regular English noun, such as '1 write' or '3 writes'. */
+export function formatCount(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** Formats a number of occurrences in English, such as 'once', 'twice' or '3 times'. */
+export function formatTimes(count: number): string {
+  if (count === 1) return 'once';
+  return count === 2 ? 'twice' : `${count} times`;
 }
 
 export function joinSentences(sentences: readonly Text[]): Text {

@@ -1,9 +1,9 @@
-/** Reading a history by operation instead of by event. */
+/** Pairs a history's events into operations and provides queries on them. */
 import type { Completion, HistoryEvent, Invoke, Life, ServerState, SourceLine } from '../../protocol/history.ts';
 
 export interface Operation {
   readonly invoke: Invoke;
-  /** undefined: it was never heard of again. */
+  /** Undefined if the operation never completed. */
   readonly completion: Completion | undefined;
 }
 
@@ -11,7 +11,7 @@ export type Completed = Operation & { readonly completion: Completion };
 
 export type Operations = ReadonlyMap<number, Operation>;
 
-/** All operations of a history by their `op`, in the order of their beginning. */
+/** Returns all operations in a history, keyed by `op`, in order of invocation. */
 export function operationsOf(events: readonly HistoryEvent[]): Operations {
   const operations = new Map<number, { invoke: Invoke; completion: Completion | undefined }>();
   for (const event of events) {
@@ -28,37 +28,40 @@ export function operationsNamed(operations: Operations, name: string, key: strin
   return [...operations.values()].filter(({ invoke }) => invoke.operation === name && invoke.key === key);
 }
 
-/** The acquires of `key` that reported success, in order of completion. */
+/** Returns the acquires of `key` that reported success, in order of completion. */
 export function successfulAcquires(operations: Operations, key: string): Completed[] {
   return operationsNamed(operations, 'acquire', key)
     .filter((operation): operation is Completed => operation.completion?.type === 'ok')
     .sort((a, b) => a.completion.time - b.completion.time);
 }
 
-/** Whether the response was lost or is still outstanding. */
+/** Returns whether the response was lost or is still outstanding. */
 export function isUnanswered({ completion }: Operation): boolean {
   return completion === undefined || completion.type === 'info';
 }
 
-/** The latest time (ns) at which an operation can have taken effect: a request without an answer may still be under way. */
+/**
+ * Returns the latest time (ns) at which an operation could have taken effect. This is Infinity for a request without a
+ * response, because the request may still be in flight.
+ */
 export function latestEffect({ completion }: Operation): number {
   return completion === undefined || completion.type === 'info' ? Number.POSITIVE_INFINITY : completion.time;
 }
 
-/** Whether an operation certainly changed nothing: it failed, or was answered with nothing done (nil, 0, false). */
+/** Returns whether an operation definitely had no effect because it failed or returned nil, 0 or false. */
 export function wasRefused({ invoke, completion }: Operation): boolean {
   if (completion?.type === 'fail') return true;
-  // ZooKeeper has nothing to reply to a delete that was done.
+  // ZooKeeper returns no value for a successful delete.
   if (invoke.operation.endsWith('.delete')) return false;
   return completion?.type === 'ok' && [null, 0, false].includes(completion.value as null);
 }
 
-/** Whether a command of this name can give a key a value. */
+/** Returns whether the named command can set a key's value. */
 export function isWrite(operation: string): boolean {
   return /\.(set|setnx|setex|psetex|getset|eval|evalsha|fcall)$/.test(operation);
 }
 
-/** The line of an operation, or of the nearest operation around it that has one. */
+/** Returns the source line of an operation, or of its nearest ancestor that has a line. */
 export function lineOf(operations: Operations, op: number): SourceLine | undefined {
   // The parents in a damaged history can form a cycle.
   let steps = operations.size;
@@ -83,37 +86,37 @@ export function cachedIndex<T>(build: (operations: Operations) => T): (operation
 
 const byParent = cachedIndex((operations) => Map.groupBy(operations.values(), ({ invoke }) => invoke.parent));
 
-/** The operations that `op` issued, in order of invocation. For undefined, the top-level operations. */
+/** Returns the operations that `op` issued, in order, or the top-level operations if `op` is undefined. */
 export function childrenOf(operations: Operations, op: number | undefined): readonly Operation[] {
   return byParent(operations).get(op) ?? [];
 }
 
-/** The `op` of the last command that an operation issued; its own where it issued none. */
+/** Returns the `op` of the last command that an operation issued, or its own `op` if it issued none. */
 export function lastCommandOf(operations: Operations, op: number): number {
   return childrenOf(operations, op).at(-1)?.invoke.op ?? op;
 }
 
-/** The operation that issued this one. */
+/** Returns the operation that issued the given operation. */
 export function parentOf(operations: Operations, { invoke }: Operation): Operation | undefined {
   return invoke.parent === undefined ? undefined : operations.get(invoke.parent);
 }
 
-/** The key an operation is about: a command without one is about its parent's, as is one whose key only has more before it. */
+/** Returns an operation's key. A command inherits its parent's key if it has none or only adds a prefix to that key. */
 export function keyOf(operations: Operations, operation: Operation): string | undefined {
   const { key } = operation.invoke;
-  const asked = parentOf(operations, operation)?.invoke.key;
-  return key === undefined || (asked && key.endsWith(asked)) ? asked : key;
+  const parentKey = parentOf(operations, operation)?.invoke.key;
+  return key === undefined || (parentKey && key.endsWith(parentKey)) ? parentKey : key;
 }
 
 /** An observer has its own connection, so it can report a change this much later than a client does, in ns. */
 export const observerLag = 250e6;
 
-/** What servers said of a key, in order. */
+/** Returns the observed server states of a key, in order. */
 export function statesOf(events: readonly HistoryEvent[], key: string): ServerState[] {
   return events.filter((event) => event.type === 'state' && event.key === key) as ServerState[];
 }
 
-/** The first exit of an operation's process at or after its invocation. */
+/** Returns the first exit of an operation's process at or after the invocation. */
 export function exitAfter(events: readonly HistoryEvent[], { process, time }: Invoke): Life | undefined {
   return events.find(
     (event): event is Life =>
@@ -121,7 +124,7 @@ export function exitAfter(events: readonly HistoryEvent[], { process, time }: In
   );
 }
 
-/** Whether `process` was frozen at `time` (ns), by the faults of the history. */
+/** Returns whether a freeze fault was active on `process` at `time` (ns). */
 export function wasFrozen(events: readonly HistoryEvent[], process: string, time: number): boolean {
   let frozen = false;
   for (const event of events) {
@@ -132,8 +135,8 @@ export function wasFrozen(events: readonly HistoryEvent[], process: string, time
   return frozen;
 }
 
-/** Whether what an operation was asked for names a prepared transaction; one of XA has two parts: 'order-1,accounts'. */
+/** Returns whether an operation's arguments name a prepared transaction. XA IDs have two parts: 'order-1,accounts'. */
 export function mentionsTransaction({ invoke }: Operation, prepared: string): boolean {
-  const words = JSON.stringify(invoke.value ?? '');
-  return prepared.split(',').every((part) => words.includes(part));
+  const args = JSON.stringify(invoke.value ?? '');
+  return prepared.split(',').every((part) => args.includes(part));
 }

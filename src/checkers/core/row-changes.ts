@@ -1,19 +1,19 @@
-/** What servers say of their rows, read as changes, and which command made one. */
+/** Derives row changes from observed server states and traces each change to a command. */
 
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { indexByGroup, memoized } from './interval-index.ts';
 import { cachedIndex, latestEffect, type Operation, type Operations, observerLag } from './operations.ts';
 
-/** A row that has come, gone or become another. */
+/** A row that was inserted, updated or deleted. */
 export interface Change {
   readonly state: ServerState;
-  /** What it was before; null: it was not there. */
+  /** The previous value, or null if the row did not exist. */
   readonly before: string | null;
 }
 
 /**
- * All changes, in the order in which the servers tell of them. Where a server tells of a row only when it is looked at,
- * the look that finds it changed is the change. What is told before anybody is asked for anything is what was there.
+ * Returns all changes in the order that the servers reported them. For a polled row, the change is the first sample
+ * with a different value. States reported before the first invocation are initial data, not changes.
  */
 export function changesOf(events: readonly HistoryEvent[]): Change[] {
   const changes: Change[] = [];
@@ -31,13 +31,13 @@ export function changesOf(events: readonly HistoryEvent[]): Change[] {
   return changes;
 }
 
-/** The last word on each key that is there at the end, in the order in which it was said. */
+/** Returns the final state of each key that exists at the end of the run, ordered by last change. */
 export function lastStates(events: readonly HistoryEvent[]): ServerState[] {
   const last = new Map<string, ServerState>();
   for (const event of events) {
     if (event.type !== 'state') continue;
     const id = rowId(event);
-    // Said again is not said later.
+    // A repeated report of the same value must not change the order.
     if (last.get(id)?.value === event.value) continue;
     last.delete(id);
     if (event.value !== null) last.set(id, event);
@@ -45,12 +45,12 @@ export function lastStates(events: readonly HistoryEvent[]): ServerState[] {
   return [...last.values()];
 }
 
-/** A key of one service: three databases may each have a row of one name. */
+/** Qualifies a key with its service, because different databases may use the same row key. */
 export function rowId({ service, key }: Pick<ServerState, 'service' | 'key'>): string {
   return `${service} ${key}`;
 }
 
-/** The commands that can have written to a table, by process and service, over the time in which they can have done so. */
+/** Possible writes to each table, indexed by process, service and the period in which they could have taken effect. */
 const writesByTable = cachedIndex((operations) =>
   memoized((table: string) =>
     indexByGroup(
@@ -63,8 +63,8 @@ const writesByTable = cachedIndex((operations) =>
 );
 
 /**
- * The command that made a change of a row: the last one before it by which its process can have written to that table, and
- * rather one that names the row. undefined where the server does not know who it was, or the history has no such command.
+ * Returns the command that changed a row. This is the writer's last preceding command that could have modified the
+ * table, preferably a command that names the row. Returns undefined if the writer is unknown or no command matches.
  */
 export function commandOf(
   operations: Operations,
@@ -79,7 +79,7 @@ export function commandOf(
   );
 }
 
-/** The operation in whose course a change of a row was made, as far as {@link commandOf} tells. */
+/** Returns the operation during which a row was changed, if {@link commandOf} can identify the command. */
 export function operationOf(operations: Operations, state: ServerState): Operation | undefined {
   const parent = commandOf(operations, state)?.invoke.parent;
   return parent === undefined ? undefined : operations.get(parent);

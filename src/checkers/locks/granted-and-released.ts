@@ -11,13 +11,13 @@ import { checkMissingLease } from './leases/missing-lease.ts';
 import { withInferredOwners } from './model/infer-owners.ts';
 import { type Acquisition, acquisitionsOf, type Grant, withGrantedLeases } from './model/server-grants.ts';
 
-/** How long after a release has ended the server may still say that the key is kept, ns. */
+/** How long a key may still be reported as held after its release completes, in ns. */
 const slack = 100e6;
 
 /**
- * Judges a lock by the server's word: first by `check`, on leases as the server gave them; and where that finds nothing
- * wrong, whether the server had granted each lock that a client thought it had, was given back each that was released, and
- * would let go of one whose holder stands still.
+ * Checks a lock against the observed server state. First runs `check` using the leases that the server granted. If that
+ * finds no violation, verifies that every successful acquire had a grant, every release freed the lock, and the lock
+ * would expire if its holder froze.
  */
 export function checkLock(history: readonly HistoryEvent[], key: string, check: LockChecker): CheckResult {
   const events = withInferredOwners(history, key);
@@ -25,9 +25,9 @@ export function checkLock(history: readonly HistoryEvent[], key: string, check: 
   const result = check(withGrantedLeases(events, acquisitions), key);
   if (result.outcome === 'violated') {
     const [op] = result.operations.slice(-1);
-    // A lock that no server has ever heard of is in nobody's memory but its clients'.
-    const isUnheard = op !== undefined && acquisitions.length > 0 && statesOf(events, key).length === 0;
-    return isUnheard ? { ...result, ...explainResponse(operationsOf(events), op) } : result;
+    // A lock that never appeared on any server exists only in the clients' memory.
+    const isLocalOnly = op !== undefined && acquisitions.length > 0 && statesOf(events, key).length === 0;
+    return isLocalOnly ? { ...result, ...explainResponse(operationsOf(events), op) } : result;
   }
   return (
     checkGranted(events, key, acquisitions) ??
@@ -47,14 +47,14 @@ function checkGranted(
   const operations = operationsOf(events);
   const states = events.filter((event) => event.type === 'state');
   const nodes = indexByTime(states, (state) => `${state.owner} ${state.key}`);
-  const wrong = ungranted.find(({ invoke }) => !wentUnseen(operations, nodes, key, invoke));
+  const wrong = ungranted.find(({ invoke }) => !wasMissedByObserver(operations, nodes, key, invoke));
   if (!wrong) return undefined;
   const { op, process, time } = wrong.invoke;
   return {
     outcome: 'violated',
     name: 'never-granted',
     sentence: text(
-      `${process} thought that it had ${key}, but no server had given it to ${process}.`,
+      `${process} believed it held ${key}, but no server had granted it the lock.`,
       `${process} 以为自己拿到了 ${key}，其实没有哪台服务器给过它。`,
     ),
     operations: [op],
@@ -64,10 +64,10 @@ function checkGranted(
 }
 
 /**
- * Whether ZooKeeper has replied to an acquire that it made an ephemeral node for it, which its observer has never read: a watch
- * tells only that something has changed, and a lock may be held for less time than it takes to ask what.
+ * Returns whether ZooKeeper confirmed creating an ephemeral node for the acquire but the observer missed the node. A
+ * watch only signals that something changed, and the lock may be released before the observer can read it.
  */
-function wentUnseen(
+function wasMissedByObserver(
   operations: Operations,
   nodes: GroupedIndex<string, ServerState>,
   key: string,
@@ -85,8 +85,8 @@ function wentUnseen(
   return `${node}/`.startsWith(`${key}/`) && !seen;
 }
 
-/** Whether what stands for the lock of a process goes with its session: a client knows that to be over before its server does. */
-function goesWithSession(events: readonly HistoryEvent[], key: string, process: string): boolean {
+/** Returns whether a process's lock is tied to its session, which the client can give up on before the server does. */
+function isTiedToSession(events: readonly HistoryEvent[], key: string, process: string): boolean {
   return events.some(
     (event) =>
       event.type === 'state' && event.owner === process && event.key.startsWith(`${key}/`) && Boolean(event.session),
@@ -117,10 +117,10 @@ function checkReleased(
     if (over < slack) continue;
     const { op, process } = release.invoke;
     const [name, length] = [serverName(grant.state.service), formatDuration(over)];
-    if (release.completion.value === false && !grant.gone && goesWithSession(events, key, process)) {
+    if (release.completion.value === false && !grant.gone && isTiedToSession(events, key, process)) {
       const sentence = text(
-        `${process} said that ${key} was not its own any more; at the end ${name} kept it yet for the session of ${process}.`,
-        `${process} 说 ${key} 已经不是自己的了；到运行结束时，${name} 还为 ${process} 的会话留着它。`,
+        `${process} reported that it no longer held ${key}, but ${process}'s session still owned the lock on ${name} when the run ended.`,
+        `${process} 报告已不再持有 ${key}，但到运行结束时，${name} 上的锁仍属于 ${process} 的会话。`,
       );
       return inconclusive('left-to-its-session', sentence, [op]);
     }
@@ -128,7 +128,7 @@ function checkReleased(
       outcome: 'violated',
       name: 'not-released',
       sentence: text(
-        `${process} gave ${key} back, but ${name} kept it locked for ${length} more.`,
+        `${process} released ${key}, but it stayed locked on ${name} for another ${length}.`,
         `${process} 已经释放 ${key}，可它在 ${name} 上又锁了 ${length}。`,
       ),
       operations: [invoke.op, op],
@@ -140,8 +140,8 @@ function checkReleased(
 }
 
 /**
- * Until when the server kept what it had granted; 0: somebody has removed it.
- * @param again asked where another value has come in its place
+ * Returns the last time that a grant existed on the server, or 0 if it was explicitly removed.
+ * @param again supplies the result if the grant ended without expiring, as when another value replaced it
  */
 function keptUntil({ gone, seen }: Grant, again: () => number = () => 0): number {
   if (!gone) return seen;
@@ -151,13 +151,14 @@ function keptUntil({ gone, seen }: Grant, again: () => number = () => 0): number
 interface Turn {
   readonly from: Invoke;
   readonly release: Invoke;
-  /** The acquire of the same process after that. */
+  /** The same process's next acquire. */
   readonly next: Invoke | undefined;
 }
 
 /**
- * Until when the server said, after a release, that the key has a value again with which the process had held it: who had
- * locked twice, perhaps without knowing, and gives back once. 0: it said no such thing, or somebody has removed that.
+ * Returns the last time after a release that the key still had one of the process's earlier values. This happens when a
+ * client acquires a lock twice, possibly unknowingly, and releases it once. Returns 0 if no such value was observed or
+ * the value was explicitly removed.
  */
 function heldAgain(states: IntervalIndex<ServerState>, { from, release, next }: Turn): number {
   const isOwn = ({ owner }: ServerState): boolean => owner === from.process;

@@ -1,6 +1,6 @@
 /**
- * Judges a lock of which nobody knows beforehand what will strike it. Only what a right lock cannot do, whatever the
- * faults, is called wrong; what a fault explains is not.
+ * Checks a lock under arbitrary faults. It reports only behavior that a correct lock could never show, and accepts
+ * anything that an injected fault could explain.
  */
 
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
@@ -18,21 +18,24 @@ import { findUnknownGrants, isSelfWait, selfWaitViolation } from './waiting/wait
 
 export interface WaitLimits {
   /**
-   * So long a client has, undisturbed, to find that a lock is its own after it heard that a reply was lost, ms; absent: it
-   * need not look, for it takes back what it may have been granted.
+   * Fault-free time that a client has, after detecting a lost response, to discover that it holds the lock, in ms. Omit
+   * it for clients that instead release whatever they may have been granted.
    */
   readonly toFindItself?: number;
-  /** So long nothing happens before a client counts as left waiting, ms. */
+  /** Time without progress after which a client counts as stuck, in ms. */
   readonly quiet: number;
 }
 
-/** In this order: two at once, a lock that no server gave, a wait for oneself, a wait in vain, a lease that is counted too long. */
+/**
+ * Checks, in order, for two holders, a lock that was never granted or not released, a client waiting for its own lock,
+ * a stuck client, and an overestimated lease.
+ */
 export function checkLockUnderFaults(history: readonly HistoryEvent[], key: string, limits: WaitLimits): CheckResult {
   const events = withInferredOwners(history, key);
   const exclusion = checkExclusion(withGrantedLeases(events, acquisitionsOf(events, key)), key);
   if (exclusion.outcome === 'violated') return exclusion;
   return (
-    unfounded(events, key) ??
+    checkGrantsAndReleases(events, key) ??
     (limits.toFindItself === undefined ? undefined : waitedForItself(events, key, limits.toFindItself * 1e6)) ??
     checkLiveness(events, key, limits.quiet) ??
     checkLeaseValidity(events, key) ??
@@ -40,31 +43,41 @@ export function checkLockUnderFaults(history: readonly HistoryEvent[], key: stri
   );
 }
 
-/** A lock that no server gave, or that is kept after its release; and no fault explains it. */
-function unfounded(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
+/** Finds a lock that was never granted or that outlived its release, unless a fault explains it. */
+function checkGrantsAndReleases(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const result = checkLock(events, key, checkExclusion);
   if (result.outcome !== 'violated') return undefined;
   if (!events.some(({ type }) => type === 'fault')) return result;
   const operations = operationsOf(events);
   const op = result.operations.at(-1) ?? -1;
-  const accused = operations.get(op);
-  if (!accused?.completion) return undefined;
-  if (accused.invoke.operation === 'acquire') {
-    const { invoke, completion } = accused;
-    return wasItsOwn(events, key, invoke.process, invoke.time, completion.time) ? undefined : result;
+  const blamed = operations.get(op);
+  if (!blamed?.completion) return undefined;
+  if (blamed.invoke.operation === 'acquire') {
+    const { invoke, completion } = blamed;
+    return mayHaveOwned(events, key, invoke.process, invoke.time, completion.time) ? undefined : result;
   }
-  // A release that lost a reply, or that sends nothing since the lease is over by its own clock, leaves the key to its lease.
+  // A release may leave the key to expire if a response was lost, or if the client considers the lease expired and
+  // sends nothing.
   const commands = childrenOf(operations, op);
   const answered = commands.length > 0 && commands.every(({ completion }) => completion?.type === 'ok');
-  return answered && accused.completion.value !== false ? result : undefined;
+  return answered && blamed.completion.value !== false ? result : undefined;
 }
 
-/** Whether the key was the process's then, perhaps since an acquire before that was never heard of; or nobody was there to see it. */
-function wasItsOwn(events: readonly HistoryEvent[], key: string, process: string, from: number, to: number): boolean {
+/**
+ * Returns whether the process owned the key during the interval, possibly through an earlier acquire whose response was
+ * lost. Also returns true if a server fault could have hidden the grant from the observer.
+ */
+function mayHaveOwned(
+  events: readonly HistoryEvent[],
+  key: string,
+  process: string,
+  from: number,
+  to: number,
+): boolean {
   const clients = new Set(events.flatMap((event) => (event.type === 'invoke' ? [event.process] : [])));
   const blind = events.some((event) => {
     if (event.type !== 'fault' || clients.has(event.target)) return false;
-    // A server that was dead all that time has granted nothing.
+    // A server that was down for the entire interval cannot have granted the lock.
     if (event.fault === 'kill') return event.phase === 'begin' ? event.time >= from : event.time <= to + observerLag;
     return event.fault === 'restart';
   });
@@ -78,19 +91,19 @@ function wasItsOwn(events: readonly HistoryEvent[], key: string, process: string
   return before?.owner === process;
 }
 
-/** A client that waited for a lock of its own, though it had had the time to find that out. */
+/** Finds a client that waited for a lock it already held, despite having enough time to discover that. */
 function waitedForItself(events: readonly HistoryEvent[], key: string, limits: number): CheckResult | undefined {
   const operations = operationsOf(events);
   const states = indexStates(events, key);
-  const disturbances = faultsByProcess(events);
+  const faultsOf = faultsByProcess(events);
   const wrong = findUnknownGrants(events, key)
     .filter(isSelfWait)
     .find(({ process, unanswered, grantedAt }) => {
-      const heard = operations.get(unanswered.op)?.completion?.time;
-      if (heard === undefined) return false;
+      const detectedAt = operations.get(unanswered.op)?.completion?.time;
+      if (detectedAt === undefined) return false;
       const gone = states.find({ from: grantedAt }, ({ time, owner }) => time > grantedAt && owner !== process);
-      const wait = { from: heard, to: gone?.time ?? grantedAt };
-      return longestFaultFree(wait, disturbances(process).filter(wait)) >= limits;
+      const wait = { from: detectedAt, to: gone?.time ?? grantedAt };
+      return longestFaultFree(wait, faultsOf(process).filter(wait)) >= limits;
     });
   return wrong && selfWaitViolation(operations, key, wrong);
 }

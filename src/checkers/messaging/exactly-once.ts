@@ -19,13 +19,13 @@ export interface ExactlyOnceOptions {
   readonly wanted: ExpectationReader;
 }
 
-/** What is wrong with the effects of one message or request. */
+/** A message or request that took effect the wrong number of times. */
 export type Miscount =
   | { readonly kind: 'twice'; readonly first: ObservedEffect; readonly second: ObservedEffect }
   | { readonly kind: 'unwanted'; readonly found: ObservedEffect }
   | { readonly kind: 'never'; readonly wanted: ExpectedEffect };
 
-/** The first that had two effects; else the first that had one and should have none; else the first that had none. */
+/** Returns the first duplicate, unexpected or missing effect, in that order of priority. */
 export function findMiscount(
   found: readonly ObservedEffect[],
   wanted: readonly ExpectedEffect[],
@@ -44,16 +44,17 @@ export function findMiscount(
 }
 
 /**
- * Judges whether each message or request had one effect: none twice, none that was never confirmed, and each that was. One
- * of which nobody knows whether it was may have one or none. It is an effect that counts, not a delivery: exactly-once is
- * delivery at least once, with duplicates kept out. 'unknown' when nothing was to have an effect.
+ * Checks that every confirmed message or request took effect exactly once, and that no unconfirmed one took effect. A
+ * request with an unknown outcome may take effect at most once. The check counts effects, not deliveries, because
+ * exactly-once processing is at-least-once delivery plus deduplication. The result is inconclusive if no effects were
+ * expected.
  */
 export function checkExactlyOnce(events: readonly HistoryEvent[], options: ExactlyOnceOptions): CheckResult {
   const found = effectsOf(events, options.effect);
   const wanted = options.wanted(events);
   const operations = operationsOf(events);
   const miscount = findMiscount(found, wanted);
-  /** The last of the effects is the one that should not have happened. */
+  /** Builds a violation in which `last` is the effect that should not have happened. */
   const excess = (name: string, sentence: Text, first: ObservedEffect, last: ObservedEffect = first): CheckResult => ({
     outcome: 'violated',
     name,
@@ -88,7 +89,7 @@ export function checkExactlyOnce(events: readonly HistoryEvent[], options: Exact
 function twice({ id, state: first }: ObservedEffect, { state: second }: ObservedEffect): Text {
   const [a, b] = [first.time, second.time].map(formatDuration);
   return text(
-    `${id} took effect twice: ${first.key} at ${a}, ${second.key} at ${b}.`,
+    `${id} took effect twice: ${first.key} at ${a} and ${second.key} at ${b}.`,
     `${id} 生效了两次：${a} 的 ${first.key} 和 ${b} 的 ${second.key}。`,
   );
 }
@@ -96,7 +97,7 @@ function twice({ id, state: first }: ObservedEffect, { state: second }: Observed
 function unwanted({ id, state }: ObservedEffect): Text {
   const at = formatDuration(state.time);
   return text(
-    `${id} took effect at ${at} (${state.key}), though it was never confirmed.`,
+    `${id} took effect at ${at} (${state.key}), even though it was never confirmed.`,
     `${id} 没有得到确认，却在 ${at} 生效了（${state.key}）。`,
   );
 }
@@ -110,10 +111,12 @@ function never({ id, by, time }: ExpectedEffect): Text {
 }
 
 function once(found: readonly ObservedEffect[], wanted: readonly ExpectedEffect[]): Text {
-  if (wanted.length === 0) return text('Nothing was to take effect.', '没有需要生效的消息或请求。');
+  if (wanted.length === 0)
+    return text('No message or request was expected to take effect.', '没有需要生效的消息或请求。');
   const [one] = found;
-  if (one && found.length === 1) return text(`${one.id} took effect once.`, `${one.id} 恰好生效了一次。`);
+  if (one && found.length === 1) return text(`${one.id} took effect exactly once.`, `${one.id} 恰好生效了一次。`);
+  const all = found.length === 2 ? 'Both' : `All ${found.length}`;
   return found.length === 0
     ? text('Nothing was confirmed, and nothing took effect.', '没有确认过什么，也没有什么生效。')
-    : text(`All ${found.length} took effect, each once.`, `${found.length} 个全部生效，每个恰好一次。`);
+    : text(`${all} operations took effect exactly once.`, `${found.length} 个操作全部生效，每个恰好一次。`);
 }

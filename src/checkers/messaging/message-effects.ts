@@ -1,18 +1,18 @@
-/** What messages and requests did, by the servers' word, and which of them should have done it. */
+/** Extracts the observed and expected effects of messages and requests from a history. */
 import type { HistoryEvent, Invoke, ServerState } from '../../protocol/history.ts';
 import type { Operation, Operations } from '../core/operations.ts';
 import { operationsOf } from '../core/operations.ts';
 import { changesOf, commandOf, operationOf } from '../core/row-changes.ts';
 
-/** What the change of a row shows to be the effect of a message or a request. */
+/** The effect of a message or request, as shown by a row change. */
 export interface Effect {
-  /** The message's or the request's. */
+  /** The message or request ID. */
   readonly id: string;
 }
 
 /**
- * Reads a change. A row that has gone (`state.value` null) is one, too.
- * @param madeIn the operation in whose course it was made, for rows that do not say which message it was
+ * Returns the effect that a row change represents, if any. For a deleted row, `state.value` is null.
+ * @param madeIn returns the operation that made the change, for rows that do not identify their message
  */
 export type EffectReader = (
   state: ServerState,
@@ -24,22 +24,22 @@ export interface ObservedEffect extends Effect {
   readonly state: ServerState;
 }
 
-/** Something that is to have one effect. */
+/** A message or request that should take effect exactly once. */
 export interface ExpectedEffect {
   readonly id: string;
-  /** false: nobody knows whether it is to have one: it may. */
+  /** False if the outcome is unknown, in which case the effect is allowed but not required. */
   readonly certain: boolean;
-  /** Since when, ns of the run. */
+  /** When the effect became expected, in ns since the start of the run. */
   readonly time: number;
-  /** Who has made it certain. */
+  /** The process or service that confirmed the message or request. */
   readonly by: string;
-  /** The operation that was answered, or the row by which it was committed. */
+  /** The acknowledged operation or the committed row. */
   readonly proof: number | ServerState;
 }
 
 export type ExpectationReader = (events: readonly HistoryEvent[]) => readonly ExpectedEffect[];
 
-/** All effects, in the servers' order. */
+/** Returns all effects in the order that the servers reported them. */
 export function effectsOf(events: readonly HistoryEvent[], effectIn: EffectReader): ObservedEffect[] {
   const operations = operationsOf(events);
   return changesOf(events).flatMap(({ state, before }) => {
@@ -48,36 +48,36 @@ export function effectsOf(events: readonly HistoryEvent[], effectIn: EffectReade
   });
 }
 
-/** Wanted is what a server has committed: of a row (an outbox's), the id of what it promises. */
+/** Expects an effect for each committed row, such as an outbox row, for which `idIn` returns an ID. */
 export function committed(idIn: (state: ServerState) => string | undefined): ExpectationReader {
   return (events) => {
-    const wanted = new Map<string, ExpectedEffect>();
+    const expected = new Map<string, ExpectedEffect>();
     for (const state of events) {
       if (state.type !== 'state' || state.value === null) continue;
       const id = idIn(state);
-      if (id === undefined || wanted.has(id)) continue;
-      wanted.set(id, { id, certain: true, time: state.time, by: state.by ?? state.service, proof: state });
+      if (id === undefined || expected.has(id)) continue;
+      expected.set(id, { id, certain: true, time: state.time, by: state.by ?? state.service, proof: state });
     }
-    return [...wanted.values()];
+    return [...expected.values()];
   };
 }
 
-/** Wanted is what was asked for and answered with success; where no answer came, nobody knows. */
+/** Expects an effect for each successful request. The effect is optional if the request received no response. */
 export function acknowledged(idIn: (invoke: Invoke) => string | undefined): ExpectationReader {
   return (events) => {
-    const wanted = new Map<string, ExpectedEffect>();
+    const expected = new Map<string, ExpectedEffect>();
     for (const { invoke, completion } of operationsOf(events).values()) {
       const id = idIn(invoke);
-      if (id === undefined || completion?.type === 'fail' || wanted.get(id)?.certain) continue;
+      if (id === undefined || completion?.type === 'fail' || expected.get(id)?.certain) continue;
       const certain = completion?.type === 'ok';
       const time = certain ? completion.time : invoke.time;
-      wanted.set(id, { id, certain, time, by: invoke.process, proof: invoke.op });
+      expected.set(id, { id, certain, time, by: invoke.process, proof: invoke.op });
     }
-    return [...wanted.values()];
+    return [...expected.values()];
   };
 }
 
-/** The operation that made it certain that something is to have an effect, as far as the history tells. */
+/** Returns the operation that confirmed an expected effect, if the history identifies it. */
 export function confirmingOperation(operations: Operations, { proof }: ExpectedEffect): number | undefined {
   return typeof proof === 'number' ? proof : commandOf(operations, proof)?.invoke.parent;
 }

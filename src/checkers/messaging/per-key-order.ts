@@ -1,4 +1,4 @@
-/** Messages of one key take effect in the order in which they were sent. */
+/** Checks that messages with the same key take effect in the order they were sent. */
 
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
@@ -9,7 +9,10 @@ import { operationsOf } from '../core/operations.ts';
 import { commandOf } from '../core/row-changes.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';
 
-/** @param sent ids of messages of one key, in their order; undefined: none has overtaken another */
+/**
+ * Returns a violation if a message took effect out of order, or undefined otherwise.
+ * @param sent IDs of messages with the same key, in the order they were sent
+ */
 export function checkKeyOrder(
   events: readonly HistoryEvent[],
   effect: EffectReader,
@@ -38,7 +41,7 @@ export function checkKeyOrder(
         `${early.id} 抢在 ${late.id} 前面生效了，可两条消息的 key 相同，先发的是 ${late.id}。`,
       ),
       cause: text(
-        'They were handled side by side. Of one key, begin the next message only when the last is done.',
+        'The messages were processed concurrently. Finish each message before starting the next one with the same key.',
         '两条消息是并发处理的。同一个 key 的消息，要等上一条处理完，才能处理下一条。',
       ),
       ...blameCommands(operations, commandOf(operations, early.state)),

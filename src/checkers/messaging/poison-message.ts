@@ -3,27 +3,27 @@ import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { blameCommands } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
-import { formatList } from '../core/message-formatting.ts';
+import { formatCount, formatList, formatTimes } from '../core/message-formatting.ts';
 import { type Operation, operationsOf } from '../core/operations.ts';
 import { commandOf } from '../core/row-changes.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';
 
 export interface PoisonOptions {
   readonly effect: EffectReader;
-  /** The message that cannot be handled. */
+  /** The message that always fails. */
   readonly poison: string;
-  /** Messages of its key that come after it: they have to wait. */
+  /** Later messages with the same key, which must wait. */
   readonly behind: readonly string[];
-  /** Messages of other keys: they have nothing to do with it. */
+  /** Messages with other keys, which must not be affected. */
   readonly others: readonly string[];
-  /** The message that a row says is parked, with how often it was tried. */
+  /** Returns the message ID and attempt count if the row records a dead letter. */
   parked(state: ServerState): { readonly id: string; readonly tries: number } | undefined;
 }
 
 /**
- * Judges what becomes of a message that fails each time: it keeps no other key waiting, the later ones of its own key do not
- * overtake it, and at the end a row says that it is parked, so that somebody can hear of it. 'unknown' when it was never seen
- * to fail.
+ * Checks the handling of a message that always fails. It must not block other keys or be overtaken by later messages
+ * with the same key, and it must be recorded as a dead letter so that an operator can find it. The result is
+ * inconclusive if the message never failed.
  */
 export function checkPoisonMessage(events: readonly HistoryEvent[], options: PoisonOptions): CheckResult {
   const { poison, behind, others, effect, parked } = options;
@@ -49,7 +49,7 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
       outcome: 'violated',
       name: 'poison-blocks-others',
       sentence: text(
-        `${poison} failed ${times} times, and ${names.en}, which ${plural ? 'have' : 'has'} nothing to do with it, ${plural ? 'wait' : 'waits'} behind it.`,
+        `${poison} failed ${formatTimes(times)} and is blocking the unrelated ${plural ? 'messages' : 'message'} ${names.en}.`,
         `${poison} 失败了 ${times} 次，把不相干的 ${names['zh-cn']} 也堵在了后面。`,
       ),
       ...blamed,
@@ -64,7 +64,7 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
       outcome: 'violated',
       name: 'poison-overtaken',
       sentence: text(
-        `${early.id} took effect at ${at}, though ${poison} comes before it, has the same key, and was never handled.`,
+        `${early.id} took effect at ${at}, even though ${poison}, an earlier message with the same key, was never processed.`,
         `${early.id} 在 ${at} 抢先生效了：同一个 key 里，排在它前面的 ${poison} 还没有处理。`,
       ),
       ...blameCommands(operations, commandOf(operations, early.state)),
@@ -77,7 +77,7 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
       outcome: 'violated',
       name: 'poison-dropped',
       sentence: text(
-        `${poison} failed ${times === 1 ? 'once' : `${times} times`} and was dropped: no row says so, and nobody will hear of it.`,
+        `${poison} failed ${formatTimes(times)} and was silently dropped, with no dead-letter record.`,
         `${poison} 失败了 ${times} 次，却没有转入死信：再也不会有人知道它。`,
       ),
       ...blamed,
@@ -86,18 +86,18 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
   }
   const [names, rest] = [formatList(behind), formatList(others)];
   const sentence = text(
-    `${poison} became a dead letter after ${row.tries === 1 ? 'one try' : `${row.tries} tries`}. ${names.en}, with the same key, waits behind it; ${rest.en} went on.`,
+    `${poison} was dead-lettered after ${formatCount(row.tries, 'attempt')}. ${names.en} ${behind.length === 1 ? 'has the same key and is' : 'have the same key and are'} waiting behind it, while ${rest.en} ${others.length === 1 ? 'was' : 'were'} processed normally.`,
     `${poison} 试了 ${row.tries} 次后转入死信；同一个 key 的 ${names['zh-cn']} 在后面等着，${rest['zh-cn']} 照常处理。`,
   );
   return passed('poison-parked', sentence);
 }
 
-/** Whether it was a statement about the message that a server has refused. */
+/** Returns whether an operation is a failed SQL statement that mentions the poison message. */
 function hasFailed({ invoke, completion }: Operation, poison: string): boolean {
   return (
     completion?.type === 'fail' &&
     invoke.operation === 'postgres.query' &&
-    // It may be named within a payload, where quotes are escaped.
+    // The ID may be inside a payload, where quotes are escaped.
     JSON.stringify(invoke.value).replaceAll('\\', '').includes(`"${poison}"`)
   );
 }

@@ -1,6 +1,6 @@
 /**
- * What became of transactions, by the servers' last word: which of its branches took effect. A transaction is atomic when
- * all did or none; see Jim Gray, "Notes on Data Base Operating Systems" (1978), section 5.8.3.
+ * Determines from the servers' final state which branches of each transaction took effect. A transaction is atomic if
+ * all or none of its branches did. See Jim Gray, "Notes on Data Base Operating Systems" (1978), section 5.8.3.
  */
 
 import { formatDuration } from '../../protocol/duration.ts';
@@ -12,54 +12,54 @@ import { commandPhrase, formatList, joinSentences } from '../core/message-format
 import { exitAfter, lastCommandOf, type Operation, type Operations, operationsOf } from '../core/operations.ts';
 import { lastStates } from '../core/row-changes.ts';
 
-/** What a row says of one branch of a transaction. */
+/** The state of one transaction branch, as recorded in a row. */
 export interface BranchState {
   readonly transaction: string;
-  /** As people call it, mostly the service: 'accounts'. */
+  /** The branch's display name, usually its service, such as 'accounts'. */
   readonly branch: string;
-  /** false: it has no effect, or none any more: not tried, cancelled, compensated, or not decided yet. */
+  /** Whether the branch is in effect. False if it was never attempted, or is canceled, compensated or undecided. */
   readonly done: boolean;
 }
 
-/** How a lab's transactions are read. */
+/** Defines how to read a lab's transactions. */
 export interface Transactions {
-  /** The branches of each: all of them have an effect, or none. */
+  /** The branches of every transaction. Either all or none of them must take effect. */
   readonly branches: readonly string[];
   /**
-   * Reads a row that is there at the end; of several that speak of one branch, the last that was written counts. One row
-   * may speak of several transactions: what is left in stock, of all orders whose quantities it is without.
+   * Interprets a row that exists at the end of the run. If several rows describe a branch, the last row written wins.
+   * One row may describe several transactions. For example, a stock level shows which orders have been deducted.
    */
   branch(state: ServerState): BranchState | readonly BranchState[] | undefined;
-  /** The transaction that an operation asks for; undefined: none. */
+  /** Returns the transaction that an operation requests, if any. */
   asked(invoke: Invoke): string | undefined;
-  /** What a reply says became of it; undefined: it leaves that open. Absent: no reply says. */
+  /** Returns the outcome that a response reports, if any. Omit this method if responses never report an outcome. */
   said?(reply: unknown): 'done' | 'refused' | undefined;
 }
 
 export interface TransactionOutcome {
   readonly transaction: string;
-  /** Branches that took effect, and those that did not, in the lab's order. */
+  /** The branches that did and did not take effect, in the order that the lab declares them. */
   readonly done: readonly string[];
   readonly undone: readonly string[];
-  /** Operations that asked for it, in the order of asking. */
+  /** The operations that requested the transaction, in order of invocation. */
   readonly asked: readonly Operation[];
-  /** What the last of the replies says; undefined: none has come, or it leaves that open. */
+  /** The last reported outcome, or undefined if no response reported an outcome. */
   readonly said: { readonly word: 'done' | 'refused'; readonly by: Operation } | undefined;
 }
 
-/** What became of every transaction that was asked for or that had an effect. */
+/** Returns the outcome of every transaction that was requested or had an effect. */
 export function transactionOutcomes(events: readonly HistoryEvent[], transactions: Transactions): TransactionOutcome[] {
-  const words = new Map<string, Map<string, boolean>>();
+  const byTransaction = new Map<string, Map<string, boolean>>();
   for (const state of lastStates(events)) {
-    for (const word of [transactions.branch(state) ?? []].flat()) {
-      const branches = words.get(word.transaction) ?? new Map<string, boolean>();
-      words.set(word.transaction, branches.set(word.branch, word.done));
+    for (const row of [transactions.branch(state) ?? []].flat()) {
+      const branches = byTransaction.get(row.transaction) ?? new Map<string, boolean>();
+      byTransaction.set(row.transaction, branches.set(row.branch, row.done));
     }
   }
   const asked = Map.groupBy(operationsOf(events).values(), ({ invoke }) => transactions.asked(invoke));
-  const names = new Set([...asked.keys(), ...words.keys()].filter((name) => name !== undefined));
+  const names = new Set([...asked.keys(), ...byTransaction.keys()].filter((name) => name !== undefined));
   return [...names].map((transaction) => {
-    const branches = words.get(transaction);
+    const branches = byTransaction.get(transaction);
     const done = transactions.branches.filter((branch) => branches?.get(branch));
     const undone = transactions.branches.filter((branch) => !branches?.get(branch));
     const operations = asked.get(transaction) ?? [];
@@ -69,24 +69,24 @@ export function transactionOutcomes(events: readonly HistoryEvent[], transaction
 
 function reportedOutcome(operations: readonly Operation[], { said }: Transactions): TransactionOutcome['said'] {
   const ended = operations.toSorted((a, b) => (a.completion?.time ?? 0) - (b.completion?.time ?? 0));
-  const words = ended.flatMap((by) => {
+  const reports = ended.flatMap((by) => {
     const { type, value } = by.completion ?? {};
     const word = type === 'fail' ? 'refused' : type === 'ok' ? said?.(value) : undefined;
     return word ? { word, by } : [];
   });
-  return words.at(-1);
+  return reports.at(-1);
 }
 
 /**
- * Judges by the servers' last word whether each transaction took effect in all of its branches or in none, and whether a
- * reply that says what became of it is right. A reply that never came says nothing: such a transaction is done or not, but
- * never by half. 'unknown' when there was no transaction.
+ * Checks against the servers' final state that each transaction took effect in all or none of its branches, and that
+ * the reported outcome is correct. A transaction without a response may commit or roll back, but must still be atomic.
+ * The result is inconclusive if there were no transactions.
  */
 export function checkAtomicity(events: readonly HistoryEvent[], transactions: Transactions): CheckResult {
   const outcomes = transactionOutcomes(events, transactions);
   const wrong = outcomes.find(isPartial) ?? outcomes.find(isContradicted);
   if (!wrong) {
-    const sentence = wholeSentence(outcomes);
+    const sentence = describeAtomic(outcomes);
     return outcomes.length > 0 ? passed('all-or-nothing', sentence) : inconclusive('no-transaction', sentence);
   }
   const asked = isPartial(wrong) ? wrong.asked.at(-1) : wrong.said?.by;
@@ -99,7 +99,7 @@ export function checkAtomicity(events: readonly HistoryEvent[], transactions: Tr
   return {
     outcome: 'violated',
     name: isPartial(wrong) ? 'half-done' : wrong.said?.word === 'done' ? 'false-success' : 'false-refusal',
-    sentence: isPartial(wrong) ? halfSentence(wrong) : contradiction(wrong),
+    sentence: isPartial(wrong) ? describePartial(wrong) : contradiction(wrong),
     operations: [asked, recovery].flatMap((one) => one?.invoke.op ?? []),
     ...(cause ? { cause } : {}),
     ...(guilty === undefined ? {} : blame(operations, guilty)),
@@ -107,7 +107,7 @@ export function checkAtomicity(events: readonly HistoryEvent[], transactions: Tr
   };
 }
 
-/** What its process did when it was there again, and came to the end of: it had to finish what it had begun. */
+/** Returns the recovery operation: the last operation that the crashed process completed after restarting. */
 function recoveryAfter(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -124,7 +124,7 @@ function recoveryAfter(
   );
 }
 
-/** The end of the process that was asked, in the middle of what it was asked for. */
+/** Returns the exit of an operation's process, unless the operation had already succeeded. */
 function endOf(events: readonly HistoryEvent[], { invoke, completion }: Operation): Life | undefined {
   const end = exitAfter(events, invoke);
   return completion?.type === 'ok' && completion.time <= (end?.time ?? 0) ? undefined : end;
@@ -138,16 +138,16 @@ function isContradicted({ done, said }: TransactionOutcome): boolean {
   return said !== undefined && (said.word === 'done') !== done.length > 0;
 }
 
-function halfSentence({ transaction, done, undone, said }: TransactionOutcome): Text {
+function describePartial({ transaction, done, undone, said }: TransactionOutcome): Text {
   const [yes, no] = [formatList(done), formatList(undone)];
   const half = text(
-    `${transaction} is half done: it took effect in ${yes.en}, but not in ${no.en}`,
+    `${transaction} was only partially committed: it took effect in ${yes.en}, but not in ${no.en}`,
     `${transaction} 只做了一半：在 ${yes['zh-cn']} 生效了，在 ${no['zh-cn']} 却没有`,
   );
   if (!said) return text(`${half.en}.`, `${half['zh-cn']}。`);
   const by = said.by.invoke.process;
-  const [word, zh] = said.word === 'done' ? ['is done', '成功了'] : ['was refused', '被拒绝了'];
-  return text(`${half.en}; ${by} says that it ${word}.`, `${half['zh-cn']}；而 ${by} 说它${zh}。`);
+  const [word, zh] = said.word === 'done' ? ['successful', '成功'] : ['rejected', '被拒绝'];
+  return text(`${half.en}. However, ${by} reported it as ${word}.`, `${half['zh-cn']}；而 ${by} 报告的结果是${zh}。`);
 }
 
 function contradiction({ transaction, done, said }: TransactionOutcome): Text {
@@ -155,37 +155,37 @@ function contradiction({ transaction, done, said }: TransactionOutcome): Text {
   const where = formatList(done);
   if (said?.word === 'done') {
     return text(
-      `${by} says that ${transaction} is done, but it took effect in no database.`,
-      `${by} 说 ${transaction} 成功了，其实在哪个库里都没有生效。`,
+      `${by} reported that ${transaction} succeeded, but it did not take effect in any database.`,
+      `${by} 报告 ${transaction} 已成功，其实在哪个库里都没有生效。`,
     );
   }
   return text(
-    `${by} says that ${transaction} was refused, but it is done in ${where.en}.`,
-    `${by} 说 ${transaction} 被拒绝了，其实 ${where['zh-cn']} 里已经做了。`,
+    `${by} reported that ${transaction} was rejected, but it was committed in ${where.en}.`,
+    `${by} 报告 ${transaction} 被拒绝，其实它已在 ${where['zh-cn']} 提交。`,
   );
 }
 
-/** How it came to be left by half: who was ended in the middle of it, and what is prepared still. */
+/** Explains a violation by describing the crash, the recovery attempt and any branches that are still prepared. */
 function causeOf(
   events: readonly HistoryEvent[],
   outcome: TransactionOutcome,
   asked: Operation,
   recovery: Operation | undefined,
 ): Text | undefined {
-  const all = [endedIn(events, asked), recovery && leftBy(recovery), preparedStill(events, outcome)];
+  const all = [describeCrash(events, asked), recovery && describeRecovery(recovery), describePrepared(events, outcome)];
   const causes = all.filter((cause) => cause !== undefined);
   return causes.length > 0 ? joinSentences(causes) : undefined;
 }
 
-function leftBy({ invoke, completion }: Operation): Text {
+function describeRecovery({ invoke, completion }: Operation): Text {
   const [what, at] = [invoke.operation, formatDuration(completion?.time ?? 0)];
   return text(
-    `Started again, it ran ${what} until ${at}, which did not mend it.`,
-    `重启之后执行了 ${what}，到 ${at} 结束，也没有收拾好。`,
+    `After the restart, its ${what} operation finished at ${at} without fixing the inconsistency.`,
+    `重启之后执行了 ${what}，到 ${at} 结束，仍未修复不一致。`,
   );
 }
 
-function endedIn(events: readonly HistoryEvent[], asked: Operation): Text | undefined {
+function describeCrash(events: readonly HistoryEvent[], asked: Operation): Text | undefined {
   const { process, op } = asked.invoke;
   const end = endOf(events, asked);
   if (!end) return undefined;
@@ -193,31 +193,36 @@ function endedIn(events: readonly HistoryEvent[], asked: Operation): Text | unde
   const last = operations.get(lastCommandOf(operations, op));
   const at = formatDuration(end.time);
   if (!last || last.invoke.op === op) {
-    return text(`${process} died at ${at}, before it had sent anything.`, `${process} 在 ${at} 宕机，什么都还没发出。`);
+    return text(
+      `${process} crashed at ${at}, before it had sent anything.`,
+      `${process} 在 ${at} 宕机，什么都还没发出。`,
+    );
   }
   const [phrase, to] = [commandPhrase(last.invoke), last.invoke.service ?? ''];
+  // An RPC is recorded as 'call charge', but reads as 'its charge call' in English.
+  const request = phrase.replace(/^call (.+)/, '$1 call');
   return last.completion?.type === 'ok'
     ? text(
-        `${process} died at ${at}, right after its ${phrase} to ${to}.`,
+        `${process} crashed at ${at}, right after its ${request} to ${to}.`,
         `${process} 在 ${at} 宕机，当时刚对 ${to} 做完 ${phrase}。`,
       )
     : text(
-        `${process} died at ${at}, in the middle of its ${phrase} to ${to}.`,
+        `${process} crashed at ${at}, during its ${request} to ${to}.`,
         `${process} 在 ${at} 宕机，对 ${to} 的 ${phrase} 还没有结果。`,
       );
 }
 
-function preparedStill(events: readonly HistoryEvent[], { undone }: TransactionOutcome): Text | undefined {
+function describePrepared(events: readonly HistoryEvent[], { undone }: TransactionOutcome): Text | undefined {
   const left = lastStates(events).filter(({ key, service }) => key.startsWith('prepared/') && undone.includes(service));
   if (left.length === 0) return undefined;
   const services = [...new Set(left.map(({ service }) => service))];
-  const [where, one] = [formatList(services), services.length === 1];
-  return text(`${where.en} still ${one ? 'has' : 'have'} it prepared.`, `${where['zh-cn']} 里还留着它的预备事务。`);
+  const where = formatList(services);
+  return text(`The transaction is still prepared in ${where.en}.`, `该事务在 ${where['zh-cn']} 里仍处于已准备状态。`);
 }
 
-function wholeSentence(outcomes: readonly TransactionOutcome[]): Text {
+function describeAtomic(outcomes: readonly TransactionOutcome[]): Text {
   const [one, another] = outcomes;
-  if (!one) return text('There was no transaction.', '从头到尾没有事务。');
+  if (!one) return text('There were no transactions.', '从头到尾没有事务。');
   const silent = outcomes.filter(
     ({ asked, said }) => !said && asked.every(({ completion }) => completion?.type !== 'ok'),
   );
@@ -225,33 +230,30 @@ function wholeSentence(outcomes: readonly TransactionOutcome[]): Text {
     const done = outcomes.filter((outcome) => outcome.done.length > 0).length;
     const undone = outcomes.length - done;
     const all = outcomes.length === 2 ? 'Both' : `All ${outcomes.length}`;
-    const words =
+    const summary =
       undone === 0
-        ? text(`${all} transactions are done`, '各库都已提交')
+        ? text(`${all} transactions committed in every database`, '各库都已提交')
         : done === 0
-          ? text(`${all} transactions were undone`, '都已撤销')
+          ? text(`${all} transactions rolled back in every database`, '都已撤销')
           : text(
-              `Of ${outcomes.length} transactions ${done} ${done === 1 ? 'is' : 'are'} done and ${undone} undone`,
+              `Of ${outcomes.length} transactions, ${done} committed and ${undone} rolled back, consistently across all databases`,
               `${done} 笔各库都已提交，${undone} 笔已撤销`,
             );
-    const [told, zh] =
+    const [caveat, zh] =
       silent.length > 0
-        ? [`, though nobody got a reply for ${silent.length}`, `，其中 ${silent.length} 笔没有等到回复`]
+        ? [`, although no response was received for ${silent.length} of them`, `，其中 ${silent.length} 笔没有等到回复`]
         : ['', ''];
-    return text(
-      `${words.en}, in every database alike${told}.`,
-      `共 ${outcomes.length} 笔事务${zh}：${words['zh-cn']}。`,
-    );
+    return text(`${summary.en}${caveat}.`, `共 ${outcomes.length} 笔事务${zh}：${summary['zh-cn']}。`);
   }
   const { transaction, done } = one;
   const where = formatList(done);
   const outcome =
     done.length > 0
-      ? text(`is done in ${where.en}`, `在 ${where['zh-cn']} 都已提交`)
-      : text('was undone in every database', '在各库都已撤销');
+      ? text(`committed in ${where.en}`, `在 ${where['zh-cn']} 都已提交`)
+      : text('rolled back in every database', '在各库都已撤销');
   return silent.length > 0
     ? text(
-        `${transaction} ${outcome.en}, though nobody got a reply.`,
+        `${transaction} ${outcome.en}, although no response was received.`,
         `${transaction} 虽然没等到回复，${outcome['zh-cn']}。`,
       )
     : text(`${transaction} ${outcome.en}.`, `${transaction} ${outcome['zh-cn']}。`);

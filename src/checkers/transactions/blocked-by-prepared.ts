@@ -9,8 +9,8 @@ import { lastStates } from '../core/row-changes.ts';
 import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
 
 /**
- * Judges by the servers' last word whether anybody still waits for what a prepared transaction has locked. Where nobody does,
- * it says who waited longest meanwhile, and how long.
+ * Checks that no process is still waiting for a prepared transaction's locks at the end of the run. A passing result
+ * reports the longest such wait during the run.
  */
 export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckResult {
   const waits = blockedIn(events);
@@ -39,8 +39,8 @@ export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckRe
     outcome: 'violated',
     name: 'blocked-by-prepared',
     sentence: text(
-      `${process} has waited ${length} for ${target}, and still waits: the prepared transaction ${gid} has locked it.`,
-      `${process} 等 ${target} 等了 ${length}，还在等：这一行被预备事务 ${gid} 锁着。`,
+      `${process} is still waiting for ${target} after ${length}, because the prepared transaction ${gid} holds the row lock.`,
+      `${process} 等 ${target} 等了 ${length}，还在等：这一行被已准备事务 ${gid} 锁着。`,
     ),
     ...(cause ? { cause } : {}),
     operations: [guilty?.invoke.parent, waiting?.invoke.op].filter((op) => op !== undefined),
@@ -49,12 +49,12 @@ export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckRe
   };
 }
 
-/** A wait, and the prepared transaction that it was for. */
+/** A lock wait and the prepared transaction that caused it. */
 interface Blocked extends Wait {
   readonly gid: string;
 }
 
-/** All waits behind prepared transactions. Who waits still does so behind one that is prepared still, or waits for somebody else. */
+/** Returns all waits caused by prepared transactions. An ongoing wait counts only if its blocker is still prepared. */
 function blockedIn(events: readonly HistoryEvent[]): Blocked[] {
   const gids = (state: ServerState): string[] =>
     state.key.startsWith('prepared/') ? [state.key.slice('prepared/'.length)] : [];
@@ -68,28 +68,28 @@ function blockedIn(events: readonly HistoryEvent[]): Blocked[] {
 
 function waitedSentence(waits: readonly Blocked[]): Text {
   const longest = longestWait(waits);
-  if (!longest) return text('Nobody waited for a prepared transaction.', '没有人因为预备事务而等待。');
+  if (!longest) return text('No process was blocked by a prepared transaction.', '没有进程被已准备事务阻塞。');
   const { process, target, from, to } = longest;
   const length = formatDuration(to - from);
   return text(
-    `${process} waited ${length} for ${target}, locked by a prepared transaction.`,
-    `${process} 等 ${target} 等了 ${length}：这一行被预备事务锁着。`,
+    `${process} waited ${length} for ${target}, which was locked by a prepared transaction.`,
+    `${process} 等 ${target} 等了 ${length}：这一行被已准备事务锁着。`,
   );
 }
 
 function refusal({ invoke, completion }: Operation): Text {
   const [phrase, at] = [commandPhrase(invoke), formatDuration(invoke.time)];
   const { error = '' } = completion ?? {};
-  // Of a branch that is prepared, that is what anybody hears but the connection which prepared it.
+  // While a connection still owns the branch that it prepared, every other connection gets this error.
   if (error.includes('Unknown XID')) {
     return text(
-      `${invoke.process}'s ${phrase} at ${at} got 'Unknown XID': the connection that prepared it still owns it.`,
+      `${invoke.process}'s ${phrase} at ${at} failed with 'Unknown XID' because the connection that prepared the branch still owns it.`,
       `${invoke.process} 在 ${at} 执行 ${phrase}，得到 Unknown XID：分支还被准备它的那个连接占着。`,
     );
   }
   return text(
-    `${invoke.process}'s ${phrase} at ${at} was refused (${error}), and it is still prepared.`,
-    `${invoke.process} 在 ${at} 执行的 ${phrase} 被拒绝了（${error}），事务仍处于预备状态。`,
+    `${invoke.process}'s ${phrase} at ${at} failed (${error}), and the transaction is still prepared.`,
+    `${invoke.process} 在 ${at} 执行的 ${phrase} 被拒绝了（${error}），事务仍处于已准备状态。`,
   );
 }
 
@@ -97,10 +97,10 @@ function causeOf(events: readonly HistoryEvent[], { invoke }: Operation): Text {
   const { process, time } = invoke;
   const end = exitAfter(events, invoke);
   const at = formatDuration(time);
-  if (!end) return text(`${process} prepared it at ${at}.`, `${process} 在 ${at} 做完的准备。`);
+  if (!end) return text(`${process} prepared the transaction at ${at}.`, `${process} 在 ${at} 完成了该事务的准备。`);
   const ended = formatDuration(end.time);
   return text(
-    `${process} prepared it at ${at} and died at ${ended}; nobody has committed it or rolled it back since.`,
+    `${process} prepared the transaction at ${at} and crashed at ${ended}. The transaction is still in doubt: it has been neither committed nor rolled back.`,
     `${process} 在 ${at} 做完准备，${ended} 宕机；之后既没有人提交它，也没有人回滚它。`,
   );
 }

@@ -10,32 +10,32 @@ import { commandPhrase } from '../core/message-formatting.ts';
 import { type Operation, operationsOf } from '../core/operations.ts';
 import { type Change, changesOf, commandOf, rowId } from '../core/row-changes.ts';
 
-/** How a lab's money is read. */
+/** Defines how to read a lab's balances. */
 export interface Money {
-  /** What a row holds, in cents, a whole number; what is reserved or on its way belongs to it. undefined: no money. */
+  /** Returns a row's amount in whole cents, including reserved and in-transit funds, or undefined for other rows. */
   held(state: ServerState): number | undefined;
   /**
-   * The total is right after each transaction of a server, too. Absent: at the end only, since between services money is
-   * on its way.
+   * Whether the total must be correct after every database transaction. By default, only the final total is checked,
+   * because money can be in transit between services.
    */
   readonly throughout?: boolean;
 }
 
-/** The changes that one transaction of a server made. */
+/** The changes made by one database transaction. */
 export interface CommitTotal {
   readonly changes: readonly Change[];
-  /** Cents after it. */
+  /** The total after the transaction, in cents. */
   readonly total: number;
 }
 
 export interface Conservation {
-  /** Cents when nobody had been asked for anything; undefined: no row holds money. */
+  /** The total before the first operation, in cents. Undefined if no row holds money. */
   readonly start: number | undefined;
   readonly points: readonly CommitTotal[];
   /**
-   * Where it went wrong, if it did: where, after the total was right for the last time, it was first what it is at the end.
-   * What was on its way before and has arrived since is not it. Where it has to be right throughout: the first point at
-   * which it is not.
+   * The commit that caused the imbalance, if any. This is the first commit that reached the final total after the total
+   * was last correct, which excludes transfers that were merely in transit. With `throughout`, it is the first commit
+   * with an incorrect total.
    */
   readonly wrong: CommitTotal | undefined;
 }
@@ -61,7 +61,7 @@ export function trackTotals(events: readonly HistoryEvent[], money: Money): Cons
   return { start: held.size > 0 ? start : undefined, points, wrong };
 }
 
-/** Records what a row holds, and returns the change in the total. */
+/** Records a row's amount and returns the change in the total. */
 function hold(held: Map<string, number>, state: ServerState, money: Money): number {
   const cents = state.value === null ? 0 : money.held(state);
   const before = held.get(rowId(state));
@@ -70,7 +70,7 @@ function hold(held: Map<string, number>, state: ServerState, money: Money): numb
   return cents - (before ?? 0);
 }
 
-/** Changes of one transaction are told together. */
+/** Groups changes by transaction, relying on a transaction's changes being reported consecutively. */
 function byTransaction(changes: readonly Change[]): Change[][] {
   const groups: Change[][] = [];
   for (const change of changes) {
@@ -84,18 +84,19 @@ function byTransaction(changes: readonly Change[]): Change[][] {
 }
 
 /**
- * Judges by the servers' word whether the money in all rows is as much at the end as at the start, or after each
- * transaction of a server, where the lab says so. Blames the change with which the difference came about. 'unknown' when no row holds money.
+ * Checks that the total across all rows equals the initial total at the end of the run or, with `throughout`, after
+ * every database transaction. Blames the change that caused the difference. The result is inconclusive if no row holds
+ * money.
  */
 export function checkMoneyConserved(events: readonly HistoryEvent[], money: Money): CheckResult {
   const { start, points, wrong } = trackTotals(events, money);
   if (start === undefined) {
-    const nothing = text('There was no money.', '从头到尾没有出现过钱。');
+    const nothing = text('There were no balances to check.', '没有可检查的余额。');
     return inconclusive('no-money', nothing);
   }
   if (!wrong) {
     const sum = formatMoney(start);
-    const sentence = text(`The money adds up: ${sum} in all, as before.`, `钱一分不差：总额还是 ${sum}。`);
+    const sentence = text(`The total balance is unchanged at ${sum}.`, `钱一分不差：总额还是 ${sum}。`);
     return passed('money-conserved', sentence);
   }
   const operations = operationsOf(events);
@@ -113,7 +114,7 @@ export function checkMoneyConserved(events: readonly HistoryEvent[], money: Mone
   };
 }
 
-/** Of the changes of one transaction the one that moved most. */
+/** Returns the change that moved the most money within a transaction. */
 function culprit({ changes }: CommitTotal, money: Money): Change {
   const moved = ({ state, before }: Change): number =>
     Math.abs(amount(state, state.value, money) - amount(state, before, money));
@@ -124,18 +125,18 @@ function amount(state: ServerState, value: string | null, money: Money): number 
   return value === null ? 0 : (money.held({ ...state, value }) ?? 0);
 }
 
-/** @param at ns, where it is about a moment and not about the end */
+/** @param at when the imbalance occurred, in ns, or undefined for the end of the run */
 function describeImbalance(start: number, total: number, at: number | undefined): Text {
   const [before, after, by] = [formatMoney(start), formatMoney(total), formatMoney(Math.abs(total - start))];
   const [when, zh] =
     at === undefined ? ['at the end', '结束时'] : [`at ${formatDuration(at)}`, `${formatDuration(at)} 时`];
   return total < start
     ? text(
-        `${by} is missing: there was ${before} in all at the start, and ${after} ${when}.`,
+        `${by} is missing: the total balance was ${before} at the start and ${after} ${when}.`,
         `少了 ${by}：开始时共 ${before}，${zh}只剩 ${after}。`,
       )
     : text(
-        `${by} came from nowhere: there was ${before} in all at the start, and ${after} ${when}.`,
+        `${by} appeared out of nowhere: the total balance was ${before} at the start and ${after} ${when}.`,
         `凭空多出 ${by}：开始时共 ${before}，${zh}却有 ${after}。`,
       );
 }
@@ -145,13 +146,13 @@ function cause({ state, before }: Change, money: Money, command: Operation | und
   const [was, is] = [before, state.value].map((value) => formatMoney(amount(state, value, money)));
   if (!command || state.by === undefined) {
     return text(
-      `The difference came about at ${at}, when ${state.key} went from ${was} to ${is}.`,
+      `The discrepancy arose at ${at}, when ${state.key} changed from ${was} to ${is}.`,
       `差额出现在 ${at}：${state.key} 从 ${was} 变成了 ${is}。`,
     );
   }
   const phrase = commandPhrase(command.invoke);
   return text(
-    `The difference came about at ${at}, when ${state.by}'s ${phrase} took ${state.key} from ${was} to ${is}.`,
+    `The discrepancy arose at ${at}, when ${state.by}'s ${phrase} changed ${state.key} from ${was} to ${is}.`,
     `差额出现在 ${at}：${state.by} 的 ${phrase} 把 ${state.key} 从 ${was} 改成了 ${is}。`,
   );
 }

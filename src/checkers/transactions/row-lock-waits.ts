@@ -1,18 +1,18 @@
-/** Who waited for whom in the databases, by the servers' word. */
+/** Reconstructs database lock waits from the observed server states. */
 import type { HistoryEvent } from '../../protocol/history.ts';
 
 /** A session that waited for a lock. */
 export interface Wait {
   readonly process: string;
   readonly service: string;
-  /** What for: 'accounts/ann'. */
+  /** The locked resource, such as 'accounts/ann'. */
   readonly target: string;
-  /** Prepared transactions by their gid, and processes, that had it. */
+  /** The processes and prepared transactions (by GID) that held the lock. */
   readonly behind: readonly string[];
-  /** ns of the run; `to` is the end of the history where it never got it. */
+  /** Times in ns since the start of the run. `to` is the end of the history if the wait never ended. */
   readonly from: number;
   readonly to: number;
-  /** false: by the server's last word it waits still. */
+  /** False if the session was still waiting in the server's final state. */
   readonly over: boolean;
 }
 
@@ -22,7 +22,7 @@ interface ReportedWait {
   readonly blockedBy: readonly { readonly name?: string; readonly prepared?: string }[];
 }
 
-/** All waits that servers told of, in the order of their beginning. */
+/** Returns all lock waits that the servers reported, ordered by start time. */
 export function waitsOf(events: readonly HistoryEvent[]): Wait[] {
   const waits: Wait[] = [];
   const open = new Map<string, Omit<Wait, 'behind' | 'to' | 'over'> & { readonly behind: Set<string> }>();
@@ -35,17 +35,17 @@ export function waitsOf(events: readonly HistoryEvent[]): Wait[] {
     if (event.type !== 'state' || !event.key.startsWith('waiting/')) continue;
     const { service, key, time } = event;
     const process = key.slice('waiting/'.length);
-    const told = JSON.parse(event.value ?? '[]') as ReportedWait[];
+    const reported = JSON.parse(event.value ?? '[]') as ReportedWait[];
     const prefix = `${service} ${process} `;
-    const now = new Set(told.map(({ pid, for: target }) => `${prefix}${pid} ${target}`));
+    const now = new Set(reported.map(({ pid, for: target }) => `${prefix}${pid} ${target}`));
     for (const id of [...open.keys()]) if (id.startsWith(prefix) && !now.has(id)) end(id, time, true);
-    for (const { pid, for: target, blockedBy } of told) {
+    for (const { pid, for: target, blockedBy } of reported) {
       const id = `${prefix}${pid} ${target}`;
       const before = open.get(id);
       const behind = before?.behind ?? new Set<string>();
       for (const blocker of blockedBy.flatMap(({ name, prepared }) => prepared ?? name ?? [])) behind.add(blocker);
-      // The server tells since when the longest of a process's waits is.
-      const from = before?.from ?? (told.length === 1 ? (event.since ?? time) : time);
+      // The server reports a start time only for a process's longest wait.
+      const from = before?.from ?? (reported.length === 1 ? (event.since ?? time) : time);
       open.set(id, { process, service, target, behind, from });
     }
   }

@@ -1,7 +1,7 @@
 /**
- * What sagas do to one another for want of isolation, by the servers' order of the versions of each row: dirty reads and
- * lost updates. Sources: Hector Garcia-Molina and Kenneth Salem, "Sagas" (1987); the names are those of Berenson et al., "A
- * Critique of ANSI SQL Isolation Levels" (1995), with compensation in the place of an abort.
+ * Detects dirty reads and lost updates between sagas, using the order of each row's versions on the server. See Hector
+ * Garcia-Molina and Kenneth Salem, "Sagas" (1987). The anomaly names follow Berenson et al., "A Critique of ANSI SQL
+ * Isolation Levels" (1995), with compensation taking the role of an abort.
  */
 
 import { formatDuration } from '../../protocol/duration.ts';
@@ -13,28 +13,31 @@ import { type IntervalIndex, indexByGroup, indexIntervals, memoized } from '../c
 import { type Operation, observerLag, operationsOf } from '../core/operations.ts';
 import { changesOf, commandOf, operationOf, rowId } from '../core/row-changes.ts';
 
-/** What one transaction of a server did in the name of a saga. */
+/** A local transaction that ran as part of a saga. */
 export interface SagaStep {
   readonly saga: string;
   readonly compensation: boolean;
-  /** By how much it is to change the value; undefined: it sets it, whatever it was. */
+  /** The amount that the step should add to the value, or undefined if it sets the value unconditionally. */
   readonly change?: number;
 }
 
-/** How a lab's sagas are read. */
+/** Defines how to read a lab's sagas. */
 export interface Isolation {
-  /** What of a row is read and written: cents of an account, pieces in stock; undefined: nothing. */
+  /** Returns the row's tracked value, such as a balance in cents or a stock count, if it has one. */
   value(state: ServerState): number | undefined;
   /**
-   * What a row, that row or another of the same transaction (the log's), says of who wrote it; undefined: nothing.
-   * @param madeIn the operation in whose course it was written, where no row says
+   * Returns the saga step that wrote a row, if known. The row may be the data row or another row from the same
+   * transaction, such as a log entry.
+   * @param madeIn returns the operation that made the change, for rows that do not identify their step
    */
   step(state: ServerState, madeIn: () => Operation | undefined): SagaStep | undefined;
-  /** What an operation that has succeeded read for somebody outside the saga; undefined: nothing. Absent: nobody reads. */
+  /**
+   * Returns the value, if any, that a successful operation read from outside the saga. Omit if there are no readers.
+   */
   read?(operation: Operation): { readonly service: string; readonly key: string; readonly value: number } | undefined;
 }
 
-/** A value that a row had, from one commit to the next. */
+/** A row's value between two commits. */
 export interface Version {
   readonly value: number;
   readonly state: ServerState;
@@ -45,7 +48,7 @@ export type Anomaly =
   | {
       readonly kind: 'lost update';
       readonly time: number;
-      /** Computed from `base`, an earlier version than the one that it took the place of, which is `lost`. */
+      /** The version that overwrote `lost` but was computed from the older version `base`. */
       readonly written: Version;
       readonly base: Version;
       readonly lost: Version;
@@ -55,12 +58,12 @@ export type Anomaly =
       readonly time: number;
       readonly read: Operation;
       readonly seen: Version;
-      /** The step whose change was seen, and what took it back. */
+      /** The version whose change was read, and the version that compensated for it. */
       readonly dirty: Version;
       readonly compensation: Version;
     };
 
-/** The versions of each row, in order. */
+/** Returns the versions of each row, in order. */
 export function versionsOf(
   events: readonly HistoryEvent[],
   { value, step }: Isolation,
@@ -71,8 +74,8 @@ export function versionsOf(
   const changed = new Set(changes.map(({ state }) => state));
   const steps = new Map<string, SagaStep>();
   for (const { state } of changes) {
-    const said = state.value === null ? undefined : stepIn(state);
-    if (said && state.transaction !== undefined) steps.set(transactionOf(state), said);
+    const sagaStep = state.value === null ? undefined : stepIn(state);
+    if (sagaStep && state.transaction !== undefined) steps.set(transactionOf(state), sagaStep);
   }
   const rows = new Map<string, Version[]>();
   for (const state of events) {
@@ -83,7 +86,7 @@ export function versionsOf(
     if (read === undefined || !isNew) continue;
     const one = { value: read, state, step: stepIn(state) ?? steps.get(transactionOf(state)) };
     const before = versions.at(-1)?.state;
-    // What a transaction wrote first, nobody has seen but itself.
+    // A transaction's intermediate writes are not visible to other transactions.
     if (before?.transaction !== undefined && before.transaction === state.transaction) versions.pop();
     versions.push(one);
     rows.set(rowId(state), versions);
@@ -95,7 +98,7 @@ function transactionOf({ service, transaction }: ServerState): string {
   return `${service} ${transaction}`;
 }
 
-/** All anomalies that the history proves, the first one first. */
+/** Returns all anomalies that the history proves, in chronological order. */
 export function anomaliesOf(events: readonly HistoryEvent[], isolation: Isolation): Anomaly[] {
   const rows = versionsOf(events, isolation);
   const lost = [...rows.values()].flatMap(lostUpdates);
@@ -121,7 +124,10 @@ function lostUpdates(versions: readonly Version[]): Anomaly[] {
   });
 }
 
-/** A read of a row is dirty if every version that it can have seen contains a change that was compensated later. */
+/**
+ * Returns a dirty read detector. A read is dirty if every version it could have seen contains a change that was later
+ * compensated.
+ */
 function dirtyReadFinder(versions: readonly Version[]): (read: Operation, value: number) => Anomaly | undefined {
   const changes = compensatedChanges(versions);
   const spans = versions.map((seen, i) => {
@@ -153,7 +159,7 @@ interface CompensatedChange {
   readonly to: number;
 }
 
-/** A saga's change stays in the row's versions until the saga's last compensation. */
+/** Finds compensated changes. A saga's change stays in the row's versions until the saga's last compensation. */
 function compensatedChanges(versions: readonly Version[]): IntervalIndex<CompensatedChange> {
   const lastCompensation = new Map<string, number>();
   for (const [i, { step }] of versions.entries()) if (step?.compensation) lastCompensation.set(step.saga, i);
@@ -168,13 +174,14 @@ function compensatedChanges(versions: readonly Version[]): IntervalIndex<Compens
 }
 
 export interface IsolationOptions extends Isolation {
-  /** How a value is said: `formatMoney` for cents. Absent: as a number. */
+  /** Formats a value, for example with `formatMoney` for cents. Defaults to a plain number. */
   say?(value: number): string;
 }
 
 /**
- * Judges whether anybody saw a value that a saga took back later (a dirty read), and whether a step or a compensation
- * overwrote a value that it had not read (a lost update). Names the first anomaly. 'unknown' when no saga wrote anything.
+ * Checks that no process read a change that a saga later compensated (a dirty read), and that no step or compensation
+ * overwrote a value it had not read (a lost update). Reports the first anomaly. The result is inconclusive if no saga
+ * wrote anything.
  */
 export function checkIsolation(events: readonly HistoryEvent[], options: IsolationOptions): CheckResult {
   const [first] = anomaliesOf(events, options);
@@ -184,7 +191,7 @@ export function checkIsolation(events: readonly HistoryEvent[], options: Isolati
   }
   const wrote = [...versionsOf(events, options).values()].some((versions) => versions.some(({ step }) => step));
   return wrote
-    ? passed('isolated', text('There was no dirty read, and no update was lost.', '没有脏读，也没有丢失更新。'))
+    ? passed('isolated', text('There were no dirty reads or lost updates.', '没有脏读，也没有丢失更新。'))
     : inconclusive('nothing-written', text('No saga wrote anything.', '没有任何 saga 写过数据。'));
 }
 
@@ -204,7 +211,7 @@ function lostUpdate(
     outcome: 'violated',
     name: 'lost-update',
     sentence: text(
-      `Lost update: at ${at} ${who.en} put ${key} to ${put}, reckoned from ${from}; it had become ${gone} at ${before}, and that is gone.`,
+      `Lost update: at ${at}, ${who.en} set ${key} to ${put} based on the stale value ${from}, overwriting the value ${gone} written at ${before}.`,
       `丢失更新：${at} 时${who['zh-cn']}把 ${key} 写成 ${put}，依据的却是旧值 ${from}；${before} 时它已变成 ${gone}，这次更新没了。`,
     ),
     ...blameCommands(operations, commandOf(operations, lost.state), commandOf(operations, written.state)),
@@ -219,15 +226,15 @@ function dirtyRead(
 ): CheckResult {
   const operations = operationsOf(events);
   const { process, op } = read.invoke;
-  const [at, back] = [time, compensation.state.time].map(formatDuration);
+  const [at, compensatedAt] = [time, compensation.state.time].map(formatDuration);
   const [key, value, saga] = [seen.state.key, say(seen.value), dirty.step?.saga];
   const command = commandOf(operations, dirty.state);
   return {
     outcome: 'violated',
     name: 'dirty-read',
     sentence: text(
-      `Dirty read: at ${at} ${process} saw ${key} at ${value}, with a change of ${saga} in it that was taken back at ${back}.`,
-      `脏读：${process} 在 ${at} 读到 ${key} 是 ${value}，其中 ${saga} 的改动在 ${back} 又被撤销了。`,
+      `Dirty read: at ${at}, ${process} read ${value} from ${key}, which included a change by ${saga} that was compensated at ${compensatedAt}.`,
+      `脏读：${process} 在 ${at} 读到 ${key} 是 ${value}，其中 ${saga} 的改动在 ${compensatedAt} 又被撤销了。`,
     ),
     operations: [command?.invoke.parent, op].filter((one) => one !== undefined),
     ...blame(operations, command?.invoke.op ?? op),
@@ -238,6 +245,6 @@ function dirtyRead(
 function stepName(step: SagaStep | undefined): Text {
   const { saga = '', compensation = false } = step ?? {};
   return compensation
-    ? text(`the compensation of ${saga}`, ` ${saga} 的补偿`)
+    ? text(`the compensation for ${saga}`, ` ${saga} 的补偿`)
     : text(`a step of ${saga}`, ` ${saga} 的一个步骤`);
 }

@@ -10,30 +10,30 @@ import { mentionsTransaction, type Operation, type Operations, operationsOf } fr
 import { commandOf, rowId } from '../core/row-changes.ts';
 import { longestWait, waitsOf } from './row-lock-waits.ts';
 
-/** Something that a server has and that somebody has to finish. */
+/** An item on a server that still needs to be resolved. */
 export interface OpenItem {
   readonly id: string;
-  /** As people say it: 'a prepared transaction', '预备事务'. */
+  /** A noun phrase for the verdict, such as 'a prepared transaction'. */
   readonly what: Text;
 }
 
-/** What a lab's rows say of open things: a try that is neither confirmed nor cancelled, a saga, a half message, an unsent row. */
+/** Returns the open item in a row, if any, such as an unresolved Try, a saga, a half message or an unsent message. */
 export type OpenItemReader = (state: ServerState) => OpenItem | undefined;
 
 export interface UnfinishedItem extends OpenItem {
   readonly service: string;
-  /** The word that told of it first. */
+  /** The first state that reported the item. */
   readonly state: ServerState;
-  /** ns of the run. */
+  /** When the item was opened, in ns since the start of the run. */
   readonly since: number;
 }
 
-const prepared = text('a prepared transaction', '预备事务');
-const pending = text('a message that was taken and not acknowledged', '取走了却没有确认的消息');
+const prepared = text('a prepared transaction', '已准备事务');
+const pending = text('a delivered but unacknowledged message', '已投递但未确认的消息');
 
 /**
- * All that is open at the end, the oldest first: prepared transactions, entries pending in the groups of a stream, and what
- * `openIn` finds in rows. What was closed meanwhile and opened again is as old as its last opening.
+ * Returns all items that are open at the end of the run, oldest first: prepared transactions, pending entries in a
+ * stream's consumer groups, and the items that `openIn` finds. A reopened item dates from when it was last opened.
  */
 export function findUnfinished(
   events: readonly HistoryEvent[],
@@ -59,7 +59,7 @@ function openOf(state: ServerState, openIn: OpenItemReader): readonly OpenItem[]
   return row ? [row] : pendingIn(state.value ?? '').map((id) => ({ id, what: pending }));
 }
 
-/** Entries that the groups of a stream have handed out and not heard of since. */
+/** Returns the entries that were delivered to a stream's consumer groups but not acknowledged. */
 function pendingIn(value: string): string[] {
   if (!value.startsWith('{"length":')) return [];
   const { groups } = JSON.parse(value) as { groups?: { pending: { id: string }[] }[] };
@@ -67,13 +67,13 @@ function pendingIn(value: string): string[] {
 }
 
 /**
- * Judges by the servers' last word whether anything is left that nobody finished: a prepared transaction, a message that
- * was taken and not acknowledged, or what `openIn` finds in rows. Names the oldest, and blames what began it.
+ * Checks that the servers' final state contains no prepared transactions, unacknowledged messages or items that
+ * `openIn` finds. Reports the oldest item and blames the command that created it.
  */
 export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenItemReader): CheckResult {
   const [oldest, ...others] = findUnfinished(events, openIn);
   if (!oldest) {
-    const sentence = text('Nothing is left unfinished.', '收尾干净，没有残留。');
+    const sentence = text('No work was left unfinished.', '收尾干净，没有残留。');
     return passed('nothing-left-open', sentence);
   }
   const end = events.at(-1)?.time ?? oldest.since;
@@ -81,7 +81,7 @@ export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenIt
   const where = serverName(service);
   const count = others.length;
   const more = text(
-    count === 1 ? ' 1 more is left like it.' : ` ${count} more are left like it.`,
+    count === 1 ? ' 1 other item was also left unfinished.' : ` ${count} other items were also left unfinished.`,
     `另外还有 ${count} 项也没收尾。`,
   );
   const rest = count > 0 ? more : text('', '');
@@ -91,16 +91,16 @@ export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenIt
     outcome: 'violated',
     name: 'left-open',
     sentence: text(
-      `${where} still has ${what.en} (${id}), and nobody has finished it.${rest.en}`,
+      `At the end of the run, ${where} still had ${what.en} (${id}).${rest.en}`,
       `${where} 里还留着${what['zh-cn']}（${id}），没有人收尾。${rest['zh-cn']}`,
     ),
     ...(cause ? { cause } : {}),
-    ...blameCommands(operations, beginning(operations, oldest)),
+    ...blameCommands(operations, openingCommand(operations, oldest)),
     interval: { from: since, to: end },
   };
 }
 
-/** Who waited longest for what a prepared transaction keeps locked. */
+/** Describes the longest wait for a lock held by a prepared transaction. */
 function explainBlocking(events: readonly HistoryEvent[], { id, service, since }: UnfinishedItem): Text | undefined {
   const waits = waitsOf(events).filter(
     (wait) => wait.service === service && wait.to > since && wait.behind.includes(id),
@@ -110,13 +110,13 @@ function explainBlocking(events: readonly HistoryEvent[], { id, service, since }
   const { process, target } = longest;
   const length = formatDuration(longest.to - longest.from);
   return text(
-    `It keeps ${target} locked: ${process} waited ${length} for it.`,
+    `The transaction holds the lock on ${target}, which blocked ${process} for ${length}.`,
     `它一直锁着 ${target}：${process} 为此等了 ${length}。`,
   );
 }
 
-/** The command that made it: that wrote the row, or that named what it left open. */
-function beginning(operations: Operations, { id, service, state, since }: UnfinishedItem): Operation | undefined {
+/** Returns the command that created an item, either by writing its row or by naming or consuming the item. */
+function openingCommand(operations: Operations, { id, service, state, since }: UnfinishedItem): Operation | undefined {
   const row = commandOf(operations, state);
   if (row) return row;
   return [...operations.values()].findLast(

@@ -1,4 +1,4 @@
-/** Finds the command that took a lock's key away from its holder, and says how it came to do so. */
+/** Finds the command that deleted a lock's key while the lock was held, and explains how that happened. */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
@@ -20,7 +20,7 @@ import {
 } from '../../core/operations.ts';
 import type { Hold } from '../model/hold-intervals.ts';
 
-/** The only operation that can have removed `key` within the window; undefined when there is none, or more than one. */
+/** Returns the operation that could have deleted `key` within the window, or undefined unless there is exactly one. */
 export function findRemoval(operations: Operations, key: string, window: Interval): Operation | undefined {
   const possible: Operation[] = [];
   for (const operation of operations.values()) {
@@ -30,7 +30,10 @@ export function findRemoval(operations: Operations, key: string, window: Interva
   return possible.length === 1 ? possible[0] : undefined;
 }
 
-/** Whether an operation can have removed the key: DEL and its like, a script that is part of a release, a release without commands. */
+/**
+ * Returns whether an operation could have deleted the key. Candidates are DEL and similar commands, scripts run by a
+ * release, and releases with no recorded commands.
+ */
 function removes(operations: Operations, operation: Operation, key: string): boolean {
   const { invoke } = operation;
   if (keyOf(operations, operation) !== key || wasRefused(operation)) return false;
@@ -41,8 +44,8 @@ function removes(operations: Operations, operation: Operation, key: string): boo
 }
 
 /**
- * Says that `removal` took the victim's lock, and what its process itself had of the lock by then.
- * @param window when it did
+ * Explains that `removal` deleted the holder's lock, and why the deleting process had no right to do so.
+ * @param window the period in which the key was deleted
  */
 export function explainRemoval(
   events: readonly HistoryEvent[],
@@ -56,18 +59,18 @@ export function explainRemoval(
   const command = commandName(operation);
   const whose = process === loser.process ? text('its own', '自己') : text(`${loser.process}'s`, ` ${loser.process} `);
   const at = formatDuration(time);
-  const why = explainRight(events, operations, key, removal, window);
+  const why = explainOwnership(events, operations, key, removal, window);
   return {
     cause: text(
-      `${process}'s ${command} at ${at} removed ${whose.en} lock${why.en}.`,
+      `${process}'s ${command} at ${at} deleted ${whose.en} lock${why.en}.`,
       `${process} 在 ${at} 执行的 ${command} 删掉了${whose['zh-cn']}的锁${why['zh-cn']}。`,
     ),
     ...blame(operations, op),
   };
 }
 
-/** What the remover had of the lock when it sent the removal; empty where the history does not tell. */
-function explainRight(
+/** Explains why the deleting process did not hold the lock. Returns empty text if the history does not show why. */
+function explainOwnership(
   events: readonly HistoryEvent[],
   operations: Operations,
   key: string,
@@ -80,36 +83,36 @@ function explainRight(
     ({ invoke }) => invoke.process === process && invoke.index < removal.invoke.index,
   );
   if (last === undefined || last.completion?.type === 'fail') {
-    return text(`: ${process} itself had not got the lock`, `：${process} 自己根本没有拿到锁`);
+    return text(`, even though ${process} had not acquired it`, `：${process} 自己根本没有拿到锁`);
   }
   if (last.completion?.type !== 'ok') return nothing;
-  const ranOut = leaseEnd(events, key, last);
-  if (ranOut === undefined) return nothing;
-  const frozen = wasFrozen(events, process, ranOut)
+  const expiredAt = leaseEnd(events, key, last);
+  if (expiredAt === undefined) return nothing;
+  const frozen = wasFrozen(events, process, expiredAt)
     ? text(`, while ${process} was frozen`, `（当时 ${process} 卡住了）`)
     : nothing;
-  if (ranOut <= time) {
-    const before = formatDuration(time - ranOut);
+  if (expiredAt <= time) {
+    const before = formatDuration(time - expiredAt);
     return text(
-      `: ${process}'s own lease had run out ${before} before${frozen.en}`,
+      `. ${process}'s own lease had expired ${before} earlier${frozen.en}`,
       `：${process} 自己的租约早在 ${before} 前就到期了${frozen['zh-cn']}`,
     );
   }
-  if (ranOut > window.from) return nothing;
+  if (expiredAt > window.from) return nothing;
   return text(
-    `: it was so long on its way that ${process}'s own lease had run out`,
+    `. The command was delayed until after ${process}'s own lease had expired`,
     `：它在路上耽搁太久，到达时 ${process} 自己的租约已经到期`,
   );
 }
 
-/** When a won lease ended (ns): as its client counted it, else when the server is first heard to have dropped it. */
-function leaseEnd(events: readonly HistoryEvent[], key: string, won: Operation): number | undefined {
-  const lease = won.completion?.lease;
+/** Returns when a lease expired (ns) by the client's calculation, falling back to the observed expiration. */
+function leaseEnd(events: readonly HistoryEvent[], key: string, acquire: Operation): number | undefined {
+  const lease = acquire.completion?.lease;
   if (lease !== undefined) return lease.from + lease.length;
   let owner: string | null = null;
   for (const state of statesOf(events, key)) {
-    const since = state.time >= won.invoke.time;
-    if (since && state.cause === 'expired' && owner === won.invoke.process) return state.time;
+    const since = state.time >= acquire.invoke.time;
+    if (since && state.cause === 'expired' && owner === acquire.invoke.process) return state.time;
     owner = state.owner;
   }
   return undefined;

@@ -1,6 +1,6 @@
 /**
- * How two came to hold a lock at once, from what the history proves and nothing else: what the server said of the key
- * between the two grants, and which command can have caused it.
+ * Explains why two clients held a lock at the same time. It uses only evidence from the history: the key's server
+ * states between the two grants, and the commands that could have caused them.
  */
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
@@ -26,14 +26,14 @@ import { acquisitionsOf } from '../model/server-grants.ts';
 import { explainRemoval, findRemoval } from './explain-key-removal.ts';
 import { explainEarlyEntry, explainOldSession } from './explain-queue-jump.ts';
 
-/** The lock that was lost under its holder, and how the server saw it go. */
+/** A client that lost its lock, with the server states that show the grant and the loss. */
 interface Loss {
   readonly loser: Hold;
   readonly granted: ServerState;
   readonly gone: ServerState;
 }
 
-/** Explains a violation of mutual exclusion on `key`; undefined when the history does not prove how it came about. */
+/** Explains a mutual exclusion violation on `key`. Returns undefined if the history does not establish the cause. */
 export function explainExclusion(
   events: readonly HistoryEvent[],
   key: string,
@@ -53,19 +53,19 @@ export function explainExclusion(
     const [name, at] = [serverName(gone.service), formatDuration(gone.time)];
     return {
       cause: text(
-        `${name} restarted and was back at ${at} without ${loser.process}'s lock.`,
+        `${name} restarted and came back up at ${at} without ${loser.process}'s lock.`,
         `${name} 重启过，${at} 恢复时，${loser.process} 的锁已经没了。`,
       ),
     };
   }
   if (gone.cause === 'seen') return undefined;
-  // The other was told that it has the lock when it had been lost already.
+  // The lock must have been lost before the second holder's acquire returned.
   const window = { from: grantedFrom(operations, loser), to: Math.min(gone.time, violation.from) };
   if (gone.value !== null && gone.session === undefined)
     return explainOverwriting(operations, key, loser, gone, window);
   const removal = findRemoval(operations, key, window);
   if (removal !== undefined) return explainRemoval(events, operations, key, removal, loser, window);
-  // Where sessions own nodes, whoever's turn was over has mostly left by itself.
+  // With session-owned nodes, the previous holder has usually removed its own node.
   if (granted.session !== undefined) return undefined;
   const at = formatDuration(gone.time);
   return {
@@ -76,7 +76,7 @@ export function explainExclusion(
   };
 }
 
-/** One of the two had only thought that it had the lock: no server that was observed had given it. */
+/** Explains an overlap in which no observed server had granted the lock to one of the two clients. */
 function explainUngranted(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -90,17 +90,23 @@ function explainUngranted(
   );
   if (!wrong) return undefined;
   const { op, process } = wrong.invoke;
-  const { cause: answer, ...blamed } = explainResponse(operations, op);
-  const cause = answer
-    ? text(`${process} never had it: ${answer.en}`, `${process} 从未拿到过锁：${answer['zh-cn']}`)
+  const { cause: response, ...blamed } = explainResponse(operations, op);
+  const cause = response
+    ? text(
+        `${process} never actually acquired the lock: ${response.en}`,
+        `${process} 从未拿到过锁：${response['zh-cn']}`,
+      )
     : text(
-        `${serverName(service)} never gave ${key} to ${process}.`,
-        `${serverName(service)} 从来没有把 ${key} 给过 ${process}。`,
+        `${serverName(service)} never granted ${key} to ${process}.`,
+        `${serverName(service)} 从未把 ${key} 授予 ${process}。`,
       );
   return { cause, ...blamed };
 }
 
-/** No server was observed: all that can be told is a removal, where it is certain who had the lock and that it had not expired. */
+/**
+ * Explains an overlap without server states. The only detectable cause is a deleted key, and only if the first holder
+ * is certain and its lease had not expired.
+ */
 function explainUnseen(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -114,7 +120,7 @@ function explainUnseen(
   return removal && explainRemoval(events, operations, key, removal, first, window);
 }
 
-/** Of the two holders, the one whom the server granted the lock first has lost it before the other got it. */
+/** Finds how the client that was granted the lock first lost it before the second grant. */
 function findLoss(
   states: readonly ServerState[],
   operations: Operations,
@@ -130,13 +136,13 @@ function findLoss(
   return granted && gone && { loser, granted, gone };
 }
 
-/** Where among the states the server says that it granted the lock to this acquire; -1: nowhere. */
+/** Returns the index of the state in which the server granted the lock for this hold, or -1 if there is none. */
 function grantOf(states: readonly ServerState[], operations: Operations, hold: Hold): number {
   const acquire = operations.get(hold.op);
   const token = acquire?.completion?.token;
-  const alike = [...operations.values()].filter(({ completion }) => completion?.token === token);
-  if (token !== undefined && alike.length === 1) return states.findIndex((state) => state.value === token);
-  // Its last grant before the process asked again: an acquire whose reply was lost may have been granted twice.
+  const withSameToken = [...operations.values()].filter(({ completion }) => completion?.token === token);
+  if (token !== undefined && withSameToken.length === 1) return states.findIndex((state) => state.value === token);
+  // Use the last grant before the process's next acquire. After a lost response, one acquire may be granted twice.
   const since = acquire?.invoke.time ?? hold.from;
   const until = nextAcquire(operations, hold);
   const owners = new Map<string, string | null>();
@@ -148,7 +154,7 @@ function grantOf(states: readonly ServerState[], operations: Operations, hold: H
   return last;
 }
 
-/** When the process asked for the lock again, ns. */
+/** Returns when the process invoked its next acquire, in ns. */
 function nextAcquire(operations: Operations, hold: Hold): number {
   for (const { invoke } of operations.values()) {
     if (invoke.operation !== 'acquire' || invoke.process !== hold.process || invoke.op === hold.op) continue;
@@ -157,7 +163,7 @@ function nextAcquire(operations: Operations, hold: Hold): number {
   return Number.POSITIVE_INFINITY;
 }
 
-/** A time (ns) not after the moment at which the server granted the hold: when the command that won it was sent. */
+/** Returns when the successful command was sent (ns), which is a lower bound on the time of the grant. */
 function grantedFrom(operations: Operations, hold: Hold): number {
   const winning = childrenOf(operations, hold.op).findLast((one) => one.completion?.type === 'ok' && !wasRefused(one));
   return (winning ?? operations.get(hold.op))?.invoke.time ?? hold.from;
@@ -173,11 +179,11 @@ function explainExpiry(
   const process = loser.process;
   const cause = wasFrozen(events, process, gone.time)
     ? text(
-        `${process}'s lease ran out at ${at}, while ${process} was frozen: it went on with a lock it no longer had.`,
+        `${process}'s lease expired at ${at}, while ${process} was frozen. It resumed as if it still held the lock.`,
         `${process} 的租约在 ${at} 到期，当时 ${process} 卡住了，醒来还以为锁在自己手里。`,
       )
     : text(
-        `${process}'s lease ran out at ${at}, and ${process} went on with a lock it no longer had.`,
+        `${process}'s lease expired at ${at}, but ${process} continued as if it still held the lock.`,
         `${process} 的租约在 ${at} 到期，${process} 却不知道，还以为锁在自己手里。`,
       );
   return { cause, ...blame(operations, loser.op) };
@@ -202,7 +208,7 @@ function explainOverwriting(
   const at = formatDuration(write && writes.length === 1 ? write.invoke.time : gone.time);
   return {
     cause: text(
-      `${owner}'s SET at ${at} overwrote ${loser.process}'s lock, as if nobody had held it.`,
+      `${owner}'s SET at ${at} overwrote the lock while ${loser.process} still held it.`,
       `${owner} 在 ${at} 的 SET 直接覆盖了 ${loser.process} 持有的锁。`,
     ),
     ...(write && writes.length === 1 ? blame(operations, write.invoke.op) : {}),

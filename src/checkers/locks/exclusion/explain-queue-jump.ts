@@ -1,4 +1,4 @@
-/** How somebody came to take a lock by a queue for its own while another was first: from the znodes that stood there. */
+/** Uses the znode queue to explain why a client entered the critical section when it was not first in line. */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
@@ -9,7 +9,7 @@ import type { Overlap } from '../model/hold-intervals.ts';
 import { acquisitionsOf, isOfOldSession, lastResponseOf } from '../model/server-grants.ts';
 import { type QueueNode, queueOf, shortNodeName } from '../model/znode-queue.ts';
 
-/** Explains that one got in while the other's node was before its own; undefined when there was no queue, or none was. */
+/** Explains that a client entered while the other holder's node was ahead of its own. Otherwise returns undefined. */
 export function explainEarlyEntry(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -31,12 +31,15 @@ export function explainEarlyEntry(
       .slice(0, at)
       .findLast((node) => node !== ahead && node.to <= from + observerLag && from - node.to < observerLag);
     const line = blame(operations, lastCommandOf(operations, early.op));
-    return { cause: before ? tookForItsTurn(process, before, ahead) : gotInBehind(process, ahead), ...line };
+    return {
+      cause: before ? predecessorDisappeared(process, before, ahead) : enteredOutOfTurn(process, ahead),
+      ...line,
+    };
   }
   return undefined;
 }
 
-/** Explains that the first had gone to work on a node of a session that it had given up; undefined when it had not. */
+/** Explains that the first holder relied on a node from a session it had abandoned. Otherwise returns undefined. */
 export function explainOldSession(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -44,35 +47,38 @@ export function explainOldSession(
   { first: { op, process } }: Overlap,
 ): Explanation | undefined {
   const grant = acquisitionsOf(events, key).find(({ invoke }) => invoke.op === op)?.grant;
-  const answer = lastResponseOf(operations, op);
-  if (!answer || !grant?.gone || !isOfOldSession(grant, answer)) return undefined;
+  const response = lastResponseOf(operations, op);
+  if (!response || !grant?.gone || !isOfOldSession(grant, response)) return undefined;
   const at = formatDuration(grant.gone.at);
   return {
     cause: text(
-      `${process} had begun another session, and took the node of its old one for its own. That node went with the old session at ${at}.`,
+      `${process} started a new session but kept relying on a node from its old session. That node was deleted when the old session ended at ${at}.`,
       `${process} 已经换了新会话，却把旧会话的节点当成了自己的。旧会话在 ${at} 结束，这个节点也跟着没了。`,
     ),
-    ...blame(operations, answer.op),
+    ...blame(operations, response.op),
   };
 }
 
-function gotInBehind(process: string, ahead: QueueNode): Text {
+function enteredOutOfTurn(process: string, ahead: QueueNode): Text {
   return text(
-    `${process} got in out of turn: ${label(ahead)} was still first in the queue.`,
+    `${process} entered the critical section while ${label(ahead)} was still first in the queue.`,
     `还没轮到 ${process}，它就进来了：排在最前的仍是 ${label(ahead)}。`,
   );
 }
 
-function tookForItsTurn(process: string, before: QueueNode, ahead: QueueNode): Text {
+function predecessorDisappeared(process: string, before: QueueNode, ahead: QueueNode): Text {
   const gone = formatDuration(before.to);
-  const why = before.end === 'closeSession' ? text('with its session', '随会话消失') : text('deleted', '被删除');
+  const why =
+    before.end === 'closeSession'
+      ? text('disappeared when its session ended', '随会话消失')
+      : text('was deleted', '被删除');
   return text(
-    `The node before ${process}'s, ${label(before)}, went at ${gone} (${why.en}), and ${process} took that for its turn. But ${label(ahead)} was still first.`,
+    `${process}'s predecessor, ${label(before)}, ${why.en} at ${gone}. ${process} assumed it held the lock, but ${label(ahead)} was still first in the queue.`,
     `${process} 前面的节点 ${label(before)} 在 ${gone} ${why['zh-cn']}，${process} 就当是轮到自己了，其实排在最前的仍是 ${label(ahead)}。`,
   );
 }
 
-/** A node, and whose it is: "lock-0000000003 (A)". */
+/** Formats a node with its owner, such as "lock-0000000003 (A)". */
 function label(node: QueueNode): string {
   return node.owner === null ? shortNodeName(node) : `${shortNodeName(node)} (${node.owner})`;
 }

@@ -2,12 +2,13 @@ import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
 import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { formatCount, formatTimes } from '../../core/message-formatting.ts';
 import { analyzeHolds, type Exclusion } from '../model/hold-intervals.ts';
 import { explainExclusion } from './explain-overlap.ts';
 
 /**
- * Whether `key` was held by one process at a time, in a sentence, with its proof and its cause.
- * 'unknown' only when nobody ever got the lock: then there was nothing to judge.
+ * Checks that at most one process held `key` at a time, and gives the evidence and cause for a violation. The result is
+ * inconclusive only if the lock was never acquired.
  */
 export function checkExclusion(events: readonly HistoryEvent[], key: string): CheckResult {
   const exclusion = analyzeHolds(events, key);
@@ -26,7 +27,7 @@ export function checkExclusion(events: readonly HistoryEvent[], key: string): Ch
   };
 }
 
-/** The verdict on mutual exclusion, as a colleague would say it. */
+/** Returns the verdict sentence for a mutual exclusion analysis. */
 export function exclusionSentence({ key, violation, acquisitions, unknown }: Exclusion): Text {
   if (violation !== undefined) {
     const { first, second } = violation;
@@ -36,19 +37,19 @@ export function exclusionSentence({ key, violation, acquisitions, unknown }: Exc
       `${first.process} 和 ${second.process} 同时持有 ${key}，长达 ${length}。`,
     );
   }
-  if (acquisitions === 0) return text(`Nobody ever got ${key}.`, `从头到尾没有人拿到过 ${key}。`);
+  if (acquisitions === 0) return text(`No client ever acquired ${key}.`, `从头到尾没有人拿到过 ${key}。`);
   const extra =
     unknown === 0
       ? text('', '')
-      : text(` (the outcome of ${unknown} more is unknown)`, `（另有 ${unknown} 次结果未知）`);
+      : text(` The outcome of ${formatCount(unknown, 'other attempt')} is unknown.`, `（另有 ${unknown} 次结果未知）`);
   if (acquisitions === 1) {
     return text(
-      `${key} had one holder at a time: it was taken once${extra.en}.`,
+      `${key} was acquired once and never had more than one holder.${extra.en}`,
       `${key} 从未被两个人同时持有：加锁成功 1 次${extra['zh-cn']}。`,
     );
   }
   return text(
-    `${key} had one holder at a time: it was taken ${acquisitions} times${extra.en}.`,
+    `${key} was acquired ${formatTimes(acquisitions)} and never had more than one holder.${extra.en}`,
     `${key} 从未被两个人同时持有：加锁成功 ${acquisitions} 次，一次一个${extra['zh-cn']}。`,
   );
 }

@@ -1,4 +1,4 @@
-/** How a client that was only slow came to lose its lock: what it had done to keep it. */
+/** Explains why a slow but healthy client lost its lock, based on its lease renewals. */
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { text } from '../../../protocol/text.ts';
@@ -6,7 +6,7 @@ import { blame, type Explanation } from '../../core/blame.ts';
 import { childrenOf, lastCommandOf, operationsOf } from '../../core/operations.ts';
 import type { RequestedWrite } from './store-writes.ts';
 
-/** Says when the lease was renewed last, and with what success; blames that, or the acquire after which it never was. */
+/** Describes and blames the last renewal attempt, or blames the acquire if the lease was never renewed. */
 export function explainMissedRenewal(
   events: readonly HistoryEvent[],
   { write, turn }: RequestedWrite,
@@ -14,14 +14,14 @@ export function explainMissedRenewal(
   const operations = operationsOf(events);
   if (!turn) return blame(operations, lastCommandOf(operations, write.invoke.op));
   const { op, process, to } = turn;
-  const won = operations.get(op)?.completion?.time ?? turn.from;
-  // What an acquire has begun, and sends when it is over, keeps the lock.
-  const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.time > won && invoke.time < to);
-  const over = formatDuration(to);
+  const acquiredAt = operations.get(op)?.completion?.time ?? turn.from;
+  // Commands that belong to an acquire but are sent after it returns are background renewals.
+  const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.time > acquiredAt && invoke.time < to);
+  const expiredAt = formatDuration(to);
   if (!last) {
     const cause = text(
-      `${process} never renewed its lease, which was over at ${over}.`,
-      `${process} 从未续租，租约在 ${over} 到期。`,
+      `${process} never renewed its lease, which expired at ${expiredAt}.`,
+      `${process} 从未续租，租约在 ${expiredAt} 到期。`,
     );
     return { cause, ...blame(operations, lastCommandOf(operations, op)) };
   }
@@ -29,12 +29,12 @@ export function explainMissedRenewal(
   const failed = last.completion?.type !== 'ok' || last.completion.time > to;
   const cause = failed
     ? text(
-        `${process}'s renewal at ${at} failed, and it tried no other before its lease was over at ${over}.`,
-        `${process} 在 ${at} 的续租失败了，之后没有再试，租约在 ${over} 到期。`,
+        `${process}'s renewal at ${at} failed and was not retried before the lease expired at ${expiredAt}.`,
+        `${process} 在 ${at} 的续租失败了，之后没有再试，租约在 ${expiredAt} 到期。`,
       )
     : text(
-        `${process} renewed its lease last at ${at}, and it was over at ${over}.`,
-        `${process} 最后一次续租是在 ${at}，租约在 ${over} 到期。`,
+        `${process} last renewed its lease at ${at}, and the lease expired at ${expiredAt}.`,
+        `${process} 最后一次续租是在 ${at}，租约在 ${expiredAt} 到期。`,
       );
   return { cause, ...blame(operations, last.invoke.op) };
 }

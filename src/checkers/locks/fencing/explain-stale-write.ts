@@ -1,4 +1,4 @@
-/** How a store came to take a write of an earlier turn after one of a later: what there was by which it could have refused. */
+/** Explains why the store accepted a previous holder's write after a newer holder's write. */
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { type Text, text } from '../../../protocol/text.ts';
@@ -14,19 +14,22 @@ export function explainStale(events: readonly HistoryEvent[], { newer, late }: S
   };
 }
 
-/** The two had tokens: either the store did not compare them, or they did not grow. undefined: there is none in the row. */
+/**
+ * Explains that the fencing tokens did not increase or were not compared. Returns undefined if the row did not contain
+ * the newer holder's token.
+ */
 function tokens(operations: Operations, newer: AcceptedWrite, late: AcceptedWrite): Text | undefined {
   const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
   if (newer.fence === undefined || newer.fence !== fenceOfTurn(operations, newer.turn?.op)) return undefined;
   const token = fenceOfTurn(operations, late.turn?.op);
   if (token !== undefined && token >= newer.fence) {
     return text(
-      `${b} got the lock later, but its token ${newer.fence} is not higher than ${a}'s ${token}: so the store could not tell who was late.`,
+      `${b} acquired the lock later, but its fencing token (${newer.fence}) was not greater than ${a}'s (${token}), so the store could not detect the stale write.`,
       `${b} 拿锁更晚，令牌 ${newer.fence} 却不比 ${a} 的 ${token} 大：存储分不清谁来迟了。`,
     );
   }
   return text(
-    `The row had ${b}'s token ${newer.fence}, and ${a}'s write${token === undefined ? '' : `, with token ${token},`} was not compared with it.`,
+    `The row already contained ${b}'s fencing token ${newer.fence}, but ${a}'s write${token === undefined ? '' : ` (token ${token})`} was not checked against it.`,
     `行里已经是 ${b} 的令牌 ${newer.fence}，而 ${a} 的写入${token === undefined ? '' : `（令牌 ${token}）`}没有和它比较。`,
   );
 }
@@ -36,29 +39,29 @@ function noToken(events: readonly HistoryEvent[], { write, turn, state }: Accept
   const written = formatDuration(state.time);
   if (!turn || turn.to >= state.time) {
     return text(
-      `${a}'s write reached the store at ${written}, and nothing told the store that it was late.`,
+      `${a}'s write arrived at ${written}, and the store had no way to detect that it was stale.`,
       `${a} 的写入在 ${written} 到达存储，而存储无从知道它来迟了。`,
     );
   }
-  const over = formatDuration(Math.min(turn.told ?? turn.to, state.time));
+  const lostAt = formatDuration(Math.min(turn.told ?? turn.to, state.time));
   return wasFrozen(events, a, turn.to)
     ? text(
-        `${a}'s lock was over at ${over}, while ${a} was frozen. Its write at ${written} carried no token by which the store could have refused it.`,
-        `${a} 的锁在 ${over} 就没了，当时 ${a} 卡住了。它在 ${written} 的写入没有带令牌，存储无从拒绝。`,
+        `${a} lost the lock at ${lostAt} while frozen. Its write at ${written} carried no fencing token, so the store could not reject it.`,
+        `${a} 的锁在 ${lostAt} 就没了，当时 ${a} 卡住了。它在 ${written} 的写入没有带令牌，存储无从拒绝。`,
       )
     : text(
-        `${a}'s lock was over at ${over}. Its write at ${written} carried no token by which the store could have refused it.`,
-        `${a} 的锁在 ${over} 就没了。它在 ${written} 的写入没有带令牌，存储无从拒绝。`,
+        `${a} lost the lock at ${lostAt}. Its write at ${written} carried no fencing token, so the store could not reject it.`,
+        `${a} 的锁在 ${lostAt} 就没了。它在 ${written} 的写入没有带令牌，存储无从拒绝。`,
       );
 }
 
-/** The token that a client was told with the turn that this acquire won, if it is a number. */
+/** Returns the fencing token that an acquire returned, if it is numeric. */
 export function fenceOfTurn(operations: Operations, acquire: number | undefined): bigint | undefined {
-  const told = acquire === undefined ? undefined : operations.get(acquire)?.completion?.fence;
-  return told !== undefined && /^\d+$/.test(told) ? BigInt(told) : undefined;
+  const fence = acquire === undefined ? undefined : operations.get(acquire)?.completion?.fence;
+  return fence !== undefined && /^\d+$/.test(fence) ? BigInt(fence) : undefined;
 }
 
-/** The command by which the write reached the store: the last of the write that carries its value. */
+/** Returns the command that delivered a write to the store, which is the last command that contains the value. */
 function commandOf(operations: Operations, { write: { invoke } }: AcceptedWrite): number | undefined {
   const value = String(invoke.value);
   const carries = (args: unknown): boolean => Array.isArray(args) && args.some((arg) => `${arg}`.includes(value));

@@ -1,26 +1,26 @@
 /**
- * Whose turn it was at a lock, by the servers' word. What is written under a lock is held against these turns and nothing
- * else, so that it is judged alike whatever the lock is made of: a kind of lock only has to say how its turns are read.
+ * A turn is a period in which a client owned a lock according to the servers. Writes are checked only against turns, so
+ * the same checker works for every lock implementation that provides a {@link TurnsOf} function.
  */
 import type { HistoryEvent } from '../../../protocol/history.ts';
 import { acquisitionsOf } from '../model/server-grants.ts';
 
 export interface Turn {
-  /** The acquire that won it. */
+  /** The acquire that started the turn. */
   readonly op: number;
   readonly process: string;
-  /** When the servers gave it, ns of the run. */
+  /** When the servers granted the lock, in ns since the start of the run. */
   readonly from: number;
-  /** When it was over by the servers' word: given back, run out or lost; Infinity: it never was. */
+  /** When the lock was released, expired or was lost on the servers. Infinity if the turn never ended. */
   readonly to: number;
-  /** When the server told of the end of its session, which `to` puts earlier to be fair. */
+  /** When the end of the holder's session was observed. `to` is earlier, to allow for observer lag. */
   readonly told?: number | undefined;
 }
 
-/** All turns at the lock `key`, in the order in which the servers gave them. */
+/** Returns all turns for the lock `key`, in the order that the servers granted them. */
 export type TurnsOf = (events: readonly HistoryEvent[], key: string) => readonly Turn[];
 
-/** The turns at a lock that one server keeps under `key`: what it granted to acquires that their clients call won. */
+/** Returns the turns for a single-server lock by matching the server's grants to acquires that reported success. */
 export const turnsAtOneServer: TurnsOf = (events, key) =>
   acquisitionsOf(events, key)
     .flatMap(({ invoke: { op, process }, grant }) => {

@@ -13,22 +13,23 @@ import type { RequestedWrite, Store } from './store-writes.ts';
 import { acceptedWrites, findStale, requestedWrites } from './store-writes.ts';
 
 export interface WritesOptions {
-  /** What the lock protects. */
+  /** The resource that the lock protects. */
   readonly store: Store;
-  /** How the turns at this kind of lock are read. */
+  /** The function that extracts turns for this kind of lock. */
   readonly turnsOf: TurnsOf;
-  /** A process to which nothing happens but that it is slow: each write that it is asked for has to be taken. */
+  /** A process that is slow but otherwise healthy. All of its writes must be accepted. */
   readonly slow?: string;
 }
 
-/** A turn that ends so soon after a write may have ended before it by the client's own clock, ns. */
+/** Tolerance in ns. If a turn ends this soon after a write, the client may already have considered it expired. */
 const slack = 100e6;
 
 /**
- * Judges what was written under `key`, by the word of the store and of the lock's servers. Damage is a write that the store
- * took after one of a later turn. Two clients that believed at once that they had the lock are no damage as long as the
- * store kept the late one out. A client that says it has written what the store never took is wrong as well, and so is one
- * that does not write although nothing was in its way. 'unknown' when nothing was written.
+ * Checks the writes protected by `key` against the observed state of the store and the lock servers.
+ *
+ * The store must not accept a write after a write from a later turn. Two clients may believe they hold the lock at the
+ * same time, as long as no stale write is accepted. It is also a violation to report success for a write that the store
+ * never accepted, or to skip a write when no fault prevented it. The result is inconclusive if nothing was written.
  */
 export function checkWrites(events: readonly HistoryEvent[], key: string, options: WritesOptions): CheckResult {
   const { store, turnsOf, slow } = options;
@@ -43,7 +44,7 @@ export function checkWrites(events: readonly HistoryEvent[], key: string, option
       outcome: 'violated',
       name: 'stale-write',
       sentence: text(
-        `The store took ${a}'s write ${after} after ${b}'s, although the lock had gone from ${a} to ${b}: ${b}'s write is lost.`,
+        `The store accepted ${a}'s stale write ${after} after ${b}'s, even though the lock had passed from ${a} to ${b}. ${b}'s write was lost.`,
         `锁已经从 ${a} 转到了 ${b} 手里，${b} 写完 ${after} 之后，存储却又接受了 ${a} 的写入：${b} 写的被盖掉了。`,
       ),
       operations: [newer.write.invoke.op, late.write.invoke.op],
@@ -53,8 +54,8 @@ export function checkWrites(events: readonly HistoryEvent[], key: string, option
   }
   const asked = requestedWrites(events, key, turns, taken);
   return (
-    onlyClaimed(events, asked) ??
-    leftUndone(events, key, asked) ??
+    checkFalseSuccess(events, asked) ??
+    checkSkippedWrite(events, key, asked) ??
     workLost(events, asked, slow) ?? {
       outcome: taken.length > 0 ? 'holds' : 'unknown',
       ...describeOrderedWrites(events, key, store, { turns, taken, asked }),
@@ -63,8 +64,8 @@ export function checkWrites(events: readonly HistoryEvent[], key: string, option
   );
 }
 
-/** A client says that it has written, and the store knows nothing of it. */
-function onlyClaimed(events: readonly HistoryEvent[], asked: readonly RequestedWrite[]): CheckResult | undefined {
+/** Finds a write that the client reported as successful but the store never accepted. */
+function checkFalseSuccess(events: readonly HistoryEvent[], asked: readonly RequestedWrite[]): CheckResult | undefined {
   const claimed = asked.find(
     ({ write: { completion }, taken }) => !taken && completion?.type === 'ok' && completion.value !== false,
   );
@@ -74,8 +75,8 @@ function onlyClaimed(events: readonly HistoryEvent[], asked: readonly RequestedW
     outcome: 'violated',
     name: 'false-success',
     sentence: text(
-      `${process} says that it has written, but the store never took it.`,
-      `${process} 说自己写成功了，其实存储没有接受这次写入。`,
+      `${process} reported a successful write, but the store never accepted it.`,
+      `${process} 报告写入成功，其实存储没有接受这次写入。`,
     ),
     operations: [op],
     ...explainResponse(operationsOf(events), op),
@@ -83,25 +84,25 @@ function onlyClaimed(events: readonly HistoryEvent[], asked: readonly RequestedW
   };
 }
 
-/** It was a client's turn from before its write to well after, nothing was in its way, and still the store did not get it. */
-function leftUndone(
+/** Finds a write that was never stored even though the client held the lock throughout and no fault interfered. */
+function checkSkippedWrite(
   events: readonly HistoryEvent[],
   key: string,
   asked: readonly RequestedWrite[],
 ): CheckResult | undefined {
   const releasesOf = operationsByProcess(operationsOf(events), 'release', key);
-  const disturbances = faultsByProcess(events);
+  const faultsOf = faultsByProcess(events);
   for (const { write, turn, taken } of asked) {
     const { invoke, completion } = write;
     if (taken || !turn || completion?.type !== 'ok') continue;
     const release = releasesOf(invoke.process).find({ from: invoke.time }, (one) => one.invoke.time > invoke.time);
     const released = release?.invoke.time ?? completion.time + slack;
     if (released > turn.to) continue;
-    const inTheWay = disturbances(invoke.process).find(
+    const fault = faultsOf(invoke.process).find(
       { from: turn.from, to: completion.time },
       ({ from, to }) => from < completion.time && to > turn.from,
     );
-    if (inTheWay) continue;
+    if (fault) continue;
     return wroteNothing(events, invoke, turn, completion.time);
   }
   return undefined;
@@ -117,7 +118,7 @@ function wroteNothing(
     outcome: 'violated',
     name: 'held-and-wrote-nothing',
     sentence: text(
-      `${process} had the lock and wrote nothing: ${process}'s work is lost.`,
+      `${process} held the lock but wrote nothing, so its work was lost.`,
       `${process} 持有锁却什么也没写进去：${process} 的活白干了。`,
     ),
     operations: [turn.op, op],
@@ -126,7 +127,7 @@ function wroteNothing(
   };
 }
 
-/** A process that was only slow has lost its lock, and with it what it had done. */
+/** Checks that the slow process did not lose its lock, and therefore its work. */
 function workLost(
   events: readonly HistoryEvent[],
   asked: readonly RequestedWrite[],
@@ -142,7 +143,7 @@ function workLost(
     outcome: 'violated',
     name: 'lost-while-working',
     sentence: text(
-      `${slow} was only slow, but it lost its lock in the middle of its work, and its last write was refused.`,
+      `${slow} was slow but still running when it lost the lock, and its last write was rejected.`,
       `${slow} 只是慢了些，却干到一半丢了锁，最后一次写入被拒绝了。`,
     ),
     operations,

@@ -1,8 +1,8 @@
 /**
- * What a store took, in its own order, each write with the turn at the lock in whose name it was made.
+ * Lists the writes that a store accepted, in order, and matches each write to its lock turn.
  *
- * The right order is the lock's: what was written in an earlier turn must not reach the store after what was written in a
- * later one. It is the order that fencing tokens keep; see Martin Kleppmann, "How to do distributed locking",
+ * Writes must follow the lock acquisition order: a write from an earlier turn must not be stored after a write from a
+ * later turn. Fencing tokens enforce this order. See Martin Kleppmann, "How to do distributed locking",
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
  */
 
@@ -11,40 +11,40 @@ import { indexByTime } from '../../core/interval-index.ts';
 import { type Operation, operationsNamed, operationsOf } from '../../core/operations.ts';
 import type { Turn } from './lock-turns.ts';
 
-/** What a lock protects: one row of a store that tells of each change by itself, in the order in which it took them. */
+/** The resource that a lock protects: one row in a store that reports every change in the order it was applied. */
 export interface Store {
-  /** The row's key on the history: 'orders/order-42'. */
+  /** The row's key in the history, such as 'orders/order-42'. */
   readonly row: string;
-  /** What a row says. Each value that a scene has written is written once, so a value names its write. */
+  /** Parses the row. A scene writes each value only once, so the value identifies the write. */
   read(row: string): { readonly value: string; readonly fence: bigint | undefined };
 }
 
-/** One change of the row. */
+/** One change to the row. */
 export interface AcceptedWrite {
   readonly state: ServerState;
-  /** The write that it came from. */
+  /** The write that caused the change. */
   readonly write: Operation;
-  /** undefined: no server gave its process a turn before. */
+  /** Undefined if no server had granted the lock to the writer. */
   readonly turn: Turn | undefined;
-  /** What is in the row beside the value, where there is something. */
+  /** The fencing token stored with the value, if any. */
   readonly fence: bigint | undefined;
 }
 
-/** A write that came after one which was made in a later turn. */
+/** A write that was accepted after a write from a later turn. */
 export interface StaleWrite {
-  /** The latest that the store had taken by then. */
+  /** The last write that the store accepted before the stale write. */
   readonly newer: AcceptedWrite;
   readonly late: AcceptedWrite;
 }
 
-/** A write that a client was asked for, and whether the store took it. */
+/** A write that the workload requested, and whether the store accepted it. */
 export interface RequestedWrite {
   readonly write: Operation;
   readonly turn: Turn | undefined;
   readonly taken: boolean;
 }
 
-/** All changes of the row by writes that were asked for; a look is none, and neither is a row whose value stays. */
+/** Returns the row changes caused by requested writes, ignoring polled samples and updates that keep the same value. */
 export function acceptedWrites(
   events: readonly HistoryEvent[],
   key: string,
@@ -67,7 +67,7 @@ export function acceptedWrites(
   return taken;
 }
 
-/** The first write that the store took after one of a later turn. */
+/** Returns the first write that the store accepted after a write from a later turn. */
 export function findStale(taken: readonly AcceptedWrite[], turns: readonly Turn[]): StaleWrite | undefined {
   const ranks = new Map(turns.map((turn, rank) => [turn, rank]));
   let newest = -1;
@@ -82,7 +82,7 @@ export function findStale(taken: readonly AcceptedWrite[], turns: readonly Turn[
   return undefined;
 }
 
-/** Every write under `key` that a client was asked for, in the order of asking. */
+/** Returns every write that the workload requested for `key`, in order of invocation. */
 export function requestedWrites(
   events: readonly HistoryEvent[],
   key: string,
@@ -98,7 +98,7 @@ export function requestedWrites(
   }));
 }
 
-/** The turn in whose name a process writes: that of the acquire which it was told last that it had won. */
+/** Returns a function that maps a write to the turn of its process's most recent successful acquire. */
 function turnFinder(
   events: readonly HistoryEvent[],
   key: string,

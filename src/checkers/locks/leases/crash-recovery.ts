@@ -8,19 +8,19 @@ import { type CheckResult, inconclusive, passed } from '../../core/check-result.
 import { type Operations, operationsNamed, operationsOf, statesOf, successfulAcquires } from '../../core/operations.ts';
 import { analyzeHolds, type Hold } from '../model/hold-intervals.ts';
 
-/** Times are ns of the run, lengths ns. */
+/** A lock holder's crash and its aftermath. Durations are in ns, and times are in ns since the start of the run. */
 export interface Recovery {
   readonly dead: string;
-  /** The acquire whose lock it died with. */
+  /** The acquire whose lock the process held when it crashed. */
   readonly op: number;
   readonly killedAt: number;
-  /** What was left of its lease when it died, by the server where one was observed, else by its client; undefined: none is known. */
+  /** Lease time remaining at the crash, from the server if observed, otherwise the client. Undefined if unknown. */
   readonly leaseLeft: number | undefined;
-  /** Who acquired next. */
+  /** The next client to acquire the lock. */
   readonly next: Successor | undefined;
-  /** How long after the death others went on asking for the lock; undefined: nobody asked. */
+  /** How long other clients kept trying to acquire the lock after the crash. Undefined if none tried. */
   readonly wantedFor: number | undefined;
-  /** The service that kept the lock and its lease, as people call it. */
+  /** Display name of the service that stored the lock and its lease. */
   readonly service: string | undefined;
 }
 
@@ -28,13 +28,15 @@ export interface Successor {
   readonly process: string;
   readonly op: number;
   readonly acquiredAt: number;
-  /** Since the death. */
+  /** Time from the crash to the acquisition. */
   readonly waited: number;
-  /** By how much it is proven to have come in before the dead holder's lease was over; 0: it is not. */
+  /** How long before the crashed holder's lease expired the lock was acquired, or 0 if not provably early. */
   readonly tooEarly: number;
 }
 
-/** Finds the crash of a holder of `key` (of `dead`, or of the first that died) and what came after it. */
+/**
+ * Finds the crash of a holder of `key` and the recovery that followed. `dead` defaults to the first holder to crash.
+ */
 export function findRecovery(events: readonly HistoryEvent[], key: string, dead?: string): Recovery | undefined {
   const { holds } = analyzeHolds(events, key);
   const lost = holds.find((hold) => hold.end === 'death' && (dead === undefined || hold.process === dead));
@@ -49,7 +51,7 @@ export function findRecovery(events: readonly HistoryEvent[], key: string, dead?
     ({ invoke, completion }) => invoke.process !== lost.process && completion.time >= killedAt,
   )?.completion;
   const isKept = seen?.owner === lost.process;
-  // A lease that only clients know of is proven by whoever comes in after it.
+  // A lease that only the clients enforce counts only if another client later acquires the lock.
   const leaseEnd = isKept && (seen.left !== null || !successor) ? seen.left && seen.time + seen.left : clientLeaseEnd;
   return {
     dead: lost.process,
@@ -61,7 +63,7 @@ export function findRecovery(events: readonly HistoryEvent[], key: string, dead?
       op: successor.op,
       acquiredAt: successor.time,
       waited: successor.time - killedAt,
-      // The server counts the lease from later than the client does: who is in before the client's end was in too early.
+      // The client's lease starts before the server's, so any acquisition before it ends is definitely too early.
       tooEarly: Math.max(0, (clientLeaseEnd ?? 0) - successor.time, leaseLeftAtRemoval(states, lost)),
     },
     wantedFor: wantedFor(operations, key, lost, events.at(-1)?.time ?? killedAt),
@@ -69,7 +71,7 @@ export function findRecovery(events: readonly HistoryEvent[], key: string, dead?
   };
 }
 
-/** What the server still gave the dead holder's lease when somebody else removed or overwrote its key; 0: nobody did. */
+/** Returns the lease time left when the crashed holder's key was deleted or overwritten, or 0 if neither happened. */
 function leaseLeftAtRemoval(states: readonly ServerState[], lost: Hold): number {
   const held = states.findLastIndex((state) => state.time <= lost.to);
   const last = states[held];
@@ -90,16 +92,16 @@ function wantedFor(operations: Operations, key: string, lost: Hold, end: number)
 }
 
 export interface RecoveryOptions {
-  /** The process that dies with the lock; without it, the first that does. */
+  /** The process that crashes while holding the lock. Defaults to the first holder to crash. */
   readonly dead?: string;
-  /** How long after the lease's end the next holder may come in, ms: a waiter's longest pause between two tries. */
+  /** Allowed delay between lease expiration and the next acquisition, in ms: a waiter's longest retry interval. */
   readonly slack: number;
 }
 
 /**
- * Judges the crash of a holder of `key`: somebody must get the lock within the dead holder's lease and the slack, and
- * nobody before the lease is over. 'unknown' when no holder died, when the lease is not known, or when the run ended
- * before anybody had to get in.
+ * Checks recovery after a holder of `key` crashes. Another client must acquire the lock within the remaining lease plus
+ * the slack, but not before the lease expires. The result is inconclusive if no holder crashed, the lease is unknown,
+ * or the run ended before that deadline.
  */
 export function checkCrashRecovery(
   events: readonly HistoryEvent[],
@@ -138,12 +140,12 @@ export function checkCrashRecovery(
 }
 
 function nobodyDied(key: string): Text {
-  return text(`Nobody died holding ${key}.`, `没有进程在持有 ${key} 时宕机。`);
+  return text(`No client crashed while holding ${key}.`, `没有进程在持有 ${key} 时宕机。`);
 }
 
 function endedTooSoon(key: string, { dead }: Recovery): Text {
   return text(
-    `${dead} died holding ${key}, and the run ended before anybody else had to get it.`,
+    `${dead} crashed while holding ${key}, but the run ended too soon to show whether another client could acquire it.`,
     `${dead} 持有 ${key} 时宕机，但运行结束得太早，看不出别人能不能拿到锁。`,
   );
 }
@@ -152,13 +154,13 @@ function neverAgain(key: string, { dead, leaseLeft }: Recovery, wanted: number):
   const waited = formatDuration(wanted);
   if (leaseLeft === undefined) {
     return text(
-      `${dead} died holding ${key} without a lease: nobody got it in the ${waited} after.`,
+      `${dead} crashed while holding ${key} without a lease, and no client acquired the lock in the next ${waited}.`,
       `${dead} 持有 ${key} 时宕机，锁又没有租约：之后 ${waited} 里谁也拿不到锁。`,
     );
   }
   const left = formatDuration(leaseLeft);
   return text(
-    `${dead} died holding ${key} with ${left} of its lease left, and nobody got it in the ${waited} after.`,
+    `${dead} crashed while holding ${key} with ${left} left on its lease, but no client acquired the lock in the next ${waited}.`,
     `${dead} 持有 ${key} 时宕机，租约只剩 ${left}，但之后 ${waited} 里没有人拿到锁。`,
   );
 }
@@ -166,14 +168,14 @@ function neverAgain(key: string, { dead, leaseLeft }: Recovery, wanted: number):
 function early(key: string, { dead }: Recovery, { process, tooEarly }: Successor): Text {
   const left = formatDuration(tooEarly);
   return text(
-    `${dead} died holding ${key}, and ${process} got in ${left} before ${dead}'s lease was over.`,
+    `${dead} crashed while holding ${key}, and ${process} acquired it ${left} before ${dead}'s lease expired.`,
     `${dead} 持有 ${key} 时宕机，而 ${process} 在 ${dead} 的租约到期前 ${left} 就拿到了锁。`,
   );
 }
 
 function noLeaseKnown(key: string, { dead }: Recovery, { process, waited }: Successor): Text {
   return text(
-    `${dead} died holding ${key}; ${process} waited ${formatDuration(waited)}, and nothing tells how long ${dead}'s lease was.`,
+    `${dead} crashed while holding ${key}. ${process} waited ${formatDuration(waited)}, but ${dead}'s lease duration is unknown.`,
     `${dead} 持有 ${key} 时宕机；${process} 等了 ${formatDuration(waited)}，但看不出 ${dead} 的租约有多长。`,
   );
 }
@@ -181,17 +183,17 @@ function noLeaseKnown(key: string, { dead }: Recovery, { process, waited }: Succ
 function late(key: string, { dead }: Recovery, { process, waited }: Successor, leaseLeft: number): Text {
   const over = formatDuration(waited - leaseLeft);
   return text(
-    `${dead} died holding ${key}; ${process} waited ${formatDuration(waited)}, ${over} longer than ${dead}'s lease.`,
+    `${dead} crashed while holding ${key}. ${process} waited ${formatDuration(waited)}, including ${over} after ${dead}'s lease had expired.`,
     `${dead} 持有 ${key} 时宕机；${process} 等了 ${formatDuration(waited)}，其中 ${over} 是在 ${dead} 的租约到期之后。`,
   );
 }
 
 function inTime(key: string, { dead, service }: Recovery, next: Successor): Text {
   const waited = formatDuration(next.waited);
-  const ranOut = service ? `${dead}'s lease ran out at ${service}` : `${dead}'s lease had run out`;
-  const expired = service ? `${service} 上 ${dead} 的租约到期` : `${dead} 的租约到期`;
+  const expired = service ? `${dead}'s lease had expired on ${service}` : `${dead}'s lease had expired`;
+  const expiredZh = service ? `${service} 上 ${dead} 的租约到期` : `${dead} 的租约到期`;
   return text(
-    `${dead} died holding ${key}; ${next.process} waited ${waited}, until ${ranOut}.`,
-    `${dead} 持有 ${key} 时宕机；${next.process} 等了 ${waited}，直到 ${expired}才拿到锁。`,
+    `${dead} crashed while holding ${key}. ${next.process} acquired it ${waited} later, once ${expired}.`,
+    `${dead} 持有 ${key} 时宕机；${next.process} 等了 ${waited}，直到 ${expiredZh}才拿到锁。`,
   );
 }

@@ -1,4 +1,4 @@
-/** A lock that no server lets run out: whoever stands still or dies with it keeps everybody out. */
+/** Detects a lock that never expires, which blocks every other client if its holder freezes or crashes. */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
@@ -8,12 +8,12 @@ import type { CheckResult } from '../../core/check-result.ts';
 import { lastCommandOf, operationsNamed, operationsOf } from '../../core/operations.ts';
 import type { Acquisition } from '../model/server-grants.ts';
 
-/** After so many of the leases that were asked for, who still waits would wait for ever. */
+/** A client that is still waiting after this many lease durations is assumed to wait forever. */
 const maxLeasesWaited = 2;
 
 /**
- * Finds an acquire that is under way still, behind a lock that was to last for so long, had no lease at its server, and was
- * there well after that. A lock that goes with a session needs none.
+ * Finds a pending acquire that is blocked by a lock with no server-side expiration, well after the requested lease
+ * should have ended. Session-based locks are exempt because they need no lease.
  */
 export function checkMissingLease(
   events: readonly HistoryEvent[],
@@ -23,13 +23,13 @@ export function checkMissingLease(
   const operations = operationsOf(events);
   const end = events.reduce((latest, { time }) => Math.max(latest, time), 0);
   for (const { invoke, grant } of acquisitions) {
-    const asked = Number(invoke.value) * 1e6;
-    if (!grant || !(asked > 0) || grant.state.left !== null || grant.state.session || grant.gone) continue;
+    const requestedLease = Number(invoke.value) * 1e6;
+    if (!grant || !(requestedLease > 0) || grant.state.left !== null || grant.state.session || grant.gone) continue;
     const waiting = operationsNamed(operations, 'acquire', key).find(
       (other) =>
         other.invoke.process !== invoke.process &&
         other.completion === undefined &&
-        end - Math.max(other.invoke.time, grant.state.time) > maxLeasesWaited * asked,
+        end - Math.max(other.invoke.time, grant.state.time) > maxLeasesWaited * requestedLease,
     );
     if (!waiting) continue;
     const from = Math.max(waiting.invoke.time, grant.state.time);
@@ -38,7 +38,7 @@ export function checkMissingLease(
       outcome: 'violated',
       name: 'lock-without-lease',
       sentence: text(
-        `${holder} took ${key} without a lease: ${waiter} waited ${length} for it, and would have waited for ever.`,
+        `${holder} acquired ${key} without a lease. ${waiter} waited ${length} for the lock and would have waited forever.`,
         `${holder} 加锁 ${key} 时没有设租约：${waiter} 等了 ${length}，而且会一直等下去。`,
       ),
       operations: [invoke.op, waiting.invoke.op],

@@ -1,4 +1,4 @@
-/** Judges what a client says of its own lease: whoever relies on that word works for as long as it says. */
+/** Checks the lease validity that a client reports, because callers rely on it to decide how long they can work. */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
@@ -10,10 +10,13 @@ import { type GroupedIndex, type IntervalIndex, indexByTime } from '../../core/i
 import { lastCommandOf, type Operation, operationsOf, statesOf } from '../../core/operations.ts';
 import { type Acquisition, acquisitionsOf } from '../model/server-grants.ts';
 
-/** Less is not told from what it takes to hear a server, ns. */
+/** Tolerance in ns. Smaller differences are indistinguishable from observer lag. */
 const margin = 250e6;
 
-/** A lease that is counted from after the request that won it, and so outlasts what the server has granted; undefined: none is. */
+/**
+ * Finds a client that started timing its lease after sending the successful request, and therefore relies on the lock
+ * for longer than the server granted it. Returns undefined if there is none.
+ */
 export function checkLeaseValidity(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const operations = operationsOf(events);
   const states = indexByTime(statesOf(events, key), ({ cause }) => cause);
@@ -25,8 +28,8 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
     const sent = operations.get(command)?.invoke.time;
     if (!lease || !grant || sent === undefined) continue;
     const isFromReply = lease.from - sent > margin;
-    // Its last request may have made the lease longer, and the server's word for that may be missing: then it has to be asked.
-    const end = isFromReply ? grant.leaseEnd : lease.stated && endAsAsked(states('seen'), invokedBy, acquisition);
+    // The last request may have extended the lease without producing a notification, so use a polled sample.
+    const end = isFromReply ? grant.leaseEnd : lease.stated && sampledLeaseEnd(states('seen'), invokedBy, acquisition);
     const beyond = end === undefined ? 0 : lease.from + lease.length - end;
     if (beyond <= margin) continue;
     const [{ process }, longer] = [invoke, formatDuration(beyond)];
@@ -34,10 +37,10 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
       outcome: 'violated',
       name: 'lease-overstated',
       sentence: text(
-        `${process} counted on ${key} for ${longer} longer than its lease lasted.`,
+        `${process} overestimated its lease on ${key} by ${longer}.`,
         `${process} 算出的 ${key} 有效期，比真正的租约长了 ${longer}。`,
       ),
-      cause: isFromReply ? fromReply(process) : fromSecondTry(process),
+      cause: isFromReply ? fromReply(process) : fromRetry(process),
       operations: [invoke.op],
       ...blame(operations, command),
       interval: { from: Math.min(sent, grant.state.time), to: completion.time },
@@ -46,32 +49,35 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
   return undefined;
 }
 
-/** When a lease ends, by the server's first word after it was won and before its holder did anything else; undefined: there is none. */
-function endAsAsked(
+/**
+ * Returns the lease's end according to the first sample between the acquisition and the holder's next operation, or
+ * undefined if there is no such sample.
+ */
+function sampledLeaseEnd(
   samples: IntervalIndex<ServerState>,
   invokedBy: GroupedIndex<string, Operation>,
   won: Acquisition,
 ): number | undefined {
   const { invoke, completion, grant } = won;
-  const said = samples.find({ from: completion.time });
-  if (!said || said.left === null || said.value !== grant?.state.value) return undefined;
-  const hasGoneOn = invokedBy(invoke.process).find(
-    { from: completion.time, to: said.time },
-    ({ invoke: { time } }) => time > completion.time && time < said.time,
+  const sample = samples.find({ from: completion.time });
+  if (!sample || sample.left === null || sample.value !== grant?.state.value) return undefined;
+  const nextOperation = invokedBy(invoke.process).find(
+    { from: completion.time, to: sample.time },
+    ({ invoke: { time } }) => time > completion.time && time < sample.time,
   );
-  return hasGoneOn ? undefined : said.time + said.left;
+  return nextOperation ? undefined : sample.time + sample.left;
 }
 
 function fromReply(process: string): Text {
   return text(
-    `${process} counts from the reply, but the lease is running by then. Read the clock before you send the request.`,
+    `${process} timed the lease from the response, but the lease had already started by then. Read the clock before you send the request.`,
     `${process} 从收到回复才开始计时，可那时租约早已在倒计时了。应该在发出请求之前就记下时间。`,
   );
 }
 
-function fromSecondTry(process: string): Text {
+function fromRetry(process: string): Text {
   return text(
-    `${process} counts from its last try, but an earlier one had won the lock. Count from the first whose reply never came.`,
+    `${process} timed the lease from its last retry, but an earlier attempt had acquired the lock. Start timing from the first attempt that received no response.`,
     `${process} 从最后一次尝试开始计时，可锁是更早那次就拿到的。应该从第一次没等到回复的请求算起。`,
   );
 }

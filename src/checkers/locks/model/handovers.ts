@@ -1,48 +1,48 @@
-/** What each release of a lock set in motion: who was woken by it, and what that cost. */
+/** Determines which waiters each lock release woke and how many requests the handover took. */
 
 import type { HistoryEvent, Invoke } from '../../../protocol/history.ts';
 import { IntervalIndex, indexByTime } from '../../core/interval-index.ts';
 import { type Operation, operationsOf } from '../../core/operations.ts';
 
-/** A waiter that a release woke: its acquire, and the command by which it came to that: that set the watch, or asked anew. */
+/** A waiter that a release woke. `op` is its acquire, and `request` is the command that set the watch or retried. */
 export interface Woken {
   readonly process: string;
   readonly op: number;
   readonly request: number;
 }
 
-/** From a release to the next one. Times are ns of the run. */
+/** The period from one release to the next. Times are in ns since the start of the run. */
 export interface Handover {
   readonly release: Invoke;
-  /** How many were waiting when it began. */
+  /** Number of clients waiting when the release began. */
   readonly waiters: number;
-  /** Waiters that a watch has told of something, and those that have set none and asked by themselves. */
+  /** Waiters that received a watch notification, or that had no watch and polled. */
   readonly woken: readonly Woken[];
-  /** The acquire that got the lock; undefined: nobody's did. */
+  /** The acquire that obtained the lock next, if any. */
   readonly next: { readonly op: number; readonly process: string } | undefined;
-  /** When the next had it, or else when this ended. */
+  /** When the next client acquired the lock, or the end of the period if none did. */
   readonly until: number;
-  /** Requests of the release and of those whom it woke. */
+  /** Number of requests sent by the release and the waiters that it woke. */
   readonly requests: number;
 }
 
-/** The handovers of `key` with somebody waiting, in order. */
+/** Returns the handovers of `key` that had at least one waiter, in order. */
 export function handoversOf(events: readonly HistoryEvent[], key: string): Handover[] {
   const operations = operationsOf(events);
   const end = events.at(-1)?.time ?? 0;
   const asked = [...operations.values()].filter(({ invoke }) => invoke.parent === undefined && invoke.key === key);
   const acquires = asked.filter(({ invoke }) => invoke.operation === 'acquire');
-  // One that came to nothing has set nothing in motion: whoever asks then asks for a reason of its own.
+  // An unsuccessful release wakes no waiters, so the requests that follow it are unrelated.
   const releases = asked.filter(
     ({ invoke, completion }) => invoke.operation === 'release' && (completion?.type ?? 'ok') === 'ok',
   );
   const commands = [...operations.values()].filter(({ invoke }) => invoke.parent !== undefined);
-  const notices = events.filter((event) => event.type === 'watch');
+  const notifications = events.filter((event) => event.type === 'watch');
   const watching = new Set(commands.filter(setsWatch).map(({ invoke }) => invoke.parent));
   const invokedAt = ({ invoke }: Operation): number => invoke.time;
   const waits = new IntervalIndex(acquires, invokedAt, endOf);
   const commandsByTime = new IntervalIndex(commands, invokedAt);
-  const noticesOf = indexByTime(notices, ({ parent }) => parent);
+  const notificationsOf = indexByTime(notifications, ({ parent }) => parent);
   return releases.flatMap(({ invoke: release }, i) => {
     const from = release.time;
     const to = releases[i + 1]?.invoke.time ?? end;
@@ -50,9 +50,9 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
     if (waiting.length === 0) return [];
     const sent = commandsByTime.filter({ from, to }, ({ invoke }) => invoke.time < to);
     const woken = waiting.flatMap(({ invoke: { process, op } }): Woken[] => {
-      const told = noticesOf(op).find({ from, to }, ({ time }) => time < to);
+      const notification = notificationsOf(op).find({ from, to }, ({ time }) => time < to);
       const asked = watching.has(op) ? undefined : sent.find(({ invoke }) => invoke.parent === op)?.invoke.op;
-      const request = told?.setBy ?? asked;
+      const request = notification?.setBy ?? asked;
       return request === undefined ? [] : [{ process, op, request }];
     });
     const ops = new Set([release.op, ...woken.map(({ op }) => op)]);
@@ -69,7 +69,7 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
   });
 }
 
-/** Commands of ZooKeeper have the word in the place of a watch. */
+/** Returns whether a ZooKeeper command sets a watch. The history records the watcher argument as 'watch'. */
 function setsWatch({ invoke }: Operation): boolean {
   return Array.isArray(invoke.value) && invoke.value.includes('watch');
 }

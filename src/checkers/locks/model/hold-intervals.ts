@@ -1,26 +1,27 @@
 /**
- * Judges a lock from the history alone: did two processes ever hold it at once?
+ * Determines from the history alone whether two processes ever held a lock at the same time.
  *
- * A hold begins when its process is told (the `ok` of its acquire), and ends at the earliest of: the process's next
- * release of the key being invoked, the end of the lease, the end of the process. So it is the time in which the
- * process may rightly believe that it is alone, never more, and two holds that overlap are a violation whatever the
- * network did. An acquire without a certain outcome (`info`, or no completion) may have happened or not: nobody was
- * told of it, so it proves nothing and hides nothing. A process beside itself (a re-entrant acquire) is no violation.
+ * A hold begins when an acquire completes with `ok`. It ends when the process invokes its next release of the key, the
+ * lease expires or the process exits, whichever comes first. A hold therefore covers only the time in which the process
+ * may assume exclusive access, and overlapping holds are a violation regardless of network behavior.
+ *
+ * An acquire with an unknown outcome (`info`, or no completion) never reported success, so it neither proves nor hides
+ * a violation. Overlapping holds by the same process (reentrant acquires) are allowed.
  */
 import type { Completion, HistoryEvent } from '../../../protocol/history.ts';
 
-/** A time in which a process held the lock: from `from` up to, not including, `to`; ns of the run. */
+/** A period in which a process held the lock: the half-open interval [from, to), in ns since the start of the run. */
 export interface Hold {
   readonly process: string;
-  /** The acquire that won it. */
+  /** The acquire that started the hold. */
   readonly op: number;
   readonly from: number;
   readonly to: number;
-  /** What ended it: a release, the lease, the end of the process, or only the end of the history. */
+  /** Why the hold ended: a release, lease expiration, process exit or the end of the history. */
   readonly end: 'release' | 'lease' | 'death' | 'history';
 }
 
-/** Two holds at once: `second` began while `first` was held; both were held from `from` to `to`, ns of the run. */
+/** Two concurrent holds, where `second` began during `first`. They overlap between `from` and `to` (ns). */
 export interface Overlap {
   readonly first: Hold;
   readonly second: Hold;
@@ -30,28 +31,28 @@ export interface Overlap {
 
 export interface Exclusion {
   readonly key: string;
-  /** The smallest proof: of the overlaps that begin first, the shortest. */
+  /** The earliest overlap. If several begin at the same time, this is the shortest. */
   readonly violation: Overlap | undefined;
-  /** Every hold, by its beginning. */
+  /** All holds, ordered by start time. */
   readonly holds: readonly Hold[];
-  /** Acquires that a client was told it had won. */
+  /** Number of acquires that reported success. */
   readonly acquisitions: number;
-  /** Acquires of which nobody knows whether they happened. */
+  /** Number of acquires with an unknown outcome. */
   readonly unknown: number;
 }
 
 type OpenHold = { -readonly [field in keyof Hold]: Hold[field] };
 
 interface Owner {
-  /** Holds that nothing has ended yet. */
+  /** Holds that have not ended yet. */
   open: OpenHold[];
-  /** When the process ended; Infinity while it lives. */
+  /** When the process exited, or Infinity while it is running. */
   diedAt: number;
 }
 
 /**
- * Checks that no two processes held `key` at once. O(n) for events in the order of time, O(n log n) otherwise;
- * a million operations take well under a second.
+ * Checks that no two processes held `key` at the same time. Takes O(n) for chronologically ordered events and O(n log
+ * n) otherwise. A million operations take well under a second.
  */
 export function analyzeHolds(events: readonly HistoryEvent[], key: string): Exclusion {
   const { holds, acquisitions, unknown } = collectHolds(events, key);
@@ -106,10 +107,10 @@ function collectHolds(events: readonly HistoryEvent[], key: string): Omit<Exclus
   return { holds: inOrder(all), acquisitions, unknown: unknown + pending.size };
 }
 
-function beginHold(owner: Owner, won: Completion): OpenHold {
-  const lease = won.lease ? won.lease.from + won.lease.length : Number.POSITIVE_INFINITY;
-  const hold: OpenHold = { process: won.process, op: won.op, from: won.time, to: lease, end: 'lease' };
-  // What a client sent in its last instant is read after its death was written down.
+function beginHold(owner: Owner, acquired: Completion): OpenHold {
+  const lease = acquired.lease ? acquired.lease.from + acquired.lease.length : Number.POSITIVE_INFINITY;
+  const hold: OpenHold = { process: acquired.process, op: acquired.op, from: acquired.time, to: lease, end: 'lease' };
+  // A client's last events can arrive after its crash has been recorded.
   if (owner.diedAt < hold.to) endHold(hold, owner.diedAt, 'death');
   else owner.open.push(hold);
   return hold;
@@ -131,7 +132,7 @@ function endHold(hold: OpenHold, time: number, end: Hold['end']): void {
   hold.end = end;
 }
 
-/** By beginning, without those that were over before they began. Events nearly always come in order: then no sort. */
+/** Drops empty holds and orders the rest by start time. Skips sorting if they are already in order, as is usual. */
 function inOrder(all: readonly OpenHold[]): readonly Hold[] {
   const holds: Hold[] = [];
   let sorted = true;
@@ -145,23 +146,23 @@ function inOrder(all: readonly OpenHold[]): readonly Hold[] {
 }
 
 function firstOverlap(holds: readonly Hold[]): Overlap | undefined {
-  /** Of the holds so far the one that lasts longest, and the longest of any other process than that one's. */
+  /** `longest` is the latest-ending hold so far. `longestOfOthers` is the same among all other processes. */
   let longest: Hold | undefined;
-  let beside: Hold | undefined;
+  let longestOfOthers: Hold | undefined;
   for (const hold of holds) {
-    const rival = longest?.process === hold.process ? beside : longest;
-    if (rival !== undefined && rival.to > hold.from) return shortestAt(holds, hold.from);
+    const competing = longest?.process === hold.process ? longestOfOthers : longest;
+    if (competing !== undefined && competing.to > hold.from) return shortestAt(holds, hold.from);
     if (longest === undefined || hold.to > longest.to) {
-      if (longest?.process !== hold.process) beside = longest;
+      if (longest?.process !== hold.process) longestOfOthers = longest;
       longest = hold;
-    } else if (longest.process !== hold.process && (beside === undefined || hold.to > beside.to)) {
-      beside = hold;
+    } else if (longest.process !== hold.process && (longestOfOthers === undefined || hold.to > longestOfOthers.to)) {
+      longestOfOthers = hold;
     }
   }
   return undefined;
 }
 
-/** The shortest of the overlaps that begin at `time`. */
+/** Returns the shortest overlap that begins at `time`. */
 function shortestAt(holds: readonly Hold[], time: number): Overlap | undefined {
   const active = holds.filter((hold) => hold.from <= time && hold.to > time).sort((a, b) => a.to - b.to);
   for (const [i, a] of active.entries()) {

@@ -1,14 +1,14 @@
-/** Whose a value is that nobody had sent: a script has made it, and only the reply tells its client. */
+/** Infers the owner of a lock value that a server-side script generated, which appears in a response but no request. */
 
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
 import { memoized } from '../../core/interval-index.ts';
 import { isUnanswered, isWrite, keyOf, type Operation, operationsOf, wasRefused } from '../../core/operations.ts';
 
-/** The history, with each value of `key` that names nobody given to the one process whose command can have made it. */
+/** Returns the history with each ownerless value of `key` assigned to the only process that could have written it. */
 export function withInferredOwners(events: readonly HistoryEvent[], key: string): readonly HistoryEvent[] {
-  const isNameless = (event: HistoryEvent): event is ServerState =>
+  const isOwnerless = (event: HistoryEvent): event is ServerState =>
     event.type === 'state' && event.key === key && event.value !== null && event.owner === null;
-  if (!events.some(isNameless)) return events;
+  if (!events.some(isOwnerless)) return events;
   const operations = operationsOf(events);
   const writes = [...operations.values()].filter(
     (operation) =>
@@ -17,9 +17,9 @@ export function withInferredOwners(events: readonly HistoryEvent[], key: string)
   const answered = writes.filter(({ completion }) => completion?.type === 'ok');
   const byReply = Map.groupBy(answered, ({ completion }) => String(completion?.value));
   const firstWritesOf = memoized((value: string) => firstWrites(byReply.get(value) ?? []));
-  const unheard = firstWrites(writes.filter(isUnanswered));
+  const unconfirmed = firstWrites(writes.filter(isUnanswered));
   return events.map((event) =>
-    isNameless(event) ? { ...event, owner: inferOwner(event, firstWritesOf(event.value ?? ''), unheard) } : event,
+    isOwnerless(event) ? { ...event, owner: inferOwner(event, firstWritesOf(event.value ?? ''), unconfirmed) } : event,
   );
 }
 
@@ -33,10 +33,10 @@ function firstWrites(writes: readonly Operation[]): FirstWrites {
   return first;
 }
 
-function inferOwner({ time }: ServerState, told: FirstWrites, unheard: FirstWrites): string | null {
+function inferOwner({ time }: ServerState, confirmed: FirstWrites, unconfirmed: FirstWrites): string | null {
   const writers = (first: FirstWrites): string[] =>
     [...first].flatMap(([process, at]) => (at <= time ? [process] : []));
-  const certain = writers(told);
-  const [maker, another] = certain.length > 0 ? certain : writers(unheard);
-  return maker !== undefined && another === undefined ? maker : null;
+  const certain = writers(confirmed);
+  const [writer, another] = certain.length > 0 ? certain : writers(unconfirmed);
+  return writer !== undefined && another === undefined ? writer : null;
 }

@@ -1,6 +1,6 @@
 /**
- * The server's word for what clients believe. A client's code can be wrong about its lock, or lie: whether it was granted,
- * for how long, and whether it was given back, is read from what the server said of the key, never from the client.
+ * Matches the clients' acquires to the server's grants. Client code can misreport the state of its lock, so grants,
+ * lease durations and releases are read from the key's observed server state.
  */
 
 import type { Completion, HistoryEvent, ServerState } from '../../../protocol/history.ts';
@@ -16,28 +16,28 @@ import {
   successfulAcquires,
 } from '../../core/operations.ts';
 
-/** On a busy machine what a server has granted is heard of later, ns. */
+/** Maximum delay before a grant is observed on a busy machine, in ns. */
 export const maxGrantLag = 700e6;
-/** Redis tells what is left of a lease in whole milliseconds, of which the first and the last may be partly over, ns. */
+/** TTL uncertainty in ns. Redis reports whole milliseconds, and the first and last may both be partial. */
 const ttlResolution = 2e6;
 
-/** A stretch in which the server kept the key for one who had asked for it. Times are ns of the run. */
+/** A period in which the server stored the key for one client. Times are in ns since the start of the run. */
 export interface Grant {
   readonly state: ServerState;
-  /** Until when it was the holder's by right, whatever became of the key; Infinity: it has no lease. */
+  /** When the holder's right to the lock ends, even if the key is deleted earlier. Infinity if there is no lease. */
   leaseEnd: number;
-  /** When the server said that the key was free or another's, and its word for it; undefined: never. */
+  /** When and why the key was reported as deleted or overwritten. Undefined if that never happened. */
   gone: { readonly at: number; readonly cause: string } | undefined;
-  /** The last time that the server said that it is still so. */
+  /** When the grant was last observed on the server. */
   seen: number;
 }
 
 export interface Acquisition extends Completed {
-  /** undefined: the server granted the key to nobody whom this acquire can have been. */
+  /** Undefined if none of the server's grants matches this acquire. */
   readonly grant: Grant | undefined;
 }
 
-/** Every acquire of `key` that its client calls won, with what the server says of it. */
+/** Returns every acquire of `key` that reported success, with the matching server grant. */
 export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Acquisition[] {
   const grants = grantsOf(statesOf(events, key));
   const free = new Set(grants);
@@ -50,18 +50,18 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
   const acquisitions = successfulAcquires(operations, key).map((operation) => {
     const { process, time } = operation.invoke;
     const next = acquiresOf(process).find({ from: time }, ({ invoke }) => invoke.time > time)?.invoke.time;
-    const answer = hasSessions ? lastResponseOf(operations, operation.invoke.op) : undefined;
+    const response = hasSessions ? lastResponseOf(operations, operation.invoke.op) : undefined;
     const until = next ?? Number.POSITIVE_INFINITY;
     const isOwn = (grant: Grant): boolean => free.has(grant) && grant.state.owner === process;
-    // A grant to its last session is the best match, then one to its process, then one whose owner is unknown.
+    // Prefer a grant to the client's latest session, then a grant to its process, then a grant with no known owner.
     const grant =
-      (answer?.session === undefined ? undefined : grantFor(operation, bySession(answer.session), until, isOwn)) ??
+      (response?.session === undefined ? undefined : grantFor(operation, bySession(response.session), until, isOwn)) ??
       grantFor(operation, byOwner(process), until, isOwn) ??
       grantFor(operation, byOwner(null), until, (grant) => free.has(grant));
     if (grant) {
       free.delete(grant);
-      // The end of a session that it had left takes nothing from it that it would hear of.
-      if (isOfOldSession(grant, answer)) grant.leaseEnd = Number.POSITIVE_INFINITY;
+      // A client is not notified when a session that it abandoned ends, so it still believes it holds the lock.
+      if (isOfOldSession(grant, response)) grant.leaseEnd = Number.POSITIVE_INFINITY;
       else if (grant.leaseEnd === Number.POSITIVE_INFINITY)
         grant.leaseEnd = leaseByClock(operation.completion, grant.state);
     }
@@ -70,14 +70,14 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
   const winners = new Map(acquisitions.map((acquisition) => [acquisition.grant, acquisition]));
   for (const [i, grant] of grants.entries()) {
     if (grant.gone?.cause !== 'expired') continue;
-    // Who was given the lock after a lease had run out came after its end, however late that was heard.
+    // The lease must have expired before the next acquisition, no matter how late the expiration was observed.
     const next = grants[i + 1] && winners.get(grants[i + 1]);
     grant.leaseEnd = Math.min(grant.leaseEnd, next?.completion.time ?? Number.POSITIVE_INFINITY);
   }
   return acquisitions;
 }
 
-/** The last answer that an acquire has had. */
+/** Returns the last successful response that an acquire received before it completed. */
 export function lastResponseOf(operations: Operations, acquire: number): Completion | undefined {
   const won = operations.get(acquire)?.completion?.time ?? 0;
   return childrenOf(operations, acquire).findLast(
@@ -85,21 +85,23 @@ export function lastResponseOf(operations: Operations, acquire: number): Complet
   )?.completion;
 }
 
-/** Whether an acquire's last answer came in another session than that of its node, while that one was not over yet. */
-export function isOfOldSession({ state, gone }: Grant, answer: Completion | undefined): boolean {
-  if (!state.session || !answer?.session || gone?.cause !== 'closeSession') return false;
-  return answer.session !== state.session && answer.time < gone.at;
+/** Returns whether an acquire finished in a new session while the old session that owns its node was still alive. */
+export function isOfOldSession({ state, gone }: Grant, response: Completion | undefined): boolean {
+  if (!state.session || !response?.session || gone?.cause !== 'closeSession') return false;
+  return response.session !== state.session && response.time < gone.at;
 }
 
 /**
- * The end of a lease of which the server knows nothing: a time beside the lock, say, that clients compare with its clock.
- * Then a client's word counts, for as long as it had asked for. A lock that goes with a session ends with that.
+ * Returns the end of a lease that the server does not enforce, such as a stored timestamp that clients compare with the
+ * server's clock. In that case the lease recorded for the client applies. A session-based lock ends with its session.
  */
 function leaseByClock({ lease }: Completion, { session }: ServerState): number {
   return lease && !session ? lease.from + lease.length : Number.POSITIVE_INFINITY;
 }
 
-/** The same history, with each acquire's lease as the server gave it; a client's own word stays where the server has none. */
+/**
+ * Returns the history with each acquire's lease replaced by the granted lease. Acquires with no grant are unchanged.
+ */
 export function withGrantedLeases(
   events: readonly HistoryEvent[],
   acquisitions: readonly Acquisition[],
@@ -115,7 +117,7 @@ export function withGrantedLeases(
   });
 }
 
-/** What the server kept, and for how long, one after the other. */
+/** Converts a key's server states into a sequence of grants. */
 function grantsOf(states: readonly ServerState[]): Grant[] {
   const grants: Grant[] = [];
   let current: Grant | undefined;
@@ -124,7 +126,7 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
     const written = state.value !== null && (state.value !== value || !/^(seen|p?expire|persist)$/.test(state.cause));
     if (current && (written || state.value === null)) {
       current.gone ??= { at: state.time, cause: state.cause };
-      // A session that ends takes its locks along, as a lease does; when, is heard a little later.
+      // The end of a session frees its locks, like a lease expiration, but is observed with a slight delay.
       if (state.cause === 'closeSession') current.leaseEnd = Math.min(current.leaseEnd, state.time - observerLag);
     }
     if (written) {
@@ -134,7 +136,7 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
       current = undefined;
     }
     if (current) {
-      // A lease that was made longer while it ran is one lease; one that was made shorter ends sooner.
+      // Extending or shortening an active lease moves its end without creating a new grant.
       current.leaseEnd = state.left === null ? Number.POSITIVE_INFINITY : state.time + state.left - ttlResolution;
       current.seen = state.time;
     }
@@ -144,8 +146,8 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
 }
 
 /**
- * The grant that an acquire has won: made while it was under way, and not for another process.
- * @param next when its process asked for the key again, ns: what was granted after that belongs to that acquire
+ * Returns the grant that was made during an acquire and does not belong to another process.
+ * @param next when the process invoked its next acquire, in ns. Later grants belong to that acquire.
  */
 function grantFor(
   { invoke, completion }: Completed,
@@ -154,7 +156,7 @@ function grantFor(
   isEligible: (grant: Grant) => boolean,
 ): Grant | undefined {
   const possible = { from: invoke.time, to: completion.time + maxGrantLag };
-  // One that was granted, lost and granted again has the last, of which the server's word may come after the client's.
+  // If the lock was granted, lost and granted again, use the last grant, which may be observed after the acquire ends.
   const before = grants.findLast({ from: invoke.time, to: completion.time }, isEligible);
   const after = grants.find(
     { from: completion.time, to: Math.min(next, possible.to) },

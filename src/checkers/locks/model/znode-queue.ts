@@ -1,36 +1,36 @@
-/** Reads from a history which znodes stood in the queue for a lock: by the server's word, whatever clients say. */
+/** Reconstructs a lock's znode queue from the observed server states, independently of what the clients report. */
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
 import { type GroupedIndex, indexByGroup } from '../../core/interval-index.ts';
 
-/** A znode that stood in the queue, or that was the lock itself. Times are ns of the run. */
+/** A znode in the queue, or the lock znode itself. Times are in ns since the start of the run. */
 export interface QueueNode {
   readonly path: string;
-  /** The client whose session it went with; null: nobody knows. */
+  /** The client whose session owns the node, or null if unknown. */
   readonly owner: string | null;
   readonly service: string;
   readonly from: number;
-  /** When it was gone; Infinity: it stood to the end. */
+  /** When the node was deleted, or Infinity if it still existed at the end of the run. */
   to: number;
-  /** How it went: 'delete', 'closeSession'. */
+  /** Why the node was deleted: 'delete' or 'closeSession'. */
   end: string | undefined;
 }
 
-/** Every ephemeral znode at or below `key`, in the order in which they were made. */
+/** Returns every ephemeral znode at or below `key`, in creation order. */
 export function queueOf(events: readonly HistoryEvent[], key: string): QueueNode[] {
   const nodes: QueueNode[] = [];
-  const standing = new Map<string, QueueNode>();
+  const existing = new Map<string, QueueNode>();
   for (const event of events) {
     if (event.type !== 'state' || !isNode(event, key)) continue;
     const { key: path, owner, service, time, value, cause } = event;
-    const node = standing.get(path);
+    const node = existing.get(path);
     if (value === null && node) {
-      standing.delete(path);
+      existing.delete(path);
       node.to = time;
       node.end = cause;
     } else if (value !== null && !node) {
-      const came = { path, owner, service, from: time, to: Number.POSITIVE_INFINITY, end: undefined };
-      standing.set(path, came);
-      nodes.push(came);
+      const created = { path, owner, service, from: time, to: Number.POSITIVE_INFINITY, end: undefined };
+      existing.set(path, created);
+      nodes.push(created);
     }
   }
   return nodes;
@@ -47,13 +47,13 @@ export function queueNodesByOwner(
   );
 }
 
-/** A queue is told under its own path, too: with the path of the first in line for a value. */
+/** Distinguishes znodes from the queue's summary state, which uses the queue's path and holds the first node's path. */
 function isNode({ key: path, queue, session, value }: ServerState, key: string): boolean {
   if (queue === key) return true;
   return path === key && typeof session === 'string' && !value?.startsWith(`${key}/`);
 }
 
-/** A node's name without its queue's, as people read it: the middle of a long one, which is random, is left out. */
+/** Returns a node's display name, omitting the parent path and the random middle part of a long name. */
 export function shortNodeName({ path }: Pick<QueueNode, 'path'>): string {
   const name = path.slice(path.lastIndexOf('/') + 1);
   return name.length > 24 ? `${name.slice(0, 4)}…${name.slice(-10)}` : name;

@@ -4,25 +4,26 @@ import { text } from '../../../protocol/text.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { checkExclusion } from '../exclusion/mutual-exclusion.ts';
 
-/** Whether `key` was held by one process at a time although a server lost all that it had: told with how long it was away. */
+/** Checks mutual exclusion on `key` when a server loses all its data, and reports how long the server stayed down. */
 export function checkDelayedRestart(events: readonly HistoryEvent[], key: string): CheckResult {
   const result = checkExclusion(events, key);
   if (result.outcome !== 'holds') return result;
   const faults = events.filter((event) => event.type === 'fault');
-  const back = faults.find(({ fault }) => fault === 'restart-empty');
-  if (!back) return result;
-  const { target } = back;
+  const restart = faults.find(({ fault }) => fault === 'restart-empty');
+  if (!restart) return result;
+  const { target } = restart;
   const gone = faults.findLast(
-    (event) => event.fault === 'kill' && event.phase === 'begin' && event.target === target && event.time <= back.time,
+    (event) =>
+      event.fault === 'kill' && event.phase === 'begin' && event.target === target && event.time <= restart.time,
   );
-  const away = formatDuration(back.time - (gone?.time ?? back.time));
+  const downtime = formatDuration(restart.time - (gone?.time ?? restart.time));
   return {
     ...result,
     name: 'delayed-restart',
-    sentence: text(`${key} never had two holders.`, `${key} 从未被两个人同时持有。`),
+    sentence: text(`${key} never had more than one holder.`, `${key} 从未被两个人同时持有。`),
     cause: text(
-      `${target} forgot its vote, but stayed away for ${away}: until the lease that it had voted for was over.`,
-      `${target} 忘了自己投过票，但它停了 ${away}，回来时那份租约早已到期。`,
+      `${target} lost its record of the lock, but it stayed down for ${downtime}, long enough for the lease to expire.`,
+      `${target} 丢失了锁的记录，但它停机了 ${downtime}，恢复时那份租约早已到期。`,
     ),
   };
 }

@@ -1,4 +1,4 @@
-/** Whether a client that has no lock, or has given it back, left a vote behind on some server. */
+/** Checks that a client leaves no vote (its lock key on one server) behind after a release or a failed acquire. */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
@@ -18,20 +18,19 @@ import {
   operationsOf,
 } from '../../core/operations.ts';
 
-/** So long after its end what an operation has undone may still be told of, ns. */
+/** How long a deleted key may still be reported after the operation completes, in ns. */
 const slack = 250e6;
 
-/** A stretch in which a server kept the key for a client that had nothing to do with it any more. */
+/** A key that stayed on a server after its client had given up the lock. */
 interface Leftover {
   readonly server: string;
   readonly until: number;
 }
 
 /**
- * Judges what is left on `servers` after each acquire of `key` that was refused and each release: nothing that any of them
- * keeps for that client. A server that was struck by a fault by then, itself or on the client's link, need not have heard,
- * nor one to which a command was sent that was not answered.
- * undefined: nothing was left behind.
+ * Checks that none of `servers` still stores `key` for a client after a release or a failed acquire. A server is exempt
+ * if it may not have received the cleanup, because a fault was active on the server or the client's link, or because
+ * the last command to it did not succeed. Returns undefined if nothing was left behind.
  */
 export function checkLeftoverVotes(
   events: readonly HistoryEvent[],
@@ -55,7 +54,7 @@ export function checkLeftoverVotes(
       const until = keptUntil(statesAt(server), process, span);
       const kept = until !== undefined && until - span.from > slack;
       const fault = faultAt(server, span.from) ?? faultAt(`${process}>${server}`, span.from);
-      const excused = fault !== undefined || isUnheard(operations, op, server);
+      const excused = fault !== undefined || isUnconfirmed(operations, op, server);
       return kept && !excused ? [{ server, until }] : [];
     });
     if (left.length === 0) continue;
@@ -68,19 +67,22 @@ export function checkLeftoverVotes(
       name: released ? 'votes-left-by-release' : 'votes-left-by-refusal',
       sentence: released
         ? text(
-            `${process} gave ${key} back, but its votes stayed on ${where.en} for ${length} more.`,
+            `${process} released ${key}, but its key remained on ${where.en} for another ${length}.`,
             `${process} 已经释放 ${key}，但它的票在 ${where['zh-cn']} 上又留了 ${length}。`,
           )
         : text(
-            `${process} did not get ${key}, but its votes stayed on ${where.en} for ${length}, in everybody's way.`,
+            `${process} failed to acquire ${key}, but its key remained on ${where.en} for ${length}, blocking other clients.`,
             `${process} 没有拿到 ${key}，它的票却在 ${where['zh-cn']} 上留了 ${length}，挡住了所有人。`,
           ),
       cause: released
         ? text(
-            'A master that did not answer may have voted all the same: the release has to go to it, too.',
+            'A master that did not respond may still have granted the lock, so send the release to every master.',
             '没有应答的节点也可能投了票：释放时同样要通知它。',
           )
-        : text('Whoever gives up has to take back the votes that it got.', '没抢到锁，也要把拿到的票撤回来。'),
+        : text(
+            'A client that gives up must release the lock on every master that granted it.',
+            '没抢到锁，也要把拿到的票撤回来。',
+          ),
       operations: [op],
       ...blame(operations, lastCommandOf(operations, op)),
       interval: { from: span.from, to: until },
@@ -89,26 +91,26 @@ export function checkLeftoverVotes(
   return undefined;
 }
 
-/** A release, whether or not it was still held; an acquire that did not come to a lock. */
+/** Returns whether an operation is an unsuccessful acquire or a completed release, even of a lock already lost. */
 function isGivenUp({ invoke, completion }: Operation): boolean {
   if (invoke.operation === 'release') return completion?.type === 'ok';
   return invoke.operation === 'acquire' && (completion?.type === 'fail' || completion?.type === 'info');
 }
 
-/** Until when a server kept the key for the process from a moment on, as far as it said so; undefined: it did not. */
+/** Returns the last time in the interval that a server stored the key for the process, or undefined if it did not. */
 function keptUntil(states: IntervalIndex<ServerState>, process: string, { from, to }: Interval): number | undefined {
-  let mine = states.findLast({ to: from }, ({ time }) => time < from)?.owner === process;
+  let isOwned = states.findLast({ to: from }, ({ time }) => time < from)?.owner === process;
   let until: number | undefined;
   for (const { owner, time } of states.filter({ from, to }, ({ time }) => time < to)) {
-    if (mine) until = time;
-    // What came late was asked for before.
-    mine = owner === process && (mine || time < from + slack);
+    if (isOwned) until = time;
+    // A key that appears just after the operation ended comes from a request that was already in flight.
+    isOwned = owner === process && (isOwned || time < from + slack);
   }
   return until;
 }
 
-/** Whether the last that a server was sent in an operation was not answered. */
-function isUnheard(operations: Operations, op: number, server: string): boolean {
+/** Returns whether an operation's last command to a server received no successful response. */
+function isUnconfirmed(operations: Operations, op: number, server: string): boolean {
   const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.service === server);
   return last !== undefined && last.completion?.type !== 'ok';
 }

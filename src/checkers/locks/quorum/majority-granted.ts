@@ -1,4 +1,4 @@
-/** Judges a lock that a majority of independent servers grants, by their own word. */
+/** Checks a lock granted by a majority of independent servers against their observed states. */
 
 import { formatDuration } from '../../../protocol/duration.ts';
 import type { HistoryEvent } from '../../../protocol/history.ts';
@@ -15,8 +15,8 @@ import { checkLeftoverVotes } from './leftover-votes.ts';
 import { asOneServer, quorumOf } from './majority-view.ts';
 
 /**
- * Judges a lock on `servers`: first what `check` says of it, on leases as a majority gave them; then whether each client
- * that thought that it had the lock had a majority at that moment; then whether anybody left votes behind.
+ * Checks a quorum lock on `servers`. First runs `check` using the leases that a majority granted. Then verifies that
+ * every successful acquire had a majority when it returned, and that no client left keys behind.
  */
 export function checkQuorum(
   events: readonly HistoryEvent[],
@@ -25,18 +25,18 @@ export function checkQuorum(
   check: LockChecker = checkExclusion,
 ): CheckResult {
   const group = asOneServer(events, key, servers);
-  const eaten = acquisitionsOf(group, key).find(lacksMajority);
+  const withoutQuorum = acquisitionsOf(group, key).find(lacksMajority);
   const result = checkLock(group, key, check);
   if (result.outcome === 'violated' && result.operations.length > 1) {
-    return { ...result, ...forgotten(events, key, servers, result) };
+    return { ...result, ...explainDataLoss(events, key, servers, result) };
   }
-  if (eaten) return withoutMajority(events, key, servers, eaten);
+  if (withoutQuorum) return withoutMajority(events, key, servers, withoutQuorum);
   return result.outcome === 'violated' ? result : (checkLeftoverVotes(events, key, servers) ?? result);
 }
 
 /**
- * The same of a lock of which nobody knows beforehand what will strike it: two at once, and a client that was told of a lock
- * when its majority was over, though nothing had kept the client itself from noticing. Votes that stay behind are not judged.
+ * Checks a quorum lock under arbitrary faults. Detects two simultaneous holders, and acquires that reported success
+ * after their majority had expired even though the client was not paused. Leftover keys are not checked.
  */
 export function checkQuorumUnderFaults(
   events: readonly HistoryEvent[],
@@ -47,23 +47,23 @@ export function checkQuorumUnderFaults(
   const group = asOneServer(events, key, servers);
   const result = checkLockUnderFaults(group, key, limits);
   const acquisitions = acquisitionsOf(group, key);
-  const [accused] = result.outcome === 'violated' ? result.operations : [];
-  const unfounded = acquisitions.find(({ invoke, grant }) => invoke.op === accused && grant === undefined);
-  if (result.outcome === 'violated') return unfounded ? withoutMajority(events, key, servers, unfounded) : result;
+  const [blamed] = result.outcome === 'violated' ? result.operations : [];
+  const ungranted = acquisitions.find(({ invoke, grant }) => invoke.op === blamed && grant === undefined);
+  if (result.outcome === 'violated') return ungranted ? withoutMajority(events, key, servers, ungranted) : result;
   const pausesOf = indexByGroup(group, pausedProcess, ({ time }) => time);
   const late = acquisitions.find((acquisition) => isLate(pausesOf, acquisition));
   return late ? withoutMajority(events, key, servers, late) : result;
 }
 
 /**
- * A client is heard of so much later than it decided at the most, ns: where a process got its turn later than that, as on a busy
- * machine, the run is not judged (`maxLag` in `src/engine/scheduling/concurrency-limit.ts`).
+ * Maximum delay between a client's decision and its recorded completion, in ns. A run with longer scheduling delays, as
+ * on a busy machine, is not checked (see `maxLag` in `src/engine/scheduling/concurrency-limit.ts`).
  */
 const maxReportLag = 200e6;
 
 /**
- * A majority's lease was over when the client was told, and the client had not stood still. One that looks at the clock
- * decides before that, and is heard of in a moment.
+ * Returns whether an acquire reported success after the majority's lease had expired, without having been paused. A
+ * client that checks the elapsed time decides before the lease expires, and is recorded within `maxReportLag`.
  */
 function isLate(pausesOf: GroupedIndex<string, HistoryEvent>, acquisition: Acquisition): boolean {
   const { grant, invoke, completion } = acquisition;
@@ -71,13 +71,13 @@ function isLate(pausesOf: GroupedIndex<string, HistoryEvent>, acquisition: Acqui
   return !pausesOf(invoke.process).find({ from: invoke.time, to: completion.time });
 }
 
-/** The process that an event pauses or resumes, if any. */
+/** Returns the process that an event pauses or resumes, if any. */
 function pausedProcess(event: HistoryEvent): string | undefined {
   if (event.type === 'fault' && event.fault === 'freeze') return event.target;
   return event.type === 'life' && (event.phase === 'paused' || event.phase === 'resumed') ? event.of : undefined;
 }
 
-/** A majority never had the key for this client, or had it no longer when the client was told. */
+/** Returns whether the client never had a majority, or had already lost it when the acquire returned. */
 function lacksMajority({ grant, completion }: Acquisition): boolean {
   return grant === undefined || grant.leaseEnd <= completion.time;
 }
@@ -93,22 +93,22 @@ function withoutMajority(
   const operations = operationsOf(events);
   const votes = votesAt(events, key, servers, process, to).length;
   const [took, lease] = [to - from, Number(invoke.value) * 1e6];
-  const asked = new Set(childrenOf(operations, op).flatMap(({ invoke }) => invoke.service ?? []));
+  const contacted = new Set(childrenOf(operations, op).flatMap(({ invoke }) => invoke.service ?? []));
   const quorum = quorumOf(servers.length);
   const few = text(
-    `It takes ${quorum} of ${servers.length} masters: with fewer, another client can have as many at the same time.`,
+    `A quorum is ${quorum} of ${servers.length} masters. With fewer, another client can lock just as many at the same time.`,
     `${servers.length} 个节点至少要拿到 ${quorum} 票：少于这个数，别人也能同时拿到一样多的票。`,
   );
   const slow = text(
-    `It took ${process} ${formatDuration(took)} to ask them all, and a lease lasts ${formatDuration(lease)}: the first votes had expired before the last one came.`,
-    `${process} 问完所有节点花了 ${formatDuration(took)}，而租约只有 ${formatDuration(lease)}：最后一票到手时，最早的几票早已过期。`,
+    `${process} took ${formatDuration(took)} to contact the masters, but the lease lasts only ${formatDuration(lease)}. The first keys expired before the last response arrived.`,
+    `${process} 请求完所有节点花了 ${formatDuration(took)}，而租约只有 ${formatDuration(lease)}：最后一票到手时，最早的几票早已过期。`,
   );
-  const isSlow = asked.size >= quorum && took > lease;
+  const isSlow = contacted.size >= quorum && took > lease;
   return {
     outcome: 'violated',
     name: 'without-majority',
     sentence: text(
-      `${process} thought that it had ${key}, when ${votes} of ${servers.length} masters agreed.`,
+      `${process} believed it had acquired ${key}, but it held the lock on ${votes} of ${servers.length} masters.`,
       `${process} 以为自己拿到了 ${key}，其实 ${servers.length} 个节点里${votes === 0 ? '没有一个承认' : `只有 ${votes} 个承认`}。`,
     ),
     ...(isSlow ? { cause: slow } : votes < quorum ? { cause: few } : {}),
@@ -118,7 +118,7 @@ function withoutMajority(
   };
 }
 
-/** The servers that had the key for a process at a moment. What they had given it before that may be heard after it. */
+/** Returns the servers that stored the key for a process at a given time, including grants that were observed late. */
 function votesAt(
   events: readonly HistoryEvent[],
   key: string,
@@ -133,15 +133,15 @@ function votesAt(
   );
   const until = Math.min(moment + maxGrantLag, next?.time ?? Number.POSITIVE_INFINITY);
   return servers.filter((server) => {
-    const told = states.filter(({ service }) => service === server);
-    const before = told.findLast(({ time }) => time <= moment);
-    const after = told.find(({ time }) => time > moment && time <= until);
+    const reported = states.filter(({ service }) => service === server);
+    const before = reported.findLast(({ time }) => time <= moment);
+    const after = reported.find(({ time }) => time > moment && time <= until);
     return before?.owner === process || after?.owner === process;
   });
 }
 
-/** A vote that was lost with a server's data, where that made room for a second majority. */
-function forgotten(
+/** Explains a second majority that became possible because a server lost its data. */
+function explainDataLoss(
   events: readonly HistoryEvent[],
   key: string,
   servers: readonly string[],
@@ -161,8 +161,8 @@ function forgotten(
     const [at, other] = [formatDuration(time), second?.invoke.process ?? ''];
     return {
       cause: text(
-        `${target} restarted empty at ${at} and forgot that it had voted for ${loser}: its second vote gave ${other} a majority as well. No client can see that. A master that restarts has to stay away for as long as the longest lease.`,
-        `${target} 在 ${at} 重启，数据没了，忘了自己投过票给 ${loser}：加上它这一票，${other} 也凑出了多数派。客户端看不出这件事；节点重启之后，要停够最长的那份租约再回来。`,
+        `${target} restarted empty at ${at} and lost ${loser}'s key. It then granted the lock again, giving ${other} a majority too. Clients cannot detect this, so a crashed master must stay down for at least the longest lease duration.`,
+        `${target} 在 ${at} 重启，丢失了给 ${loser} 投票的记录：加上它这一票，${other} 也凑出了多数派。客户端无法发现这种情况，所以节点宕机后，要等最长的租约过期才能恢复服务。`,
       ),
     };
   }

@@ -1,71 +1,74 @@
 /**
- * A lock that a majority of independent servers grants, as if it were granted by one: their states of the key, taken
- * together, become the states of one more server, which has the key for whoever a majority has it for, until so many of
- * their leases are over that no majority is left. What judges a lock on one server then judges this one.
+ * Presents a quorum lock as a lock on one virtual server, so that the single-server checkers can be reused. A client
+ * owns the key on the virtual server while it owns the key on a majority of the real servers. Its lease ends when too
+ * few unexpired leases remain to form a majority.
  */
 import type { HistoryEvent, ServerState } from '../../../protocol/history.ts';
 import { statesOf } from '../../core/operations.ts';
 
-/** A lease that moves by less is the same one, read again, ns. */
-const same = 20e6;
-/** A server tells of the end of a lease within so long, if it can tell at all, ns. */
+/** Tolerance in ns. A smaller change in a lease's end is measurement noise, not a renewal. */
+const leaseTolerance = 20e6;
+/** Maximum delay before a running server reports an expiration, in ns. */
 const lag = 150e6;
 
-/** Two servers are heard over two connections: what one says first may have happened so much later, ns. */
+/** How far events from two servers can be reordered, in ns. Each server is observed over its own connection. */
 const skew = 100e6;
 
-/** What one server keeps under the key. */
+/** The state of the lock's key on one server. */
 export interface Vote {
   readonly value: string;
   readonly owner: string | null;
-  /** When its lease is over, ns of the run; Infinity: it has none. */
+  /** When the lease expires, in ns since the start of the run. Infinity if there is no lease. */
   readonly leaseEnd: number;
 }
 
-/** How many of `count` servers are a majority. */
+/** Returns the size of a majority of `count` servers. */
 export function quorumOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** How people call several servers at once: 'redis-1…5'. */
+/** Returns the display name for a group of servers, such as 'redis-1…5'. */
 export function groupName(servers: readonly string[]): string {
   return `${servers[0]}…${servers.length}`;
 }
 
-/** The history with one state of the group in place of its servers' states of the key, wherever what a majority says changes. */
+/**
+ * Returns the history with the per-server states of `key` replaced by a group state for each change in the majority.
+ */
 export function asOneServer(
   events: readonly HistoryEvent[],
   key: string,
   servers: readonly string[],
 ): readonly HistoryEvent[] {
-  const told = majorityStates(statesOf(events, key), key, servers);
+  const groupStates = majorityStates(statesOf(events, key), key, servers);
   const others = events.filter((event) => event.type !== 'state' || event.key !== key);
-  return [...others, ...told].sort((a, b) => a.time - b.time || a.index - b.index);
+  return [...others, ...groupStates].sort((a, b) => a.time - b.time || a.index - b.index);
 }
 
 function majorityStates(states: readonly ServerState[], key: string, servers: readonly string[]): ServerState[] {
   const votes = new Map<string, Vote>();
-  /** Votes that were given back a moment ago, and when. */
-  const returned = new Map<string, { readonly vote: Vote; readonly at: number }>();
-  const told: ServerState[] = [];
-  /** As it was told last. */
+  /** Recently released votes and their release times, by server. */
+  const released = new Map<string, { readonly vote: Vote; readonly at: number }>();
+  const groupStates: ServerState[] = [];
+  /** The majority's last reported state. */
   let before: Vote | undefined;
 
   const report = (time: number, index: number, cause: string): void => {
     const now = majorityOf(votes, servers);
     const group = { type: 'state', index, time, service: groupName(servers), key } as const;
     const passes = now === undefined || ownerOf(now) !== (before && ownerOf(before));
-    const moves = now !== undefined && before !== undefined && Math.abs(now.leaseEnd - before.leaseEnd) > same;
-    if (before && passes) told.push({ ...group, value: null, owner: null, left: null, cause });
-    if (now && passes) told.push({ ...group, ...stateOf(now, time), cause: cause === 'seen' ? cause : 'set' });
-    else if (now && moves) told.push({ ...group, ...stateOf(now, time), cause: 'pexpire' });
+    const moves =
+      now !== undefined && before !== undefined && Math.abs(now.leaseEnd - before.leaseEnd) > leaseTolerance;
+    if (before && passes) groupStates.push({ ...group, value: null, owner: null, left: null, cause });
+    if (now && passes) groupStates.push({ ...group, ...stateOf(now, time), cause: cause === 'seen' ? cause : 'set' });
+    else if (now && moves) groupStates.push({ ...group, ...stateOf(now, time), cause: 'pexpire' });
     if (passes || moves) before = now;
   };
 
   for (const state of states) {
     if (!servers.includes(state.service)) continue;
     const { service, time, index, value, owner, left, cause } = state;
-    // A server that is down says nothing of a lease that is over.
+    // A server that is down cannot report that a lease has expired.
     for (const [silent, vote] of [...votes].sort(([, a], [, b]) => a.leaseEnd - b.leaseEnd)) {
       if (vote.leaseEnd + lag > time || silent === service) continue;
       votes.delete(silent);
@@ -74,19 +77,19 @@ function majorityStates(states: readonly ServerState[], key: string, servers: re
     const vote = votes.get(service);
     if (value === null) {
       votes.delete(service);
-      if (vote && cause === 'del') returned.set(service, { vote, at: time });
+      if (vote && cause === 'del') released.set(service, { vote, at: time });
       report(time, index, cause);
       continue;
     }
     votes.set(service, { value, owner, leaseEnd: left === null ? Number.POSITIVE_INFINITY : time + left });
-    returned.delete(service);
-    // Who gives the lock back as soon as it has it may be heard to do so on one server before it is heard to get it on another.
-    const late = [...returned].filter(([, { vote, at }]) => vote.value === value && time - at <= skew);
+    released.delete(service);
+    // If a client releases the lock immediately, the release on one server may be observed before the grant on another.
+    const late = [...released].filter(([, { vote, at }]) => vote.value === value && time - at <= skew);
     if (majorityOf(votes, servers) === undefined && late.length > 0) {
       for (const [server, { vote: before }] of late) votes.set(server, before);
       if (majorityOf(votes, servers)) {
         report(time, index, cause);
-        for (const [server] of late) returned.delete(server);
+        for (const [server] of late) released.delete(server);
       }
       for (const [server] of late) votes.delete(server);
       report(time, index, 'del');
@@ -94,7 +97,7 @@ function majorityStates(states: readonly ServerState[], key: string, servers: re
       report(time, index, cause);
     }
   }
-  return told;
+  return groupStates;
 }
 
 function stateOf({ value, owner, leaseEnd }: Vote, time: number): Pick<ServerState, 'value' | 'owner' | 'left'> {
@@ -102,7 +105,7 @@ function stateOf({ value, owner, leaseEnd }: Vote, time: number): Pick<ServerSta
   return { value, owner, left };
 }
 
-/** Whom a majority has the key for, and when it ceases to be one. */
+/** Returns the owner that has a majority, if any, and the time at which that majority expires. */
 function majorityOf(votes: ReadonlyMap<string, Vote>, servers: readonly string[]): Vote | undefined {
   const quorum = quorumOf(servers.length);
   const byOwner = Map.groupBy(votes.values(), ownerOf);
@@ -114,7 +117,7 @@ function majorityOf(votes: ReadonlyMap<string, Vote>, servers: readonly string[]
   return undefined;
 }
 
-/** A client may have a value of its own for each server. */
+/** Identifies a vote by its owner if known, because a client may use a different value on each server. */
 function ownerOf({ owner, value }: Vote): string {
   return owner ?? value;
 }

@@ -6,36 +6,36 @@ import { type CheckResult, inconclusive, passed } from '../../core/check-result.
 import { operationsNamed, operationsOf } from '../../core/operations.ts';
 
 /**
- * Whether `process`, whose session was in doubt and not lost, went on with its lock on `key`: each of its writes must be
- * a success. 'unknown' when it was asked for none.
+ * Checks that `process` kept using its lock on `key` after a disconnection that its session survived. All of its writes
+ * must succeed. The result is inconclusive if the workload requested no writes.
  */
 export function checkKeptAfterReconnect(events: readonly HistoryEvent[], key: string, process: string): CheckResult {
   const operations = operationsOf(events);
-  const asked = operationsNamed(operations, 'write', key).filter(({ invoke }) => invoke.process === process);
-  const given = asked.find(({ completion }) => completion?.type === 'ok' && completion.value === false);
-  if (given) {
-    const { op, time } = given.invoke;
+  const writes = operationsNamed(operations, 'write', key).filter(({ invoke }) => invoke.process === process);
+  const skipped = writes.find(({ completion }) => completion?.type === 'ok' && completion.value === false);
+  if (skipped) {
+    const { op, time } = skipped.invoke;
     return {
       outcome: 'violated',
       name: 'gave-up-its-lock',
       sentence: text(
-        `${process} gave ${key} up, though its session was alive and its node still there: its write was not done.`,
+        `${process} gave up ${key} and skipped its write, even though its session was alive and its node still existed.`,
         `${process} 的会话还活着，节点也还在，它却放弃了 ${key}，该写的没有写成。`,
       ),
       operations: [op],
       ...blame(operations, op),
-      interval: { from: time, to: given.completion?.time ?? time },
+      interval: { from: time, to: skipped.completion?.time ?? time },
     };
   }
-  const [first] = asked;
+  const [first] = writes;
   if (!first) {
-    const nothing = text(`${process} was asked for no write.`, `没有要求 ${process} 写入。`);
+    const nothing = text(`${process} was never asked to write.`, `没有要求 ${process} 写入。`);
     return inconclusive('nothing-written', nothing);
   }
-  const doubt = formatDuration((first.completion?.time ?? first.invoke.time) - first.invoke.time);
+  const delay = formatDuration((first.completion?.time ?? first.invoke.time) - first.invoke.time);
   const sentence = text(
-    `${process}'s connection broke, but its session lived: after ${doubt} it went on with ${key}, and nobody else had got in.`,
-    `${process} 的连接断了，会话还在：${doubt} 之后它接着用 ${key}，没有人趁机进来。`,
+    `${process} lost its connection, but its session survived. It resumed after ${delay}, and no other client acquired ${key} in the meantime.`,
+    `${process} 的连接断了，会话还在：${delay} 之后它接着用 ${key}，没有人趁机进来。`,
   );
   return passed('kept-its-lock', sentence);
 }

@@ -13,12 +13,12 @@ import {
 } from '../../core/operations.ts';
 import { type QueueNode, queueNodesByOwner, shortNodeName } from '../model/znode-queue.ts';
 
-/** A client that finds two nodes of its own has so long to remove one, ns. */
-const toTidyUp = 500e6;
+/** Time that a client with two nodes in the queue has to delete one of them, in ns. */
+const cleanupTimeout = 500e6;
 
 /**
- * Judges what clients make of a lost reply to `create`: none may leave a node in the queue for `key` that it does not take
- * for its own. 'unknown' when no such reply was lost, or its acquire never came to an end.
+ * Checks that a lost response to `create` does not leave an orphaned node in the queue for `key`. The result is
+ * inconclusive if no such response was lost or the affected acquire never completed.
  */
 export function checkOrphanNode(events: readonly HistoryEvent[], key: string): CheckResult {
   const operations = operationsOf(events);
@@ -35,11 +35,11 @@ export function checkOrphanNode(events: readonly HistoryEvent[], key: string): C
     const second = nodes.find(during, (node) => node !== first);
     if (!first) continue;
     const both = second ? Math.min(first.to, second.to, end) - second.from : 0;
-    if (second && both > toTidyUp) return orphaned(operations, key, { acquire, create, first, second, both });
+    if (second && both > cleanupTimeout) return orphaned(operations, key, { acquire, create, first, second, both });
     if (acquire.completion?.type === 'ok') return found(acquire, first);
   }
   const sentence = text(
-    `No client's reply was lost after its node stood in the queue for ${key}.`,
+    `No response was lost after a client's node joined the queue for ${key}.`,
     `没有出现“节点已经进了 ${key} 的队列、回复却丢失”的情况。`,
   );
   return inconclusive('no-reply-lost', sentence);
@@ -50,7 +50,7 @@ interface Orphan {
   readonly create: Operation;
   readonly first: QueueNode;
   readonly second: QueueNode;
-  /** So long both stood, ns. */
+  /** How long both nodes existed, in ns. */
   readonly both: number;
 }
 
@@ -61,7 +61,7 @@ function orphaned(operations: Operations, key: string, { acquire, create, first,
     outcome: 'violated',
     name: 'orphan-node',
     sentence: text(
-      `${process} stood behind a node of its own and did not know it: ${shortNodeName(first)} kept everybody out for ${length}.`,
+      `${process} queued behind its own orphaned node, ${shortNodeName(first)}, which blocked every client for ${length}.`,
       `${process} 排在自己的节点后面却不知道：${shortNodeName(first)} 把所有人挡了 ${length}。`,
     ),
     cause: outcome(process, key, first, second),
@@ -74,12 +74,12 @@ function orphaned(operations: Operations, key: string, { acquire, create, first,
 function outcome(process: string, key: string, first: QueueNode, second: QueueNode): Text {
   const [one, two] = [shortNodeName(first), shortNodeName(second)];
   const made = text(
-    `The reply to ${process}'s CREATE was lost, though ${one} stood in the queue for ${key}; ${process} then made ${two}.`,
+    `${process}'s CREATE added ${one} to the queue for ${key}, but the response was lost, so ${process} also created ${two}.`,
     `${process} 的 CREATE 的回复丢了，其实 ${one} 已经在 ${key} 的队列里；${process} 又建了 ${two}。`,
   );
   if (first.end !== 'closeSession') return made;
   return text(
-    `${made.en} The first went only when ${process}'s session ended.`,
+    `${made.en} The first node was not deleted until ${process}'s session ended.`,
     `${made['zh-cn']}前一个要等 ${process} 的会话结束才会消失。`,
   );
 }
@@ -87,7 +87,7 @@ function outcome(process: string, key: string, first: QueueNode, second: QueueNo
 function found({ invoke, completion }: Operation, node: QueueNode): CheckResult {
   const length = formatDuration((completion?.time ?? node.from) - node.from);
   const sentence = text(
-    `The reply to ${invoke.process}'s CREATE was lost; ${invoke.process} recognised ${shortNodeName(node)} as its own, and had the lock ${length} after the node was made.`,
+    `The response to ${invoke.process}'s CREATE was lost, but ${invoke.process} recognized ${shortNodeName(node)} as its own node and acquired the lock ${length} after creating it.`,
     `${invoke.process} 的 CREATE 的回复丢了；它认出 ${shortNodeName(node)} 就是自己的，节点建好 ${length} 后拿到了锁。`,
   );
   return passed('lost-reply-survived', sentence, [invoke.op]);

@@ -7,17 +7,18 @@ import { analyzeHolds } from '../model/hold-intervals.ts';
 import { queueOf } from '../model/znode-queue.ts';
 
 export interface SessionEndOptions {
-  /** The process that dies with the lock. */
+  /** The process that crashes while holding the lock. */
   readonly dead: string;
-  /** After how much silence the server ends a session, ms. */
+  /** Session timeout in milliseconds. */
   readonly timeout: number;
-  /** How much later it may do so, and the next holder be in, ms: the server's tick, and a waiter's way. */
+  /** Extra time allowed for the server's tick interval and the next waiter's round trip, in milliseconds. */
   readonly slack: number;
 }
 
 /**
- * Judges the crash of a holder of `key` whose lock goes with its session: the server must be heard to end it, and the next
- * to get in, within the session timeout and the slack. 'unknown' when it did not die with the lock.
+ * Checks recovery after the holder of the session-based lock `key` crashes. The next client must acquire the lock
+ * within the session timeout plus the slack. The result is inconclusive if the process did not crash while holding the
+ * lock, or the run ended too soon.
  */
 export function checkSessionExpiry(
   events: readonly HistoryEvent[],
@@ -26,7 +27,7 @@ export function checkSessionExpiry(
 ): CheckResult {
   const lost = analyzeHolds(events, key).holds.find(({ end, process }) => end === 'death' && process === dead);
   if (!lost) {
-    const sentence = text(`${dead} did not die holding ${key}.`, `${dead} 并没有在持有 ${key} 时宕机。`);
+    const sentence = text(`${dead} did not crash while holding ${key}.`, `${dead} 并没有在持有 ${key} 时宕机。`);
     return inconclusive('nobody-died', sentence);
   }
   const died = lost.to;
@@ -42,7 +43,7 @@ export function checkSessionExpiry(
       outcome: tooSoon ? 'unknown' : 'violated',
       name: tooSoon ? 'ended-too-soon' : 'never-recovered',
       sentence: text(
-        `${dead} died holding ${key}, and nobody got it in the ${formatDuration(end - died)} after.`,
+        `${dead} crashed while holding ${key}, and no client acquired the lock in the next ${formatDuration(end - died)}.`,
         `${dead} 持有 ${key} 时宕机，之后 ${formatDuration(end - died)} 里没有人拿到锁。`,
       ),
       operations: [lost.op],
@@ -56,16 +57,16 @@ export function checkSessionExpiry(
       outcome: 'violated',
       name: 'recovered-late',
       sentence: text(
-        `${dead} died holding ${key}; ${next.process} waited ${formatDuration(waited)}, far longer than a session timeout of ${formatDuration(timeout * 1e6)}.`,
+        `${dead} crashed while holding ${key}. ${next.process} waited ${formatDuration(waited)}, far longer than the session timeout of ${formatDuration(timeout * 1e6)}.`,
         `${dead} 持有 ${key} 时宕机；${next.process} 等了 ${formatDuration(waited)}，远远超过 ${formatDuration(timeout * 1e6)} 的会话超时。`,
       ),
       ...proof,
     };
   }
-  // Heard of a little later than the one whom it let in.
+  // The node's deletion may be observed slightly later than the acquisition that it unblocked.
   const gone = formatDuration(Math.min(node?.to ?? next.time, next.time) - died);
   const sentence = text(
-    `${dead} died holding ${key}: ZooKeeper ended its session ${gone} later (session timeout ${formatDuration(timeout * 1e6)}), and ${next.process} had the lock after ${formatDuration(waited)}.`,
+    `${dead} crashed while holding ${key}. Its ZooKeeper session expired ${gone} later (session timeout ${formatDuration(timeout * 1e6)}), and ${next.process} acquired the lock ${formatDuration(waited)} after the crash.`,
     `${dead} 持有 ${key} 时宕机：ZooKeeper ${gone} 后结束了它的会话（会话超时 ${formatDuration(timeout * 1e6)}），${next.process} 在 ${formatDuration(waited)} 后拿到锁。`,
   );
   return passed('recovered', sentence, proof.operations);

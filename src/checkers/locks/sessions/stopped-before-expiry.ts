@@ -6,8 +6,9 @@ import { type CheckResult, inconclusive, passed } from '../../core/check-result.
 import { operationsOf } from '../../core/operations.ts';
 
 /**
- * Whether `process`, which the lock's servers cannot hear, has stopped its work before the next holder of `key` was in, and
- * says of the lock that it is lost. 'unknown' when nobody got in after it, or when it had just finished by itself.
+ * Checks that `process`, which is cut off from the lock servers, stops working before the next client acquires `key`
+ * and reports the lock as lost. The result is inconclusive if no other client acquired the lock, or if the work
+ * finished normally before then.
  */
 export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: string, process: string): CheckResult {
   const operations = operationsOf(events);
@@ -24,7 +25,7 @@ export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: s
   const stopped = work?.completion?.time ?? events.at(-1)?.time ?? 0;
   if (!own || !next || !work || (stopped <= next.time && work.completion?.value !== false)) {
     const sentence = text(
-      `Nobody got ${key} while ${process} was at work under it.`,
+      `No other client acquired ${key} while ${process} was in its critical section.`,
       `${process} 拿着 ${key} 干活的时候，没有别人拿到它。`,
     );
     return inconclusive('nobody-took-over', sentence);
@@ -34,12 +35,12 @@ export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: s
       outcome: 'violated',
       name: 'worked-without-lock',
       sentence: text(
-        `${process} was still at work when ${next.process} got ${key}, and for ${formatDuration(stopped - next.time)} after.`,
+        `${process} kept working for ${formatDuration(stopped - next.time)} after ${next.process} acquired ${key}.`,
         `${next.process} 已经拿到 ${key}，${process} 却还在干活，又干了 ${formatDuration(stopped - next.time)}。`,
       ),
       cause: text(
-        `ZooKeeper and ${process} had not heard of each other for longer than the session timeout, and ${process} went on as if it still had the lock.`,
-        `双方失联已经超过会话超时，${process} 却还以为锁在手里。`,
+        `${process} was out of contact with ZooKeeper for longer than the session timeout, but continued as if it still held the lock.`,
+        `${process} 与 ZooKeeper 失联已经超过会话超时，却还以为锁在手里。`,
       ),
       operations: [own.invoke.op, next.op],
       ...blame(operations, work.invoke.op),
@@ -52,8 +53,8 @@ export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: s
       outcome: 'violated',
       name: 'released-what-was-lost',
       sentence: text(
-        `${process} says that it gave ${key} back, but it had lost it before.`,
-        `${process} 说自己释放了 ${key}，其实锁早就丢了。`,
+        `${process} reported that it released ${key}, but it had already lost the lock.`,
+        `${process} 报告已释放 ${key}，其实锁早就丢了。`,
       ),
       operations: [own.invoke.op, release.invoke.op],
       ...blame(operations, release.invoke.op),
@@ -62,7 +63,7 @@ export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: s
   }
   const before = formatDuration(next.time - stopped);
   const sentence = text(
-    `${process} stopped its work ${before} before ${next.process} got ${key}, and knows that its lock is gone.`,
+    `${process} treated its lock as lost and stopped working ${before} before ${next.process} acquired ${key}.`,
     `${next.process} 拿到 ${key} 之前 ${before}，${process} 就停了手，也知道锁已经丢了。`,
   );
   return passed('stopped-in-time', sentence);

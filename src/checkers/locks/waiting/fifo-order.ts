@@ -5,6 +5,7 @@ import { text } from '../../../protocol/text.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
 import { IntervalIndex } from '../../core/interval-index.ts';
+import { formatList } from '../../core/message-formatting.ts';
 import {
   type Completed,
   childrenOf,
@@ -16,31 +17,32 @@ import {
 import { queueNodesByOwner } from '../model/znode-queue.ts';
 
 /**
- * Whether `key` was got in the order in which it was asked for. One has asked before another only if a server had answered
- * one, or said that its node stood in the queue, before the other began: of two that ask at once either may be first. 'unknown' when nobody waited behind another.
+ * Checks that clients acquired `key` in request order. An acquire counts as earlier only if it received a response, or
+ * its node appeared in the queue, before the later acquire began. Concurrent acquires may succeed in either order. The
+ * result is inconclusive if no client queued behind another waiter.
  */
 export function checkFifoOrder(events: readonly HistoryEvent[], key: string): CheckResult {
   const operations = operationsOf(events);
-  const asked = operationsNamed(operations, 'acquire', key).filter(({ invoke }) => invoke.parent === undefined);
+  const acquires = operationsNamed(operations, 'acquire', key).filter(({ invoke }) => invoke.parent === undefined);
   const nodesOf = queueNodesByOwner(events, key);
-  /** When it was certain that an acquire had reached the server, ns. */
+  /** Returns the time by which an acquire had definitely reached the server, in ns. */
   const arrived = ({ op, process, time }: Invoke): number =>
     childrenOf(operations, op)
       .flatMap(({ invoke, completion }) =>
         completion?.type === 'ok' && !isPreparation(invoke.operation) ? completion.time : [],
       )
       .reduce((a, b) => Math.min(a, b), nodesOf(process).find({ from: time })?.from ?? Number.POSITIVE_INFINITY);
-  const won = successfulAcquires(operations, key).filter(({ invoke }) => invoke.parent === undefined);
-  const invoked = new IntervalIndex(won, ({ invoke }) => invoke.time);
+  const successful = successfulAcquires(operations, key).filter(({ invoke }) => invoke.parent === undefined);
+  const invoked = new IntervalIndex(successful, ({ invoke }) => invoke.time);
   // With start and end swapped, a query finds the acquires that lie entirely within its bounds.
   const contained = new IntervalIndex(
-    won,
+    successful,
     ({ completion }) => completion.time,
     ({ invoke }) => invoke.time,
   );
   let waited = false;
-  for (const { invoke: waiter, completion } of asked) {
-    // Whoever died or gave up lets the others by.
+  for (const { invoke: waiter, completion } of acquires) {
+    // A waiter that crashed or gave up may be overtaken.
     if (completion && completion.type !== 'ok') continue;
     const wait = { from: arrived(waiter), to: completion?.time ?? Number.POSITIVE_INFINITY };
     const late = contained.find(wait, (other) => other.completion.time < wait.to);
@@ -48,12 +50,12 @@ export function checkFifoOrder(events: readonly HistoryEvent[], key: string): Ch
     waited ||= invoked.find(wait, ({ invoke }) => invoke.time < wait.to) !== undefined;
   }
   if (!waited) {
-    const nobody = text(`Nobody waited for ${key} behind another.`, `没有人排在别人后面等过 ${key}。`);
+    const nobody = text(`No client queued behind another waiter for ${key}.`, `没有人排在别人后面等过 ${key}。`);
     return inconclusive('nobody-queued', nobody);
   }
-  const order = won.map(({ invoke }) => invoke.process);
+  const order = successful.map(({ invoke }) => invoke.process);
   const sentence = text(
-    `First come, first served: ${order.join(', ')} got ${key} in the order in which they had asked.`,
+    `First come, first served: ${formatList(order).en} acquired ${key} in the order they requested it.`,
     `先来先得：${order.join('、')} 按排队的先后顺序拿到了 ${key}。`,
   );
   return passed('first-come-first-served', sentence);
@@ -66,7 +68,7 @@ function overtaking(operations: Operations, key: string, waiter: Invoke, late: C
     outcome: 'violated',
     name: 'overtaken',
     sentence: text(
-      `${process} got ${key} before ${waiter.process}, who had asked ${earlier} earlier and was still waiting.`,
+      `${process} acquired ${key} ahead of ${waiter.process}, which had requested it ${earlier} earlier and was still waiting.`,
       `${process} 抢在 ${waiter.process} 前面拿到了 ${key}，而 ${waiter.process} 早来了 ${earlier}，还在等。`,
     ),
     operations: [waiter.op, op],

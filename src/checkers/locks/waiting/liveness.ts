@@ -7,9 +7,10 @@ import type { CheckResult } from '../../core/check-result.ts';
 import { operationsOf, statesOf } from '../../core/operations.ts';
 
 /**
- * Whether somebody was left waiting: at the end of the run, no client had done anything for a long time, no fault stood
- * in the way, and yet an acquire or a release of a living client had not come to its end.
- * @param quiet how long nothing must have happened, ms: more than a lease and a waiter's longest pause between two tries
+ * Finds a stuck client: a running client whose acquire or release is still pending at the end of the run, after a long
+ * period with no progress and no faults.
+ * @param quiet the minimum length of that period, in ms. It must exceed the lease plus a waiter's longest retry
+ * interval.
  */
 export function checkLiveness(events: readonly HistoryEvent[], key: string, quiet: number): CheckResult | undefined {
   const end = events.reduce((latest, { time }) => Math.max(latest, time), 0);
@@ -37,7 +38,7 @@ export function checkLiveness(events: readonly HistoryEvent[], key: string, quie
   };
 }
 
-/** Something that a client or the scene did, other than sending commands: a fault is over, an operation has begun or ended. */
+/** Returns whether an event belongs to a fault, a process lifecycle or a top-level operation. Commands do not count. */
 function isProgress(event: HistoryEvent): boolean {
   if (event.type === 'fault' || event.type === 'life') return true;
   return 'op' in event && event.parent === undefined;
@@ -47,26 +48,26 @@ function sentence({ process, operation }: Invoke, key: string, ns: number): Text
   const length = formatDuration(ns);
   if (operation === 'release') {
     return text(
-      `${process}'s release of ${key} did not come to its end in ${length}, though nothing stood in its way.`,
+      `${process}'s release of ${key} had not finished after ${length}, even though no fault was active.`,
       `没有任何故障，${process} 释放 ${key} 却过了 ${length} 还没有结束。`,
     );
   }
   return text(
-    `${process} waited for ${key} for ${length} in vain: nobody worked under it, and nothing stood in the way.`,
+    `${process} waited ${length} without acquiring ${key}, even though no client was using it and no fault was active.`,
     `${process} 白等了 ${key} ${length}：没有人在使用它，也没有任何故障。`,
   );
 }
 
-/** What the server says of the key at the end. */
+/** Describes the key's final state on the server. */
 function cause(events: readonly HistoryEvent[], key: string, { process, operation }: Invoke): Text | undefined {
   const last = statesOf(events, key).at(-1);
   if (!last) return undefined;
   const name = serverName(last.service);
-  if (last.value === null) return text(`${name} says that ${key} is free.`, `${name} 说 ${key} 是空闲的。`);
+  if (last.value === null) return text(`${key} is not locked on ${name}.`, `${name} 上的 ${key} 是空闲的。`);
   const owner = last.owner ?? last.value;
   if (owner === process && operation === 'acquire') {
     return text(
-      `${name} has given ${key} to ${owner}, who has not noticed.`,
+      `${name} granted ${key} to ${owner}, but ${owner} did not notice.`,
       `${name} 已经把 ${key} 给了 ${owner}，${owner} 却没发现。`,
     );
   }
@@ -75,19 +76,19 @@ function cause(events: readonly HistoryEvent[], key: string, { process, operatio
   );
   const lease = Number(acquire?.value) * 1e6;
   if (last.left !== null && last.left > 2 * lease) {
-    const [left, asked] = [last.left, lease].map(formatDuration);
+    const [left, requested] = [last.left, lease].map(formatDuration);
     return text(
-      `${name} keeps ${key} for ${owner} for another ${left}, though a lease of ${asked} was asked for.`,
-      `租约本该只有 ${asked}，可 ${owner} 的 ${key} 还要过 ${left} 才会在 ${name} 里过期。`,
+      `${owner} holds ${key} on ${name} for another ${left}, even though the requested lease was only ${requested}.`,
+      `租约本该只有 ${requested}，可 ${owner} 的 ${key} 还要过 ${left} 才会在 ${name} 里过期。`,
     );
   }
   return last.left === null
     ? text(
-        `${name} keeps ${key} for ${owner}, and without a lease.`,
+        `${owner} still holds ${key} on ${name}, and the lock has no lease.`,
         `${name} 一直为 ${owner} 保留着 ${key}，而且没有租约。`,
       )
     : text(
-        `${name} keeps ${key} for ${owner}: its lease is made longer again and again.`,
+        `${owner} still holds ${key} on ${name} because the lease keeps being renewed.`,
         `${name} 一直为 ${owner} 保留着 ${key}：租约在不断续期。`,
       );
 }

@@ -1,7 +1,8 @@
 /**
- * A client whose reply was lost may hold the lock without knowing. Does it find its own lock there, or does it wait for
- * itself until the lease runs out? Told from what the server says of the key: granted to a process whose acquire is
- * under way by a command that is never answered, and then, if it waited, gone and granted to the same acquire again.
+ * Checks whether a client recognizes its own lock after a lost response, or waits for its own lease to expire.
+ *
+ * The evidence comes from the key's server states. The key is granted during an acquire, by a command that never
+ * receives a response. If the client waits, the key then expires and is granted to the same acquire again.
  */
 
 import { formatDuration } from '../../../protocol/duration.ts';
@@ -20,16 +21,16 @@ import {
   wasRefused,
 } from '../../core/operations.ts';
 
-/** An acquire that a server granted and whose client did not hear of it. Times are ns of the run. */
+/** An acquire that the server granted but whose response was lost. Times are in ns since the start of the run. */
 export interface UnknownGrant {
   readonly process: string;
   readonly op: number;
   readonly grantedAt: number;
-  /** The command whose reply was lost. */
+  /** The command whose response was lost. */
   readonly unanswered: Invoke;
-  /** How the acquire ended; undefined: it never did. */
+  /** The acquire's completion, or undefined if it never completed. */
   readonly completion: Completion | undefined;
-  /** How the grant ended, if that was before the acquire did: when that was heard, and the server's word for it. */
+  /** When and why the grant was reported to have ended, if it ended before the acquire did. */
   readonly lost: Loss | undefined;
 }
 
@@ -41,19 +42,19 @@ interface Loss {
 interface Acquire extends Operation {
   completion: Completion | undefined;
   readonly commands: Map<number, { readonly invoke: Invoke; completion: Completion | undefined }>;
-  /** The server's first word that the key is this acquire's. */
+  /** The first state in which this acquire owns the key. */
   grant: ServerState | undefined;
-  /** Its first word after that that it is not. */
+  /** The first loss of the key after `grant`. */
   gone: Loss | undefined;
-  /** Its word, after that, that the key is this acquire's again. */
+  /** The first state after `gone` in which this acquire owns the key again. */
   again: ServerState | undefined;
-  /** The client's acquire before this one. */
+  /** The client's previous acquire. */
   previous: Acquire | undefined;
 }
 
-/** Every acquire of `key` that was granted while under way, by a command that was never answered; in one pass. */
+/** Finds, in one pass, every acquire of `key` that was granted through a command that received no response. */
 export function findUnknownGrants(events: readonly HistoryEvent[], key: string): UnknownGrant[] {
-  /** Acquires under way, the latest of each process, and all that have lost a reply. */
+  /** Pending acquires, each process's latest acquire, and all acquires with a lost response. */
   const acquires = new Map<number, Acquire>();
   const latest = new Map<string, Acquire>();
   const owners = new Map<string, string | null>();
@@ -64,7 +65,7 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
     const waiting = waitingOf(state.owner);
     const newest = state.owner === null ? undefined : latest.get(state.owner);
     for (const acquire of new Set([...holding, ...waiting, ...(newest ? [newest] : [])])) {
-      passOn(acquire, state, acquire === newest);
+      applyOwnerChange(acquire, state, acquire === newest);
       if (acquire.grant || acquire.completion) waiting.delete(acquire);
       if (acquire.grant && !acquire.gone) holding.add(acquire);
       else holding.delete(acquire);
@@ -74,8 +75,8 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
   for (const event of events) {
     switch (event.type) {
       case 'invoke': {
-        const around = event.parent === undefined ? undefined : acquires.get(event.parent);
-        around?.commands.set(event.op, { invoke: event, completion: undefined });
+        const parent = event.parent === undefined ? undefined : acquires.get(event.parent);
+        parent?.commands.set(event.op, { invoke: event, completion: undefined });
         if (event.operation !== 'acquire' || event.key !== key) break;
         const before = latest.get(event.process);
         if (before !== undefined && !hasLostReply(before)) acquires.delete(before.invoke.op);
@@ -97,8 +98,8 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
       case 'ok':
       case 'fail':
       case 'info': {
-        const around = event.parent === undefined ? undefined : acquires.get(event.parent);
-        const ended = around?.commands.get(event.op) ?? acquires.get(event.op);
+        const parent = event.parent === undefined ? undefined : acquires.get(event.parent);
+        const ended = parent?.commands.get(event.op) ?? acquires.get(event.op);
         if (ended !== undefined) ended.completion = event;
         break;
       }
@@ -113,27 +114,27 @@ export function findUnknownGrants(events: readonly HistoryEvent[], key: string):
 }
 
 /**
- * The key has another owner now: is that a grant for the acquire, or the loss of one? The server's word comes over a
- * connection of its own and may be heard a little after the client's, even after the end of the acquire.
+ * Records a change of owner as a grant or a loss for the acquire. Server states arrive over a separate connection, so
+ * they may lag behind the client's events and even arrive after the acquire completes.
  */
-function passOn(acquire: Acquire, state: ServerState, isLatest: boolean): void {
+function applyOwnerChange(acquire: Acquire, state: ServerState, isLatest: boolean): void {
   const { grant, invoke, completion } = acquire;
   const isOwn = state.owner === invoke.process;
   if (grant === undefined) {
-    if (isOwn && completion === undefined && !isLeft(acquire, state)) acquire.grant = state;
+    if (isOwn && completion === undefined && !isLeftover(acquire, state)) acquire.grant = state;
   } else if (grant.service === state.service) {
     if (!isOwn) acquire.gone ??= { at: state.time, cause: state.cause };
     else if (isLatest) acquire.again ??= state;
   }
 }
 
-/** Whether a look has found what is left from the acquire before, whose release did not arrive. */
-function isLeft(acquire: Acquire, state: ServerState): boolean {
+/** Returns whether a sample shows a key left over from the previous acquire, whose release never reached the server. */
+function isLeftover(acquire: Acquire, state: ServerState): boolean {
   const { previous } = acquire;
   return state.cause === 'seen' && previous !== undefined && hasSent(previous, state) && !hasSent(acquire, state);
 }
 
-/** Whether the server has what this acquire sent: its token, or a node that has its name and a number of ZooKeeper's. */
+/** Returns whether the stored value is this acquire's token, or its node path plus a ZooKeeper sequence number. */
 function hasSent({ commands }: Acquire, { value }: ServerState): boolean {
   const sent = [...commands.values()].flatMap(({ invoke }) =>
     Array.isArray(invoke.value) ? invoke.value.map(String) : [],
@@ -146,12 +147,12 @@ function hasSent({ commands }: Acquire, { value }: ServerState): boolean {
 
 function unknownGrant(acquire: Acquire): UnknownGrant[] {
   const { invoke, completion, grant, gone, again } = acquire;
-  // A client whose ZooKeeper session is over cannot know of a grant to it: it is in another, and begins anew.
+  // A client whose ZooKeeper session has ended starts over in a new session, so it cannot discover the old grant.
   if (grant === undefined || (again !== undefined && again.session !== grant.session)) return [];
   const commands = [...acquire.commands.values()];
   const before = commands.filter((command) => command.invoke.time <= grant.time);
   const unanswered = before.find(isUnanswered);
-  // Where a command was answered that can have won the lock, it may be the one that did.
+  // If another write command did receive a response, that command may have acquired the lock.
   if (unanswered === undefined || before.some(hasWritten)) return [];
   const wonLater = again !== undefined || commands.some(wasGranted);
   const lostInTime =
@@ -176,7 +177,7 @@ function hasWritten(command: Operation): boolean {
   return !isUnanswered(command) && !wasRefused(command) && isWrite(command.invoke.operation);
 }
 
-/** Its reply says that the key was free until then. */
+/** Returns whether a command's response proves that the key was free before the command ran. */
 function wasGranted(command: Operation): boolean {
   const { operation, value } = command.invoke;
   const onlyNew = operation.endsWith('.setnx') || (Array.isArray(value) && value.some((arg) => /^nx$/i.test(`${arg}`)));
@@ -184,8 +185,8 @@ function wasGranted(command: Operation): boolean {
 }
 
 /**
- * Judges what clients make of a lost reply: none may wait for, or be refused, a lock of `key` that is its own already.
- * 'unknown' when no reply to a granted request was lost, or its acquire never came to an end.
+ * Checks that after a lost response, no client waits for or gives up on `key` while already holding it. The result is
+ * inconclusive if no response to a granted request was lost or the affected acquire never completed.
  */
 export function checkSelfWait(events: readonly HistoryEvent[], key: string): CheckResult {
   const grants = findUnknownGrants(events, key);
@@ -193,22 +194,22 @@ export function checkSelfWait(events: readonly HistoryEvent[], key: string): Che
   if (wrong !== undefined) return selfWaitViolation(operationsOf(events), key, wrong);
   const right = grants.find(({ completion }) => completion?.type === 'ok');
   if (right !== undefined) {
-    const sentence = foundItself(right, key);
+    const sentence = describeRecovery(right, key);
     return passed('lost-reply-survived', sentence, [right.op]);
   }
   const sentence = text(
-    `No client's reply was lost after it had been granted ${key}.`,
+    `No response was lost after a client had been granted ${key}.`,
     `没有出现“服务器已授予 ${key}、回复却丢失”的情况。`,
   );
   return inconclusive('no-reply-lost', sentence);
 }
 
-/** Whether the client waited for, or gave up on, a lock that it already held. */
+/** Returns whether the client waited for, or gave up on, a lock that it already held. */
 export function isSelfWait(grant: UnknownGrant): boolean {
   return waitedForItself(grant) || wasRefusedItsOwn(grant);
 }
 
-/** The verdict for a grant that satisfies {@link isSelfWait}. */
+/** Returns the verdict for a grant that satisfies {@link isSelfWait}. */
 export function selfWaitViolation(operations: Operations, key: string, wrong: UnknownGrant): CheckResult {
   const { op, unanswered, grantedAt } = wrong;
   return {
@@ -221,7 +222,9 @@ export function selfWaitViolation(operations: Operations, key: string, wrong: Un
   };
 }
 
-/** The grant went by its lease while its client was still asking. A client that deletes its own key and asks anew does not wait. */
+/**
+ * Returns whether the grant expired during the acquire. A client that deletes its own key and retries is not waiting.
+ */
 function waitedForItself({ lost, completion }: UnknownGrant): boolean {
   return lost !== undefined && lost.cause !== 'del' && completion?.type !== 'info';
 }
@@ -236,11 +239,11 @@ function endOf({ completion, lost, grantedAt }: UnknownGrant): number {
 
 function waited(grant: UnknownGrant): Text {
   const { process, unanswered, grantedAt, lost } = grant;
-  // Once its lease is over it may wait for something else, as for an answer that will never come.
+  // After the lease expires, the client may be waiting for something else, such as a response that never arrives.
   const until = Math.min(endOf(grant), lost?.at ?? Number.POSITIVE_INFINITY);
   const [time, command] = [formatDuration(until - grantedAt), commandName(unanswered.operation)];
   return text(
-    `${process} waited ${time} for a lock that it already had: the reply to its ${command} was lost.`,
+    `The response to ${process}'s ${command} was lost, so ${process} waited ${time} for a lock it already held.`,
     `${process} 白等了 ${time}，等的是自己手里的锁：它那条 ${command} 的回复丢了。`,
   );
 }
@@ -248,22 +251,22 @@ function waited(grant: UnknownGrant): Text {
 function refused({ process, unanswered }: UnknownGrant, key: string): Text {
   const command = commandName(unanswered.operation);
   return text(
-    `${process} gave up on ${key} as taken, though it had it itself: the reply to its ${command} was lost.`,
+    `The response to ${process}'s ${command} was lost, so ${process} gave up on ${key} even though it already held the lock.`,
     `${process} 以为 ${key} 被别人占用而放弃，其实锁就是它自己的：它那条 ${command} 的回复丢了。`,
   );
 }
 
-function foundItself(grant: UnknownGrant, key: string): Text {
+function describeRecovery(grant: UnknownGrant, key: string): Text {
   const { process, unanswered, lost } = grant;
   const [time, command] = [formatDuration(endOf(grant) - grant.grantedAt), commandName(unanswered.operation)];
   if (lost !== undefined) {
     return text(
-      `The reply to ${process}'s ${command} was lost; ${time} later ${process} had ${key} all the same, without waiting for a lease to run out.`,
+      `The response to ${process}'s ${command} was lost, but ${process} acquired ${key} ${time} later without waiting for the lease to expire.`,
       `${process} 的 ${command} 的回复丢了；${time} 后 ${process} 仍拿到了 ${key}，没有干等租约到期。`,
     );
   }
   return text(
-    `The reply to ${process}'s ${command} was lost; ${time} later ${process} found that it had ${key}.`,
+    `The response to ${process}'s ${command} was lost, but ${time} later ${process} detected that it already held ${key}.`,
     `${process} 的 ${command} 的回复丢了；${time} 后 ${process} 发现 ${key} 已经是自己的。`,
   );
 }

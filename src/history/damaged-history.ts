@@ -2,12 +2,12 @@ import { HumanError } from '../protocol/errors.ts';
 import type { Text } from '../protocol/text.ts';
 import { text } from '../protocol/text.ts';
 
-/** A history file that is not one: where, and what should have been there. */
+/** An error in a history file, with its position and a description of what was expected. */
 export class DamagedHistory extends HumanError {
   readonly file: string;
-  /** From 1. */
+  /** 1-based line number. */
   readonly line: number;
-  /** From 1, in UTF-16 units, as editors count. */
+  /** 1-based column in UTF-16 code units, as in editors. */
   readonly column: number;
 
   constructor(file: string, line: number, column: number, expected: Text) {
@@ -17,7 +17,7 @@ export class DamagedHistory extends HumanError {
         `The history ${file} is damaged at line ${line}, column ${column}: ${expected.en}.`,
         `历史文件 ${file} 第 ${line} 行第 ${column} 列已损坏：${expected['zh-cn']}。`,
       ),
-      text('Run the scene again for a new history.', '请重新运行场景，生成新的历史文件。'),
+      text('Run the scene again to record a new history.', '请重新运行场景，生成新的历史文件。'),
     );
     this.file = file;
     this.line = line;
@@ -42,7 +42,7 @@ export function checkStored<T>(file: string, check: () => T): T {
         `历史文件 ${file} 中有实验的检查程序无法解析的值（${reason}）。`,
       ),
       text(
-        'Run the scene again for a new history. If nobody edited the file, please report this.',
+        'Run the scene again to record a new history. If the file was not edited, please report this as a bug.',
         '请重新运行场景，生成新的历史文件。如果文件未经修改，欢迎反馈这个问题。',
       ),
       { cause },

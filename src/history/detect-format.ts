@@ -1,4 +1,4 @@
-/** Opens a history or a shared page. The content decides which it is, because people rename files. */
+/** Opens a history or a shared page. The format is detected from the content, because files may be renamed. */
 import { stat } from 'node:fs/promises';
 import {
   fileTooLarge,
@@ -13,8 +13,8 @@ import { decodeSource, encodingOf } from '../platform/files/text-encoding.ts';
 const headBytes = 4096;
 
 /**
- * Yields a history as chunks of bytes, or a page as a single string with '\n' line ends.
- * @throws HumanError 'file-too-large'; file system errors are passed on unchanged
+ * Yields a history as chunks of bytes, or a page as a single string with '\n' line endings.
+ * @throws HumanError 'file-too-large' if the file exceeds a size limit. File system errors propagate unchanged.
  */
 export async function* streamHistoryOrPage(path: string): AsyncGenerator<Buffer | string> {
   const held: Buffer[] = [];
@@ -28,7 +28,7 @@ export async function* streamHistoryOrPage(path: string): AsyncGenerator<Buffer 
       const fileSize = (await stat(path)).size;
       page = isPage(head);
       if (page && fileSize > maxBytes.page) throw fileTooLarge(path, maxBytes.page);
-      // A pipe reports no such size, so it is never read twice.
+      // A pipe never reports a size this large, so it is never read twice.
       if (fileSize > maxHistoryLines && encodingOf(head) === 'utf-8') await checkLineCount(path);
     }
     if (page === false) yield Buffer.concat(held.splice(0));
@@ -38,7 +38,7 @@ export async function* streamHistoryOrPage(path: string): AsyncGenerator<Buffer 
   yield (page ?? isPage(rest)) ? decodeSource(rest) : rest;
 }
 
-/** Counting lines is far quicker than parsing them up to the limit. */
+/** Enforces the line limit up front, because counting lines is much faster than parsing them. */
 async function checkLineCount(path: string): Promise<void> {
   let lines = 0;
   for await (const chunk of streamUserFile(path, maxBytes.history)) {

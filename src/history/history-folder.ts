@@ -1,4 +1,4 @@
-/** Where the histories of runs are kept. */
+/** Chooses where histories are stored and prunes the cache. */
 import { lstat, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cacheFolder } from '../platform/files/cache-folder.ts';
@@ -13,9 +13,9 @@ const maxTotalBytes = 512 * mebibyte;
 const generatedName = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d-\d{3}Z-.+-[0-9a-f]{6}\.jsonl$/;
 
 /**
- * The path of a new history; its name begins with the date, so that names sort by time.
- * @param folder the person's own; empty: the cache, where the oldest make room
- * @param id of the run
+ * Returns the path for a new history. The file name starts with a timestamp, so names sort chronologically.
+ * @param folder the user's chosen folder. If empty, the cache is used and its oldest histories are pruned.
+ * @param id the run ID
  */
 export async function newHistoryFile(folder: string, id: string): Promise<string> {
   const dir = folder || join(cacheFolder(), 'history');
@@ -41,7 +41,7 @@ async function prune(folder: string): Promise<void> {
       files++;
       bytes += file.size;
     } else {
-      // Windows refuses while another program has the file open. The next run tries again.
+      // On Windows, deletion fails while another program has the file open. The next run retries it.
       await rm(join(folder, name), { force: true }).catch(() => {});
     }
   }

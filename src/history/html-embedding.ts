@@ -1,4 +1,4 @@
-/** A history inside of an HTML page: how a run is given away, and how it is read again. */
+/** Embeds a history in an HTML page for sharing, and extracts it again. */
 import type { History } from '../protocol/history.ts';
 import { type SharedInspection, sharedInspectionId } from '../protocol/inspector/shared-page.ts';
 import { sharedIds } from '../protocol/shared-run.ts';
@@ -7,13 +7,13 @@ const begin = `<script type="application/jsonl" id="${sharedIds.history}">\n`;
 const inspectionBegin = `<script type="application/json" id="${sharedInspectionId}">`;
 const end = '</script>';
 
-/** The history as an element, line by line as in its own file. */
+/** Returns a script element that contains the history as JSON Lines, like a history file. */
 export function historyElement({ header, events }: History): string {
   const recorded = events.toSorted((a, b) => a.index - b.index);
   return `${begin}${[header, ...recorded].map((line) => `${jsonInPage(line)}\n`).join('')}${end}`;
 }
 
-/** JSON that stays text whatever it says: no character of it means anything to HTML, or ends a line. */
+/** Serializes a value as JSON that is safe to embed, by escaping HTML metacharacters and line separators. */
 export function jsonInPage(value: unknown): string {
   return JSON.stringify(value).replace(
     /[<>&\u2028\u2029]/g,
@@ -25,7 +25,7 @@ export interface DataElement {
   readonly content: string;
   /** Where the content begins in the page. */
   readonly offset: number;
-  /** False if the page ends inside the element, as an interrupted download does. */
+  /** False if the page ends inside the element, for example after an interrupted download. */
   readonly closed: boolean;
 }
 
@@ -45,7 +45,7 @@ export function dataElement(page: string, id: string): DataElement | undefined {
   return undefined;
 }
 
-/** Whether a text looks like a history, or like a page that contains one. */
+/** Returns whether the content looks like a history or a page that contains a history. */
 export function containsHistory(content: string): boolean {
   const head = content.slice(0, 4096).trimStart();
   if (head.startsWith('<')) return dataElement(content, sharedIds.history) !== undefined;

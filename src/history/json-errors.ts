@@ -1,4 +1,4 @@
-/** What is wrong with a JSON text, and where in it: as JSON, or against a schema. */
+/** Describes and locates JSON syntax errors and schema violations. */
 import type * as v from 'valibot';
 import { excessNestingAt, nestedTooDeeply } from '../platform/files/size-limits.ts';
 import type { Text } from '../protocol/text.ts';
@@ -6,15 +6,15 @@ import { text } from '../protocol/text.ts';
 import { offsetOf, syntaxErrorOffset } from './json-position.ts';
 
 export interface JsonError {
-  /** In UTF-16 units from the beginning of the text. */
+  /** Offset from the start of the text, in UTF-16 code units. */
   readonly offset: number;
-  /** What should have been there, as the rest of a sentence. */
+  /** A clause that describes the problem and completes the error message. */
   readonly expected: Text;
 }
 
 /**
- * Parses JSON, or finds where the text stops being JSON or exceeds the nesting limit.
- * @param end what to say about text that only ends too soon
+ * Parses JSON, or locates the syntax error or the point where the nesting limit is exceeded.
+ * @param end the message to use if the input ends unexpectedly
  */
 export function parseJson(json: string, end: Text): { readonly value?: unknown; readonly flaw?: JsonError } {
   const tooDeep = excessNestingAt(json);
@@ -24,13 +24,13 @@ export function parseJson(json: string, end: Text): { readonly value?: unknown; 
   } catch {
     const offset = syntaxErrorOffset(json) ?? json.length;
     const what = offset < json.length ? unexpectedAt(json, offset) : end;
-    return { flaw: { offset, expected: text(`this is not JSON: ${what.en}`, `不是合法的 JSON：${what['zh-cn']}`) } };
+    return { flaw: { offset, expected: text(`invalid JSON (${what.en})`, `不是合法的 JSON：${what['zh-cn']}`) } };
   }
 }
 
 /**
- * What the schema wants where it found something else.
- * @param whole the text's own name: 'the line'
+ * Describes and locates a schema violation.
+ * @param whole how the message refers to the entire input, such as 'the line'
  */
 export function schemaError(json: string, issue: v.BaseIssue<unknown>, whole: Text): JsonError {
   const path = (issue.path ?? []).map(({ key }) => key as string | number);
@@ -48,7 +48,7 @@ function unexpectedAt(json: string, offset: number): Text {
     const code = `U+${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
     return text(`the invisible character ${code} is not allowed here`, `此处不应出现不可见字符 ${code}`);
   }
-  return text(`'${char}' cannot stand here`, `此处不应出现 '${char}'`);
+  return text(`unexpected character '${char}'`, `此处不应出现 '${char}'`);
 }
 
 const kinds: Readonly<Record<string, Text>> = {
@@ -64,7 +64,7 @@ function expectedBy(issue: v.BaseIssue<unknown>, path: readonly (string | number
   const subject = name === undefined ? whole : text(name, ` ${name} `);
   if (issue.received === 'undefined') return text(`${subject.en} is missing`, `缺少${subject['zh-cn']}`.trimEnd());
   if (issue.expected === 'never') {
-    return text(`${subject.en} is not known here`, `这里不认识${subject['zh-cn']}`.trimEnd());
+    return text(`${subject.en} is not a recognized field`, `无法识别字段${subject['zh-cn']}`.trimEnd());
   }
   const wanted = wantedBy(issue);
   const got = issue.received.length > 60 ? `${issue.received.slice(0, 60)}…` : issue.received;
@@ -75,8 +75,8 @@ function expectedBy(issue: v.BaseIssue<unknown>, path: readonly (string | number
 }
 
 function wantedBy(issue: v.BaseIssue<unknown>): Text {
-  if (issue.type === 'integer') return text('a whole number', '整数');
-  if (issue.type === 'non_empty') return text('not empty', '非空');
+  if (issue.type === 'integer') return text('an integer', '整数');
+  if (issue.type === 'non_empty') return text('non-empty', '非空');
   const expected = issue.expected ?? '';
   const known = kinds[expected];
   if (known !== undefined) return known;

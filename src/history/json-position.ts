@@ -1,15 +1,15 @@
-/** Finds places in JSON text, for error messages: V8 does not always tell where it stopped, and never where a value is. */
+/** Finds positions in JSON text for error messages. V8 does not locate every syntax error, and never locates values. */
 
 import { maxNesting } from '../platform/files/size-limits.ts';
 
 export type JsonPath = readonly (string | number)[];
 
-/** The offset at which `json` stops being JSON: its length where it only ends too soon, undefined where nothing is wrong. */
+/** Returns the offset of the first syntax error, the text's length if it is truncated, or undefined if it is valid. */
 export function syntaxErrorOffset(json: string): number | undefined {
   return new JsonScanner(json).run();
 }
 
-/** The offset of the value at `path`, or of the nearest value around it that is there. */
+/** Returns the offset of the value at `path`, or of its nearest existing ancestor. */
 export function offsetOf(json: string, path: JsonPath): number {
   const scan = new JsonScanner(json, path);
   scan.run();
@@ -19,7 +19,7 @@ export function offsetOf(json: string, path: JsonPath): number {
 class ScanError extends Error {}
 
 class JsonScanner {
-  /** Where the last value on the way to the target begins. As in JSON.parse, the last of two equal keys counts. */
+  /** Offset of the last value found on the path to the target. As in JSON.parse, the last duplicate key wins. */
   nearest = 0;
   readonly #target: JsonPath;
   readonly #json: string;
@@ -77,7 +77,7 @@ class JsonScanner {
     while (!this.#ends(']', ','));
   }
 
-  /** Whether the bracket closes here; if not, and there is a separator, that has to be here. */
+  /** Consumes the closing bracket and returns true if it is next. Otherwise requires the separator, if given. */
   #ends(bracket: string, separator?: string): boolean {
     this.#blank();
     if (this.#json[this.#at] === bracket) {

@@ -13,14 +13,15 @@ import { LineValidator } from './line-validator.ts';
 export interface ReadHistory {
   /** Events sorted by time. */
   readonly history: History;
-  /** The last line was unfinished (the run was killed while it wrote) and is left out. */
+  /** Whether the last line was skipped because the run was killed while writing it. */
   readonly truncated: boolean;
 }
 
 /**
- * Reads a history file, or the history in the page of a shared run, whatever the file is called.
- * @throws HumanError 'file-too-large', 'no-history' when there is no such file, 'damaged-history' (see {@link DamagedHistory}) and
- * 'foreign-history' as {@link parseHistory}
+ * Reads a history from a history file or a shared run page, regardless of the file name.
+ * @throws HumanError 'file-too-large' if the file exceeds a size limit
+ * @throws HumanError 'no-history' if the file cannot be read or the page contains no run
+ * @throws HumanError 'damaged-history' (see {@link DamagedHistory}) or 'foreign-history', as for {@link parseHistory}
  */
 export async function readHistory(path: string): Promise<ReadHistory> {
   const reader = new Reader(path);
@@ -34,8 +35,8 @@ export async function readHistory(path: string): Promise<ReadHistory> {
     const reason = error instanceof Error ? error.message : String(error);
     throw new HumanError(
       'no-history',
-      text(`The history ${path} cannot be read: ${reason}.`, `无法读取历史文件 ${path}：${reason}。`),
-      text('Check the name of the file.', '请检查文件名。'),
+      text(`Cannot read the history ${path}: ${reason}.`, `无法读取历史文件 ${path}：${reason}。`),
+      text('Check the file name.', '请检查文件名。'),
       { cause: error },
     );
   }
@@ -50,7 +51,7 @@ async function readPage(path: string, page: string): Promise<ReadHistory> {
   const bytes = Buffer.from(closed ? `${content}\n` : content);
   for (let at = 0; at < bytes.length; at += mebibyte) {
     reader.push(bytes.subarray(at, at + mebibyte));
-    // The extension host stays responsive while a large page is parsed.
+    // Yield to keep the extension host responsive while parsing a large page.
     await setImmediate();
   }
   return reader.end();
@@ -71,7 +72,7 @@ function historyIn(path: string, page: string): DataElement {
   }
   throw new HumanError(
     'no-history',
-    text(`There is no run in the page ${path}.`, `网页 ${path} 里没有运行记录。`),
+    text(`The page ${path} does not contain a run.`, `网页 ${path} 里没有运行记录。`),
     text(
       'Use the original file from ‘Share This Run…’. Web archives (.mhtml), mail filters and file previews can remove its data.',
       '请使用“分享本次运行…”生成的原始文件。网页存档（.mhtml）、邮件过滤和文件预览可能会去掉其中的数据。',
@@ -80,9 +81,10 @@ function historyIn(path: string, page: string): DataElement {
 }
 
 /**
- * Reads a history from the content of a file.
- * @param file its name, for errors
- * @throws HumanError 'damaged-history' with line and column; 'foreign-history' when its format is another version's
+ * Parses the contents of a history file.
+ * @param file the file name to use in error messages
+ * @throws HumanError 'damaged-history', with the line and column, if the content is invalid
+ * @throws HumanError 'foreign-history' if the format version is unsupported
  */
 export function parseHistory(content: string | Buffer, file = 'history.jsonl'): ReadHistory {
   const reader = new Reader(file);
@@ -94,12 +96,12 @@ class Reader {
   readonly #file: string;
   readonly #lines: LineValidator;
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
-  /** The pieces of a line whose end has not come yet. */
+  /** Buffered chunks of the current, incomplete line. */
   #rest: Buffer[] = [];
   #restBytes = 0;
   /** The byte that ends a line; undefined before the first chunk. */
   #lineEnd: number | undefined;
-  /** Of a file in UTF-16, as PowerShell writes; undefined before the first byte. */
+  /** Converter to UTF-8, needed for the UTF-16 files that PowerShell writes. Undefined before the first chunk. */
   #recode: ((chunk: Buffer) => Buffer) | undefined;
 
   constructor(file: string, linesBefore = 0) {
@@ -143,23 +145,23 @@ class Reader {
         : text('the file is empty', '文件是空的');
       throw new DamagedHistory(this.#file, 1, 1, nothing);
     }
-    // The recorder writes what reaches it; processes may reach it a few ms out of turn.
+    // Events are recorded in arrival order, so those from different processes can be a few ms out of order.
     const sorted = events.toSorted((a, b) => a.time - b.time || a.index - b.index);
     return { history: { header, events: sorted }, truncated };
   }
 
-  /** @param torn the last character may lack bytes */
+  /** @param torn whether the last character may be incomplete */
   #decode(bytes: Buffer, torn: boolean): string {
     try {
       return this.#decoder.decode(bytes, { stream: torn });
     } catch {
       const valid = bytes.toString('utf8').indexOf('\ufffd');
-      throw this.#lines.damaged(Math.max(0, valid), text('this is not UTF-8', '不是合法的 UTF-8'));
+      throw this.#lines.damaged(Math.max(0, valid), text('invalid UTF-8', '不是合法的 UTF-8'));
     }
   }
 }
 
-/** What makes UTF-8 of a file that begins so. */
+/** Detects the encoding from a file's first chunk and returns a function that converts chunks to UTF-8. */
 function recoderFor(first: Buffer): (chunk: Buffer) => Buffer {
   const encoding = encodingOf(first);
   if (encoding === 'utf-8') return (chunk) => chunk;

@@ -5,7 +5,7 @@ import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, Verdict } from '../protocol/history.ts';
 import { type Text, text } from '../protocol/text.ts';
 
-/** The most that is stored of one run, not counting its header and verdict. */
+/** Maximum stored size of a run, excluding its header and verdict. */
 export const maxRunBytes: number = 32 * mebibyte;
 
 const tooLarge = text(`the run exceeded ${maxRunBytes / mebibyte} MiB`, `本次运行超过了 ${maxRunBytes / mebibyte} MiB`);

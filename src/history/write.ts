@@ -1,4 +1,4 @@
-/** Writes a run's history to its file while the run goes on. `docs/history.md` has the format. */
+/** Streams a run's history to a file. The format is described in `docs/history.md`. */
 import { writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { mkdir, open } from 'node:fs/promises';
@@ -9,13 +9,13 @@ import { text } from '../protocol/text.ts';
 import { SourcePaths } from '../redaction/source-paths.ts';
 import { HistoryBudget } from './size-budget.ts';
 
-/** So much may wait for the disk, in characters; with more, `append` itself waits for it. */
+/** Maximum number of buffered characters. Above this limit, `append` writes synchronously. */
 const limit = 4_000_000;
 const nothing = Buffer.alloc(0);
 
 /**
- * Appends events to a history file in batches: what comes while one batch is being written makes up the next. So a
- * killed process loses its last instant at the most, and what waits is bounded.
+ * Appends events to a history file in batches. Events that arrive while one batch is being written form the next batch.
+ * The buffer is bounded, and a killed process loses only its most recent events.
  */
 export class HistoryWriter {
   readonly path: string;
@@ -24,7 +24,7 @@ export class HistoryWriter {
   readonly #paths = new SourcePaths();
   #waiting: string[] = [];
   #waitingLength = 0;
-  /** What is being written, and where in the file it belongs. */
+  /** The batch being written and its file offset. */
   #batch: Buffer = nothing;
   #offset = 0;
   #writing: Promise<void> | undefined;
@@ -36,8 +36,8 @@ export class HistoryWriter {
   }
 
   /**
-   * Creates the file, which must not be there yet, and its folder, and begins with the header.
-   * @throws HumanError 'history-unwritable'
+   * Creates the file and its folder, and writes the header.
+   * @throws HumanError 'history-unwritable' if the file already exists or cannot be created
    */
   static async create(path: string, header: RunHeader): Promise<HistoryWriter> {
     try {
@@ -50,15 +50,15 @@ export class HistoryWriter {
     }
   }
 
-  /** Appends an event as it is now, if the budget allows. Does not throw: what goes wrong is told by `close`. */
+  /** Appends a snapshot of an event, if the size budget allows. Write errors are not thrown until `close`. */
   append(event: HistoryEvent): void {
     const line = this.budget.lineFor(this.#paths.shorten(event));
     if (line !== undefined) this.#add(line);
   }
 
   /**
-   * Writes what is left and closes the file.
-   * @throws HumanError 'history-unwritable' when something could not be written; the file then lacks its end
+   * Flushes buffered events and closes the file.
+   * @throws HumanError 'history-unwritable' if a write failed, leaving the file truncated
    */
   async close(): Promise<void> {
     while (this.#writing !== undefined) await this.#writing;
@@ -83,7 +83,7 @@ export class HistoryWriter {
   }
 
   async #write(): Promise<void> {
-    // What is recorded in one turn of the event loop makes one batch.
+    // Batch the events that are recorded in the same turn of the event loop.
     await Promise.resolve();
     try {
       while (this.#waiting.length > 0 && this.#failure === undefined) {
@@ -102,7 +102,10 @@ export class HistoryWriter {
     }
   }
 
-  /** The disk does not keep up. The batch under way is written too: the same bytes at the same place do no harm. */
+  /**
+   * Flushes synchronously when the disk cannot keep up. This includes the in-flight batch, because writing the same
+   * bytes at the same offset twice is harmless.
+   */
   #writeNow(): void {
     const batch = Buffer.concat([this.#batch, this.#take()]);
     try {
@@ -129,9 +132,9 @@ function unwritable(path: string, error: unknown): HumanError {
   const reason = error instanceof Error ? error.message : String(error);
   return new HumanError(
     'history-unwritable',
-    text(`The history cannot be written to ${path}: ${reason}.`, `无法写入历史文件 ${path}：${reason}。`),
+    text(`Cannot write the history to ${path}: ${reason}.`, `无法写入历史文件 ${path}：${reason}。`),
     text(
-      'Make room or choose another folder in the setting distributedLab.historyFolder.',
+      'Free up disk space, or choose another folder in the distributedLab.historyFolder setting.',
       '请清理磁盘空间，或在设置 distributedLab.historyFolder 中换一个文件夹。',
     ),
     { cause: error },

@@ -1,4 +1,4 @@
-/** Words as HTML has them, between tags and in attributes. */
-export function escapeHtml(words: string): string {
-  return words.replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
+/** Escapes text for use in HTML content and double-quoted attributes. */
+export function escapeHtml(text: string): string {
+  return text.replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
 }

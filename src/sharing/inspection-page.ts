@@ -1,4 +1,4 @@
-/** An inspection as one HTML file that opens offline. */
+/** Exports an inspection as a single HTML file that opens offline. */
 import { join } from 'node:path';
 import { inspectionElement } from '../history/html-embedding.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
@@ -13,7 +13,7 @@ import { yieldingMap } from './yielding-map.ts';
 
 export interface InspectionSharing {
   readonly inspection: Inspection;
-  /** Keeps arguments, replies, tokens and SQL literals in the file. */
+  /** Whether to keep arguments, responses, tokens and SQL literals in the file. */
   readonly includeValues: boolean;
   /** Absolute workspace folders. Their paths and the home folder's path are always removed. */
   readonly folders: readonly string[];
@@ -34,7 +34,7 @@ export async function inspectionPage(
   });
 }
 
-/** The data that goes into the page. */
+/** Returns the data to embed in the page. */
 export async function sharedInspection({
   inspection,
   includeValues,

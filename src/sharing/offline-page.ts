@@ -46,8 +46,8 @@ ${data}
 }
 
 /**
- * Writes a page, replacing an existing file.
- * @throws HumanError 'page-unwritable'
+ * Writes a page, replacing any existing file.
+ * @throws HumanError 'page-unwritable' if the file cannot be written
  */
 export async function writePage(path: string, html: string): Promise<void> {
   try {
@@ -56,8 +56,8 @@ export async function writePage(path: string, html: string): Promise<void> {
     const why = errorMessage(error);
     throw new HumanError(
       'page-unwritable',
-      text(`The page cannot be written to ${path}: ${why}.`, `无法写入网页 ${path}：${why}。`),
-      text('Choose another place.', '请换一个位置。'),
+      text(`Cannot write the page to ${path}: ${why}.`, `无法写入网页 ${path}：${why}。`),
+      text('Choose another location.', '请换一个位置。'),
       { cause: error },
     );
   }

@@ -8,7 +8,10 @@ import { mapStrings, type Redactor } from '../redaction/redactor.ts';
 /** Fields with application data. In other fields, a word that equals a password may be a name or a state. */
 const dataFields = ['token', 'error', 'sql', 'detail'];
 
-/** Paths in the workspace's `folders` become relative, and other source files keep only their name. */
+/**
+ * Returns an event redactor. Paths in the workspace `folders` become relative, and other source paths become file
+ * names.
+ */
 export function inspectionRedactor(folders: readonly string[], base: Redactor): (event: HistoryEvent) => HistoryEvent {
   const redactor = base.withFolders(folders.flatMap((path) => withRealPath({ path, label: '.' })));
 

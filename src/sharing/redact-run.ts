@@ -14,7 +14,7 @@ export interface WholeRun {
   readonly shared: SharedRun;
 }
 
-/** Returns those of `words` that can be masked without changing the run's verdict. */
+/** Returns the subset of `words` that can be masked without changing the run's verdict. */
 export type MaskableWords = (words: string[]) => Promise<readonly string[]>;
 
 /** These bound the work that a crafted history can cause. URLs beyond the limit are still masked in place. */
@@ -25,7 +25,7 @@ const frameFolder =
   /file:\/\/[^\s"'`\\]{0,1024}\/|(?<=\bat |\(|File ")(?:[A-Z]:)?[\\/][^\n:"]{0,1024}[\\/](?=[^\\/\n:"]{1,255}(?::\d+:\d+|", line \d))/g;
 const anyHome = /(?<![\w~.])(?:\/home\/|(?:[A-Za-z]:)?[\\/]{1,2}Users[\\/]{1,2})[^\\/\n"'`:]{1,128}(?=[\\/])/g;
 
-/** A password that appears in a URL may also appear alone. */
+/** Registers the passwords found in URLs with the redactor, because they may also appear on their own. */
 async function learnPasswords(parts: readonly unknown[], redactor: Redactor): Promise<void> {
   const urls = new Set((await yieldingMap(parts, (part) => urlsWithPasswords(JSON.stringify(part)))).flat());
   let bytes = 0;

@@ -1,4 +1,4 @@
-/** A run as one HTML file that opens anywhere, without a network and without us. */
+/** Exports a run as a single HTML file that opens offline, without Distributed Lab installed. */
 
 import { historyElement, jsonInPage } from '../history/html-embedding.ts';
 import { type LabInfo, mine } from '../protocol/catalogue.ts';
@@ -10,31 +10,31 @@ import { offlinePage, writePage } from './offline-page.ts';
 import { type MaskableWords, redactRun, type WholeRun } from './redact-run.ts';
 import { filesNamed, readFiles, type SourceLocations } from './source-files.ts';
 
-/** What stands before the `SharedRun` in a page. */
-const beginOfRun = `<script type="application/json" id="${sharedIds.run}">`;
+/** The opening tag of the element that contains the `SharedRun`. */
+const runOpeningTag = `<script type="application/json" id="${sharedIds.run}">`;
 
 export interface ShareOptions extends SourceLocations {
   readonly lab: LabInfo;
-  /** The learner's file, where the run was of that. */
+  /** The learner's file, if the run used it. */
   readonly mine?: string | undefined;
-  /** The folder with the script and the sheet of the page. */
+  /** The folder that contains the page's script and style sheet. */
   readonly assets: string;
-  /** Of the page's title. */
+  /** Language of the page title. */
   readonly language: Language;
   /** By default, every password is masked. */
   readonly maskable?: MaskableWords;
 }
 
 /**
- * Writes a run to a page.
- * @param page its path; one that is there is replaced
- * @throws HumanError 'page-unwritable'
+ * Writes a run to an HTML page.
+ * @param page the output path. Any existing file is replaced.
+ * @throws HumanError 'page-unwritable' if the file cannot be written
  */
 export async function sharePage(history: History, page: string, sharing: ShareOptions): Promise<void> {
   await writePage(page, await pageOf(await withFiles(history, sharing), sharing));
 }
 
-/** What others need of a run, and nothing of the folders of this machine. */
+/** Bundles a run with its lab description and source files, and removes local folder paths. */
 async function withFiles(history: History, sharing: ShareOptions): Promise<WholeRun> {
   const { scene, client } = history.header;
   const { folder, card, exercise, ...lab } = sharing.lab;
@@ -57,6 +57,6 @@ function pageOf({ history, shared }: WholeRun, { assets, language }: ShareOption
     language,
     title: verdict ? `${verdict.sentence[language]} · ${title[language]}` : title[language],
     fallback: verdict?.sentence ?? title,
-    data: `${beginOfRun}${jsonInPage(shared)}</script>\n${historyElement(history)}`,
+    data: `${runOpeningTag}${jsonInPage(shared)}</script>\n${historyElement(history)}`,
   });
 }

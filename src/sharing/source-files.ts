@@ -1,4 +1,4 @@
-/** The code that a run has to do with, as it goes with it. */
+/** Collects the source files to include with a shared run. */
 import { stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import { documentPath, readDocument } from '../course/documents/read-document.ts';
@@ -9,15 +9,15 @@ import type { History, SourceLine } from '../protocol/history.ts';
 import type { SharedFile } from '../protocol/shared-run.ts';
 import { text } from '../protocol/text.ts';
 
-/** Where code is found. */
+/** Where to look for source files. */
 export interface SourceLocations {
-  /** The folder that has those of our labs and patterns. */
+  /** The folder that contains the built-in labs and patterns. */
   readonly package: string;
-  /** Whether a file of the machine belongs to the run. A history, which anybody may have written, names any. */
+  /** Returns whether a local file belongs to the run. A history is untrusted and can name any file. */
   readonly isOwn: (file: string) => boolean;
 }
 
-/** The files that the lines of a history are in, each once. */
+/** Returns the distinct source files that a history refers to. */
 export function filesNamed({ events }: History): string[] {
   const lines = events.flatMap((event): SourceLine[] => {
     const line = 'line' in event && event.line ? [event.line] : [];
@@ -27,33 +27,37 @@ export function filesNamed({ events }: History): string[] {
 }
 
 /**
- * Reads files of code; those that are not there are left out.
- * @param files as a history names them
- * @param startedAt of the run, ISO 8601
+ * Reads source files, skipping any that are missing.
+ * @param files paths as they appear in the history
+ * @param startedAt the run's start time in ISO 8601 format
  */
 export async function readFiles(
   files: readonly string[],
   startedAt: string,
-  shelves: SourceLocations,
+  locations: SourceLocations,
 ): Promise<SharedFile[]> {
-  const read = await Promise.all(files.map((file) => readShared(file, Date.parse(startedAt), shelves)));
+  const read = await Promise.all(files.map((file) => readShared(file, Date.parse(startedAt), locations)));
   return read.filter((file) => file !== undefined);
 }
 
-/** @param startedAt of the run, ms since 1970 */
-async function readShared(file: string, startedAt: number, shelves: SourceLocations): Promise<SharedFile | undefined> {
+/** @param startedAt the run's start time, in milliseconds since the Unix epoch */
+async function readShared(
+  file: string,
+  startedAt: number,
+  locations: SourceLocations,
+): Promise<SharedFile | undefined> {
   try {
     if (!isAbsolute(file)) {
       const read = (language: 'en' | 'zh-cn'): Promise<string> =>
-        readDocument(shelves.package, documentPath(file), language);
+        readDocument(locations.package, documentPath(file), language);
       return { file, code: text(await read('en'), await read('zh-cn')), isNewer: false };
     }
-    // Whoever wrote the history may have named a file with passwords.
-    if (!isReadable(file) || !shelves.isOwn(file)) return undefined;
+    // A crafted history could name a file that contains passwords.
+    if (!isReadable(file) || !locations.isOwn(file)) return undefined;
     const [code, { mtimeMs }] = await Promise.all([readUserFile(file).then(decodeSource), stat(file)]);
     return { file, code: text(code, code), isNewer: mtimeMs > startedAt };
   } catch {
-    // Moved or deleted since: the run is shown without it.
+    // The file was moved or deleted after the run, so the page omits it.
     return undefined;
   }
 }

@@ -59,7 +59,10 @@ function endOf(sql: string, closing: string, from: number): number | undefined {
   return found === -1 ? undefined : found + closing.length;
 }
 
-/** Outside E'…', the meaning of \' depends on standard_conforming_strings or NO_BACKSLASH_ESCAPES. */
+/**
+ * Finds the end of a string literal. Outside E'…', the meaning of \' depends on standard_conforming_strings or
+ * NO_BACKSLASH_ESCAPES.
+ */
 function stringEnd(sql: string, opening: number, alwaysEscapes: boolean): number | undefined {
   const quote = sql[opening];
   for (let at = opening + 1; at < sql.length; at++) {

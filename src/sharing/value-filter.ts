@@ -21,7 +21,7 @@ function pick<T extends object, Key extends keyof T>(from: T, ...keys: Key[]): P
 export class ValueFilter {
   readonly #kinds = new Map<string, InspectedKind>();
   readonly #lockKeys = new Set<string>();
-  /** The name of a command that Redis does not know is arbitrary input. */
+  /** Commands that Redis rejected as unknown. Their names are hidden because they can contain arbitrary input. */
   readonly #unknownCommands = new Set<string>();
   readonly #tokens = new Map<string, string>();
 
@@ -85,7 +85,7 @@ export class ValueFilter {
     };
   }
 
-  /** Tokens become numbers, so that holders known only by their token remain distinguishable. */
+  /** Replaces tokens with numbers, so that holders known only by their token remain distinguishable. */
   #holder(holder: Holder): Holder {
     const kept = pick(holder, ...actorFields, 'sinceFirstSeen', 'count', 'shared');
     if (holder.token === undefined) return kept;

@@ -1,4 +1,4 @@
-/** The checks that a lab's file can name. */
+/** The checkers that are available in `lab.json`. */
 import { checkExclusion } from '../checkers/locks/exclusion/mutual-exclusion.ts';
 import { checkLock } from '../checkers/locks/granted-and-released.ts';
 import { checkCrashRecovery } from '../checkers/locks/leases/crash-recovery.ts';
@@ -6,21 +6,21 @@ import { checkSelfWait } from '../checkers/locks/waiting/waiting-for-own-lock.ts
 import type { Scene } from '../course/lab.ts';
 import type { CheckerData } from './schema.ts';
 
-/** The longest pause of a waiter between two tries that a lab need not mention, ms. */
-const usualSlack = 500;
+/** Default for a waiter's longest retry interval, in milliseconds. */
+const defaultSlack = 500;
 
-/** @param key what is judged where `checker` names none */
+/** @param key the key to check if `checker` does not specify one */
 export function checkerOf(checker: CheckerData, key: string): Scene['check'] {
-  const about = checker.key ?? key;
+  const checkedKey = checker.key ?? key;
   switch (checker.check) {
     case 'mutual-exclusion':
-      return (events) => checkLock(events, about, checkExclusion);
+      return (events) => checkLock(events, checkedKey, checkExclusion);
     case 'recovery': {
-      const { dead, slack = usualSlack } = checker;
+      const { dead, slack = defaultSlack } = checker;
       const options = { slack, ...(dead === undefined ? {} : { dead }) };
-      return (events) => checkLock(events, about, (seen) => checkCrashRecovery(seen, about, options));
+      return (events) => checkLock(events, checkedKey, (seen) => checkCrashRecovery(seen, checkedKey, options));
     }
     case 'self-wait':
-      return (events) => checkLock(events, about, checkSelfWait);
+      return (events) => checkLock(events, checkedKey, checkSelfWait);
   }
 }

@@ -1,4 +1,4 @@
-/** Makes of a lab's file what the engine plays. The steps are interpreted: nothing of the workspace runs but clients. */
+/** Compiles `lab.json` into a runnable lab. Steps are interpreted, so clients are the only workspace code that runs. */
 import { join } from 'node:path';
 import type { Lab, Scene } from '../course/lab.ts';
 import { clients } from '../engine/processes/process-spec.ts';
@@ -8,7 +8,7 @@ import { lockSearch } from '../workloads/locks/lock-search.ts';
 import { checkerOf } from './checkers.ts';
 import type { LabFile, SceneData, Step } from './schema.ts';
 
-/** @param folder the lab's, an absolute path: its files are named from there */
+/** @param folder absolute path of the lab's folder, against which its file paths are resolved */
 export function compileLab(id: string, folder: string, lab: LabFile): Lab {
   return {
     id,
@@ -22,7 +22,7 @@ export function compileLab(id: string, folder: string, lab: LabFile): Lab {
   };
 }
 
-/** A lock on one Redis is searched as ours are: what it promises is known. */
+/** Enables the built-in fault search for a lock on a single Redis server, whose invariants are known. */
 function searchOf({ role, services, key }: LabFile): Pick<Lab, 'search'> {
   if (role !== 'lock' || services.join() !== 'redis') return {};
   return { search: lockSearch({ key, services, survivesRestart: true }) };
@@ -42,7 +42,7 @@ function compileScene(scene: SceneData, lab: LabFile): Scene {
 interface StepContext {
   readonly stage: Stage;
   readonly lab: LabFile;
-  /** What was started, by name. */
+  /** Started operations, by name. */
   readonly operations: Map<string, Operation>;
 }
 
@@ -52,8 +52,8 @@ async function runSteps(steps: readonly Step[], context: StepContext): Promise<v
 
 async function runStep(step: Step, context: StepContext): Promise<void> {
   const { stage, operations } = context;
-  if ('do' in step) await ask(step, step.do, context).ok();
-  else if ('start' in step) operations.set(step.as, ask(step, step.start, context));
+  if ('do' in step) await invoke(step, step.do, context).ok();
+  else if ('start' in step) operations.set(step.as, invoke(step, step.start, context));
   else if ('await' in step) await operations.get(step.await)?.ok();
   else if ('asked' in step) await operations.get(step.asked)?.asked();
   else if ('fault' in step) await stage.fault(step.fault, step.target);
@@ -62,14 +62,14 @@ async function runStep(step: Step, context: StepContext): Promise<void> {
   else await Promise.all(step.together.map((branch) => runSteps(branch, context)));
 }
 
-interface Asked {
+interface OperationRequest {
   readonly client: string;
   readonly key?: string | undefined;
   readonly ttl?: number | undefined;
   readonly ms?: number | undefined;
 }
 
-function ask({ client, key, ttl, ms }: Asked, operation: string, { stage, lab }: StepContext): Operation {
+function invoke({ client, key, ttl, ms }: OperationRequest, operation: string, { stage, lab }: StepContext): Operation {
   const values: Readonly<Record<string, number>> = { acquire: ttl ?? lab.ttl, work: ms ?? lab.work };
   return stage.client(client).invoke(operation, key ?? lab.key, values[operation]);
 }

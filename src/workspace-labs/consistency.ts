@@ -1,4 +1,7 @@
-/** What a schema cannot say of a lab's file: that its names are known, and that its faults can be placed. */
+/**
+ * Validates the `lab.json` rules that the schema cannot express: names must resolve, and faults must suit their
+ * targets.
+ */
 
 import type { JsonPath } from '../history/json-position.ts';
 import { type FaultKind, faultKinds, faults } from '../protocol/faults.ts';
@@ -8,11 +11,11 @@ import type { LabFile, SceneData, Step } from './schema.ts';
 
 export interface Inconsistency {
   readonly path: JsonPath;
-  /** The rest of a sentence. */
+  /** A clause that describes the problem and completes the error message. */
   readonly why: Text;
 }
 
-/** The first thing that does not fit; undefined: all does. */
+/** Returns the first inconsistency, or undefined if there is none. */
 export function inconsistency(lab: LabFile): Inconsistency | undefined {
   for (const found of inLab(lab)) return found;
   return undefined;
@@ -20,18 +23,18 @@ export function inconsistency(lab: LabFile): Inconsistency | undefined {
 
 function* inLab(lab: LabFile): Generator<Inconsistency> {
   if (!lab.services.includes('redis')) {
-    yield { path: ['services'], why: text('a lock needs "redis"', '锁需要 "redis"') };
+    yield { path: ['services'], why: text('a lock lab requires the "redis" service', '锁需要 "redis"') };
   }
-  yield* twice(lab.services, (i) => ['services', i]);
+  yield* duplicates(lab.services, (i) => ['services', i]);
   const ids = lab.clients.map(({ id }) => id);
-  yield* twice(ids, (i) => ['clients', i, 'id']);
+  yield* duplicates(ids, (i) => ['clients', i, 'id']);
   if (ids.includes('mine')) {
     yield {
       path: ['clients', ids.indexOf('mine'), 'id'],
-      why: text('"mine" is the learner', '"mine" 留给学习者自己的代码'),
+      why: text('"mine" is reserved for the learner\'s code', '"mine" 留给学习者自己的代码'),
     };
   }
-  yield* twice(
+  yield* duplicates(
     lab.scenes.map(({ id }) => id),
     (i) => ['scenes', i, 'id'],
   );
@@ -43,16 +46,19 @@ function* inScene(lab: LabFile, scene: SceneData, path: JsonPath): Generator<Inc
   if (scene.id === 'exercise') {
     yield {
       path: [...path, 'id'],
-      why: text('"exercise" is a section of the guide', '"exercise" 是指南里练习一节的名字'),
+      why: text('"exercise" is reserved for the guide\'s exercise section', '"exercise" 是指南里练习一节的名字'),
     };
   }
   for (const id of Object.keys(scene.expect)) yield* among(id, ids, [...path, 'expect', id]);
   for (const id of ids) {
     if (!Object.hasOwn(scene.expect, id)) {
-      yield { path: [...path, 'expect'], why: text(`nothing is claimed of "${id}"`, `没有给出对 "${id}" 的断言`) };
+      yield {
+        path: [...path, 'expect'],
+        why: text(`the expected outcome for "${id}" is missing`, `缺少 "${id}" 的预期结果`),
+      };
     }
   }
-  yield* twice(scene.clients, (i) => [...path, 'clients', i]);
+  yield* duplicates(scene.clients, (i) => [...path, 'clients', i]);
   if (scene.judge.check === 'recovery' && scene.judge.dead !== undefined) {
     yield* among(scene.judge.dead, scene.clients, [...path, 'judge', 'dead']);
   }
@@ -60,8 +66,8 @@ function* inScene(lab: LabFile, scene: SceneData, path: JsonPath): Generator<Inc
 }
 
 /**
- * @param started names of operations that have begun before for sure
- * @param used all names of the scene so far, side by side or not
+ * @param started names of the operations that are guaranteed to have started before these steps
+ * @param used all operation names used in the scene so far, including those in parallel branches
  */
 function* inSteps(
   lab: LabFile,
@@ -93,21 +99,25 @@ function* inSteps(
     } else if ('owned' in step) {
       if (step.by !== null) yield* among(step.by, scene.clients, [...here, 'by']);
     } else if ('fault' in step) {
-      yield* placed(step.fault, step.target, { lab, scene, path: here, heals: false });
+      yield* inFault(step.fault, step.target, { lab, scene, path: here, heals: false });
     } else {
-      yield* placed(step.heal, step.target, { lab, scene, path: here, heals: true });
+      yield* inFault(step.heal, step.target, { lab, scene, path: here, heals: true });
     }
   }
 }
 
-interface Place {
+interface FaultContext {
   readonly lab: LabFile;
   readonly scene: SceneData;
   readonly path: JsonPath;
   readonly heals: boolean;
 }
 
-function* placed(kind: FaultKind, target: string, { lab, scene, path, heals }: Place): Generator<Inconsistency> {
+function* inFault(
+  kind: FaultKind,
+  target: string,
+  { lab, scene, path, heals }: FaultContext,
+): Generator<Inconsistency> {
   const links = scene.clients.flatMap((client) => lab.services.map((service) => `${client}>${service}`));
   const services: readonly string[] = lab.services;
   yield* among(target, [...scene.clients, ...services, ...links], [...path, 'target']);
@@ -116,30 +126,31 @@ function* placed(kind: FaultKind, target: string, { lab, scene, path, heals }: P
   if (!possible.includes(kind)) {
     const known = possible.join(', ');
     const why = text(
-      `"${kind}" cannot be done to "${target}" (${known} can)`,
-      `不能对 "${target}" 施加 "${kind}"（可用：${known}）`,
+      `the fault "${kind}" cannot be applied to "${target}" (supported faults: ${known})`,
+      `不能对 "${target}" 注入 "${kind}"（可用：${known}）`,
     );
     yield { path: [...path, heals ? 'heal' : 'fault'], why };
   } else if (heals && faults[kind][what]?.duration !== 'heals') {
-    yield { path: [...path, 'heal'], why: text(`"${kind}" cannot be undone`, `"${kind}" 无法解除`) };
+    yield { path: [...path, 'heal'], why: text(`the fault "${kind}" cannot be healed`, `"${kind}" 无法解除`) };
   }
 }
 
-function* twice(names: readonly string[], pathOf: (i: number) => JsonPath): Generator<Inconsistency> {
+function* duplicates(names: readonly string[], pathOf: (i: number) => JsonPath): Generator<Inconsistency> {
   const i = names.findIndex((name, at) => names.indexOf(name) < at);
-  if (i !== -1) yield { path: pathOf(i), why: text(`"${names[i]}" is there twice`, `"${names[i]}" 出现了两次`) };
+  if (i !== -1)
+    yield { path: pathOf(i), why: text(`"${names[i]}" appears more than once`, `"${names[i]}" 出现了两次`) };
 }
 
 function* among(name: string, known: readonly string[], path: JsonPath): Generator<Inconsistency> {
   if (known.includes(name)) return;
-  const there = known.join(', ');
-  yield { path, why: text(`"${name}" is not one of ${there}`, `"${name}" 不在 ${there} 之中`) };
+  const choices = known.join(', ');
+  yield { path, why: text(`"${name}" is not one of ${choices}`, `"${name}" 不在 ${choices} 之中`) };
 }
 
 function named(name: string): Text {
-  return text(`"${name}" has been started before`, `"${name}" 之前已经用过`);
+  return text(`the operation name "${name}" is already in use`, `"${name}" 之前已经用过`);
 }
 
 function notStarted(name: string): Text {
-  return text(`"${name}" has not been started before this step`, `这一步之前没有开始过 "${name}"`);
+  return text(`no operation named "${name}" is started before this step`, `这一步之前没有开始过 "${name}"`);
 }

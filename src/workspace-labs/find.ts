@@ -1,4 +1,4 @@
-/** Finds the labs of workspaces: every folder `.distributed-lab/<id>` with a `lab.json`. */
+/** Finds workspace labs, which are `.distributed-lab/<id>` folders that contain a `lab.json`. */
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { LabInfo } from '../protocol/catalogue.ts';
@@ -8,7 +8,7 @@ import { text } from '../protocol/text.ts';
 import { LabFileError } from './lab-file-error.ts';
 import { labFileName, type ReadLab, readLab } from './read.ts';
 
-/** The folder of a workspace that its labs are in. */
+/** The folder that contains a workspace's labs. */
 export const authoringFolder = '.distributed-lab';
 
 export interface FoundLabs {
@@ -17,16 +17,16 @@ export interface FoundLabs {
 }
 
 /**
- * Reads all labs of these workspaces. One that is broken does not keep the others away.
- * @param folders absolute
- * @param taken ids that are ours
+ * Reads all labs in the given workspaces. An invalid lab does not prevent the others from loading.
+ * @param folders absolute workspace paths
+ * @param taken IDs of the built-in labs
  */
 export async function findLabs(folders: readonly string[], taken: readonly string[]): Promise<FoundLabs> {
-  const places = (await Promise.all(folders.map(labFolders))).flat();
+  const candidates = (await Promise.all(folders.map(labFolders))).flat();
   const labs: ReadLab[] = [];
   const broken: InvalidLab[] = [];
   const known = new Set(taken);
-  for (const { id, folder } of places) {
+  for (const { id, folder } of candidates) {
     const file = join(folder, labFileName);
     try {
       if (known.has(id)) throw sameName(file, id);
@@ -40,14 +40,14 @@ export async function findLabs(folders: readonly string[], taken: readonly strin
   return { labs, broken };
 }
 
-/** What is known of labs without running one. */
+/** Returns the metadata of the labs that loaded successfully. */
 export function infosOf({ labs }: FoundLabs): LabInfo[] {
   return labs.map(({ info }) => info);
 }
 
-/** The nearest folder, from `from` upward, that has labs of its own; undefined: none has. */
+/** Returns the nearest folder at or above `from` that has workspace labs, or undefined if there is none. */
 export async function findWorkspaceRoot(from: string): Promise<string | undefined> {
-  // The folder alone may have nothing but exercises.
+  // The existence of `.distributed-lab` is not enough, because it may contain only exercises.
   if ((await labFolders(from)).length > 0) return from;
   const above = dirname(from);
   return above === from ? undefined : findWorkspaceRoot(above);
@@ -59,7 +59,7 @@ async function labFolders(workspace: string): Promise<{ id: string; folder: stri
   const found = await Promise.all(
     names.map(async (id) => {
       const folder = join(parent, id);
-      // Whatever else the learner keeps there is no lab.
+      // Ignore any other files and folders that the learner keeps here.
       const isLab = await stat(join(folder, labFileName)).catch(() => undefined);
       return isLab ? [{ id, folder }] : [];
     }),
@@ -71,7 +71,7 @@ function sameName(file: string, id: string): LabFileError {
   return new LabFileError(
     file,
     text(
-      `there is another lab '${id}': give this folder another name`,
+      `a lab named '${id}' already exists, so this folder needs a different name`,
       `已有名为 '${id}' 的实验：请给这个文件夹换个名字`,
     ),
   );

@@ -1,11 +1,11 @@
-/** The lab file's schema as JSON Schema, for completion in editors: derived from the one that files are checked against. */
+/** Converts the `lab.json` validation schema to JSON Schema for editor completion. */
 import type * as v from 'valibot';
 import type { Language, Text } from '../protocol/text.ts';
 import { labFile, step, stepOptions } from './schema.ts';
 
 export type JsonSchema = { readonly [key: string]: unknown };
 
-/** A schema of valibot, as far as {@link convert} looks into it. */
+/** The parts of a Valibot schema that {@link convert} reads. */
 interface Shape {
   readonly type: string;
   readonly pipe?: readonly Shape[];
@@ -22,7 +22,7 @@ interface Shape {
 
 const stepName = '#/definitions/step';
 
-/** The JSON Schema of a lab's file, with its descriptions in a language. */
+/** Returns the JSON Schema for `lab.json`, with descriptions in the given language. */
 export function labJsonSchema(language: Language): JsonSchema {
   const to = (schema: v.GenericSchema | Shape): JsonSchema => convert(schema as unknown as Shape, language);
   return {
@@ -32,7 +32,7 @@ export function labJsonSchema(language: Language): JsonSchema {
   };
 }
 
-/** @throws Error for a kind of schema that no lab's file has so far */
+/** @throws Error if the schema type is unsupported. Only the types that `lab.json` uses are implemented. */
 function convert(schema: Shape, language: Language): JsonSchema {
   const to = (inner: Shape): JsonSchema => convert(inner, language);
   if (schema.pipe) {
@@ -75,13 +75,13 @@ function object(entries: Readonly<Record<string, Shape>>, to: (schema: Shape) =>
   };
 }
 
-/** What steps are made of is told once, as they hold one another. */
+/** Converts a lazy schema. Steps are recursive, so they refer to a shared definition. */
 function lazy(schema: Shape, to: (schema: Shape) => JsonSchema): JsonSchema {
   if ((schema as unknown) === step) return { $ref: stepName };
   return to(schema.getter?.(undefined) as Shape);
 }
 
-/** What an action of a pipe adds. */
+/** Returns the JSON Schema keywords for a Valibot pipe action. */
 function limit({ type, requirement, metadata }: Shape, language: Language): JsonSchema {
   switch (type) {
     case 'metadata':

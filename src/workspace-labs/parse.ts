@@ -1,4 +1,4 @@
-/** Reads the text of a lab's file: as JSON, against its schema, and then whether what it says fits together. */
+/** Parses `lab.json`, validates it against the schema, and checks its consistency. */
 import * as v from 'valibot';
 import { type JsonError, parseJson, schemaError } from '../history/json-errors.ts';
 import { offsetOf } from '../history/json-position.ts';
@@ -8,32 +8,35 @@ import { LabFileError } from './lab-file-error.ts';
 import { type LabFile, labFile, stepKeywords } from './schema.ts';
 
 /**
- * @param file its name, for errors
- * @throws LabFileError with line and column
+ * @param file the file name to use in error messages
+ * @throws LabFileError with the line and column, if the content is invalid
  */
 export function parseLab(json: string, file: string): LabFile {
-  const refuse = (flaw: JsonError): never => {
-    throw new LabFileError(file, flaw.expected, placeOf(json, flaw.offset));
+  const reject = (flaw: JsonError): never => {
+    throw new LabFileError(file, flaw.expected, positionOf(json, flaw.offset));
   };
-  const { value, flaw } = parseJson(json, text('the file ends here', '文件到此中断'));
-  if (flaw) refuse(flaw);
+  const { value, flaw } = parseJson(json, text('unexpected end of file', '文件到此中断'));
+  if (flaw) reject(flaw);
   const parsed = v.safeParse(labFile, value);
-  if (!parsed.success) return refuse(flawOf(json, parsed.issues[0]));
+  if (!parsed.success) return reject(flawOf(json, parsed.issues[0]));
   const wrong = inconsistency(parsed.output);
-  if (wrong) refuse({ offset: offsetOf(json, wrong.path), expected: wrong.why });
+  if (wrong) reject({ offset: offsetOf(json, wrong.path), expected: wrong.why });
   return parsed.output;
 }
 
 function flawOf(json: string, issue: v.BaseIssue<unknown>): JsonError {
   const flaw = schemaError(json, issue, text('the file', '文件'));
   if (issue.type !== 'custom') return flaw;
-  // The only shape that valibot has no words for.
-  const words = stepKeywords.map((word) => `"${word}"`);
-  const expected = text(`a step has one of ${words.join(', ')}`, `步骤必须带有 ${words.join('、')} 之一`);
+  // An unrecognized step is the only error for which Valibot does not describe the expected input.
+  const keywords = stepKeywords.map((word) => `"${word}"`);
+  const expected = text(
+    `a step must have one of the fields ${keywords.join(', ')}`,
+    `步骤必须带有 ${keywords.join('、')} 之一`,
+  );
   return { ...flaw, expected };
 }
 
-function placeOf(json: string, offset: number): { line: number; column: number } {
+function positionOf(json: string, offset: number): { line: number; column: number } {
   const before = json.slice(0, offset).split(/\r\n|\r|\n/);
   return { line: before.length, column: (before.at(-1) ?? '').length + 1 };
 }

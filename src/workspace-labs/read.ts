@@ -1,4 +1,4 @@
-/** Reads a lab of a workspace from its folder: file, guides and clients. */
+/** Loads a workspace lab's definition, guides and clients from its folder. */
 import { realpath } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
 import { describeLab } from '../course/catalogue.ts';
@@ -13,7 +13,7 @@ import { LabFileError } from './lab-file-error.ts';
 import { parseLab } from './parse.ts';
 import type { LabFile } from './schema.ts';
 
-/** Name of a lab's file in its folder. */
+/** Name of the definition file in a lab's folder. */
 export const labFileName = 'lab.json';
 
 export interface ReadLab {
@@ -22,10 +22,10 @@ export interface ReadLab {
 }
 
 /**
- * Reads a lab; nothing of it is run.
+ * Reads a lab without running any of its code.
  * @param id the folder's name
- * @param folder absolute
- * @throws HumanError 'broken-lab' (see {@link LabFileError}); 'bad-guide', 'file-too-large'
+ * @param folder the folder's absolute path
+ * @throws HumanError 'broken-lab' (see {@link LabFileError}), 'bad-guide' or 'file-too-large' if the lab is invalid
  */
 export async function readLab(id: string, folder: string): Promise<ReadLab> {
   const file = join(folder, labFileName);
@@ -33,8 +33,8 @@ export async function readLab(id: string, folder: string): Promise<ReadLab> {
     throw new LabFileError(
       folder,
       text(
-        'the folder’s name must be of small letters, digits and hyphens',
-        '文件夹名只能由小写字母、数字和连字符组成',
+        'the folder name must start with a letter and contain only lowercase letters, digits and hyphens',
+        '文件夹名只能由小写字母、数字和连字符组成，且必须以字母开头',
       ),
     );
   }
@@ -50,7 +50,7 @@ async function contentOf(file: string): Promise<string> {
   } catch (error) {
     if (error instanceof HumanError) throw error;
     const { code } = error as NodeJS.ErrnoException;
-    throw new LabFileError(file, text(`it cannot be read (${code})`, `无法读取（${code}）`));
+    throw new LabFileError(file, text(`the file cannot be read (${code})`, `无法读取（${code}）`));
   }
 }
 
@@ -58,13 +58,13 @@ function filesOf({ clients, exercise }: LabFile): string[] {
   return [...clients.map(({ file }) => file), exercise.file, exercise.solution];
 }
 
-/** A lab is one folder: what it names is in it, and does not lead out of it by a link. */
+/** Checks that a referenced file exists and is inside the lab's folder, even after resolving symbolic links. */
 async function checkFile(folder: string, file: string, named: string): Promise<void> {
   const path = join(folder, named);
   const [real, home] = await Promise.all([realpath(path).catch(() => undefined), realpath(folder)]);
-  if (real === undefined) throw new LabFileError(file, text(`there is no file ${named}`, `没有文件 ${named}`));
+  if (real === undefined) throw new LabFileError(file, text(`the file ${named} does not exist`, `没有文件 ${named}`));
   const inside = relative(home, real);
   if (inside.startsWith(`..${sep}`) || inside === '' || join(home, inside) !== real) {
-    throw new LabFileError(file, text(`${named} is not in the lab’s folder`, `${named} 不在实验的文件夹里`));
+    throw new LabFileError(file, text(`${named} is not inside the lab's folder`, `${named} 不在实验的文件夹里`));
   }
 }

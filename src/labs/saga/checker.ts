@@ -21,7 +21,7 @@ interface OrderRow {
   readonly status: string;
 }
 
-/** What a service notes of a step, in the transaction that does it or takes it back. */
+/** A service's record of a step, written in the same transaction as the step or its compensation. */
 interface StepRow {
   readonly saga: string;
   readonly state: 'done' | 'refused' | 'compensated';
@@ -45,14 +45,14 @@ const transactions: Transactions = {
 
 function pendingOrder(state: ServerState): OpenItem | undefined {
   const order = rowOf<OrderRow>('orders', state);
-  return order?.status === 'pending' ? { id: order.id, what: text('a pending order', '没有定论的订单') } : undefined;
+  return order?.status === 'pending' ? { id: order.id, what: text('a pending order', '待处理的订单') } : undefined;
 }
 
 function balanceIn(state: ServerState): number | undefined {
   return rowOf<{ balance: number }>('account', state)?.balance;
 }
 
-/** Blames who has asked for it, and not the service, which did what it was asked for. */
+/** Moves the blame from the service, which only executed the request, to its caller. */
 function blameCaller(events: readonly HistoryEvent[], result: CheckResult): CheckResult {
   const operations = operationsOf(events);
   const parentOf = (op: number | undefined): number | undefined => operations.get(op ?? -1)?.invoke.parent;
@@ -60,7 +60,7 @@ function blameCaller(events: readonly HistoryEvent[], result: CheckResult): Chec
   return call === undefined ? result : { ...result, ...blame(operations, call) };
 }
 
-/** Each order is carried out whole or leaves nothing behind, somebody has decided it, and no cent or book is made or lost. */
+/** Checks that every order is atomic and reaches a final state, and that money and stock are conserved. */
 export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
   const result = allOf(
     checkAtomicity(events, transactions),
@@ -70,13 +70,16 @@ export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
   return result.outcome === 'violated' ? blameCaller(events, result) : (findLostBooks(events) ?? result);
 }
 
-/** Besides, an order that nothing stood in the way of was carried out: who rejects everything leaves nothing behind. */
+/** Also checks that order `id` was approved. A coordinator that rejects every order passes all other checks. */
 export function checkOrderCompleted(events: readonly HistoryEvent[], id: string): CheckResult {
-  const sentence = text(`${id} was rejected, though nothing stood in its way.`, `什么问题也没有，${id} 却被拒绝了。`);
+  const sentence = text(
+    `${id} was rejected even though it could have been fulfilled.`,
+    `${id} 本可以完成，却被拒绝了。`,
+  );
   return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id, sentence);
 }
 
-/** Besides, nobody has seen money that was taken back later. */
+/** Checks the orders, and also that no reader saw a charge that was later refunded. */
 export function checkDirtyReads(events: readonly HistoryEvent[]): CheckResult {
   const isolation = checkIsolation(events, {
     value: balanceIn,

@@ -16,7 +16,7 @@ const steps = [
   { service: 'order-service', operation: 'approve' },
 ];
 
-/** Undoes in reverse order what it knows to be done; all that it knows is in its memory. */
+/** Compensates the acknowledged steps in reverse order. Progress is tracked only in memory. */
 export const coordinator = ({ call }: ServiceTools) => ({
   async order(order: Order) {
     const done: typeof steps = [];

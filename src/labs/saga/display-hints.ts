@@ -1,4 +1,4 @@
-/** What the rows of this lab mean. */
+/** Annotations that the panel uses to display this lab's rows. */
 import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
 
 export const meanings: DataAnnotations = {
@@ -13,7 +13,7 @@ export const meanings: DataAnnotations = {
         words: { running: 'running', compensating: 'compensating', done: 'done', compensated: 'compensated' },
       },
     },
-    // The order's own row tells more than its steps: it is open until it is approved or rejected.
+    // Use the order's status instead of its steps, because an order stays open until it is approved or rejected.
     {
       table: 'orders',
       transaction: 'id',

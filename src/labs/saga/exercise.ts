@@ -1,39 +1,44 @@
 import type { ServiceTools } from 'distributed-lab';
 
-// Write the coordinator of a saga: an order is carried out whole, or leaves nothing behind, whatever dies and whenever.
+// Write a saga coordinator. Every order must either complete or be fully compensated, no matter
+// which process crashes or when.
 //
-//   order    carries out one order. It returns { order, state }, state 'approved' or 'rejected'.
-//   recover  is asked after a start: it brings to an end whatever this process, or another, had begun before it died.
+//   order    Processes one order. Returns { order, state }, where state is 'approved' or
+//            'rejected'.
+//   recover  Runs after a restart. Finishes every saga that a crash interrupted, including sagas
+//            that another process started.
 //
-// `call(service, operation, order)` returns { state: 'done' }, { state: 'refused', reason } or
-// { state: 'compensated' }. It throws when there is no such answer: the step may be done then, or be done later.
+// `call(service, operation, order)` returns { state: 'done' }, { state: 'refused', reason } or {
+// state: 'compensated' }. It throws if the call fails or times out. In that case the step may
+// already have run, or may still run later.
 //
-//   order-service    open, reject (undoes open), approve
-//   stock-service    reserve, unreserve (undoes reserve)
-//   account-service  charge, refund (undoes charge)
+//   order-service    open, reject (compensates open), approve
+//   stock-service    reserve, unreserve (compensates reserve)
+//   account-service  charge, refund (compensates charge)
 //
-// Each service remembers what it did for an order. Asked again, it does nothing and answers the same. Asked to undo what
-// it has not done, it will not do that later either.
+// The services are idempotent: a repeated call changes nothing and returns the same result. If a
+// compensation arrives before its step, the service skips that step when it arrives.
 //
-// Your database has saga_log (id text PRIMARY KEY, request jsonb NOT NULL, state text NOT NULL).
+// Your database has this table:
+//   saga_log (id text PRIMARY KEY, request jsonb NOT NULL, state text NOT NULL)
 //zh-cn 写 Saga 的协调者：不管谁、什么时候宕机，一笔订单要么全部做完，要么什么都不留下。
 //zh-cn
 //zh-cn   order    执行一笔订单。返回 { order, state }，state 是 'approved' 或 'rejected'。
 //zh-cn   recover  启动之后会被调用：宕机前没做完的 Saga，不管是哪个进程开始的，都要做完或者撤销。
 //zh-cn
 //zh-cn `call(服务, 操作, 订单)` 返回 { state: 'done' }、{ state: 'refused', reason } 或
-//zh-cn { state: 'compensated' }。没有这样的回答就抛异常：那一步可能已经做了，也可能过后才做。
+//zh-cn { state: 'compensated' }。调用失败或超时就抛异常：那一步可能已经做了，也可能过后才做。
 //zh-cn
 //zh-cn   order-service    open、reject（撤销 open）、approve
 //zh-cn   stock-service    reserve、unreserve（撤销 reserve）
 //zh-cn   account-service  charge、refund（撤销 charge）
 //zh-cn
-//zh-cn 每个服务都记得自己为一笔订单做过什么。再调用一次，什么也不做，回答不变。要它撤销没做过的，
+//zh-cn 每个服务都记得自己为一笔订单做过什么。再调用一次，什么也不做，返回的结果不变。要它撤销没做过的，
 //zh-cn 它以后也不会再做。
 //zh-cn
 //zh-cn 你的库里有 saga_log (id text PRIMARY KEY, request jsonb NOT NULL, state text NOT NULL)。
 
-// `database.query(statement, values)` resolves with { rows, rowCount }; `pause(ms)` waits.
+// `database.query(statement, values)` resolves to { rows, rowCount }. `pause(ms)` sleeps.
 //zh-cn `database.query(语句, 参数)` 返回 { rows, rowCount }；`pause(ms)` 用来等待。
 
 interface Order {

@@ -14,7 +14,7 @@ import { sagaSearch } from './search.ts';
 
 const file = 'saga/services.ts';
 
-/** Each service with its own database. */
+/** The saga's participants, each with its own database. */
 const services = [
   { name: 'order-service', database: 'orders', part: 'orderService', operations: ['open', 'reject', 'approve'] },
   { name: 'stock-service', database: 'inventory', part: 'stockService', operations: ['reserve', 'unreserve'] },
@@ -30,14 +30,14 @@ const servers = services.map(({ name, database, part: export_, operations }) =>
   part(name, { part: export_, file, operations, reaches: [database] }),
 );
 
-/** It runs the code that was chosen. Its log is in the database of the orders. */
+/** The process that runs the code under test. Its saga log is in the `orders` database. */
 const coordinator = part('coordinator', {
   operations: ['order', 'recover'],
   reaches: ['orders'],
   calls: services.map(({ name }) => name),
 });
 
-/** A log for who writes a coordinator; the reference has that of its pattern. */
+/** The saga log for the exercise. The reference uses the pattern's own table. */
 const sagaLog = `
 CREATE TABLE saga_log (
   id text PRIMARY KEY,
@@ -45,7 +45,7 @@ CREATE TABLE saga_log (
   state text NOT NULL
 );`;
 
-/** Ann orders one book; an atlas, which is sold out; and more books than she can pay for. */
+/** Ann places three orders: one book, a sold-out atlas, and more books than she can afford. */
 const ann = { customer: 'ann', item: 'book', quantity: 1, amount: shop.price };
 const book = { id: 'order-1', ...ann };
 const atlas = { id: 'order-2', ...ann, item: 'atlas' };
@@ -62,7 +62,7 @@ const orderScene = {
 const lateRefusal: Scene = {
   ...orderScene,
   id: 'late-refusal',
-  // Nothing is slow here but the machine.
+  // This scene delays nothing, so use a call timeout that even a slow machine will not reach.
   processes: [{ ...coordinator, callLimit: 8000 }, ...servers],
   faults: false,
   expect: { naive: 'violated', compensating: 'holds', reference: 'holds' },
@@ -73,7 +73,7 @@ const lateRefusal: Scene = {
   check: (events) => checkOrderCompleted(events, book.id),
 };
 
-/** The coordinator is killed where it stands with an order, if its code comes there; started again, it begins with its recovery. */
+/** Places an order and kills the coordinator if it reaches `where`. Then restarts it and runs recovery. */
 async function killedAt(stage: Stage, order: Order, where: CrashPointFilter): Promise<void> {
   const orders = stage.client('coordinator');
   const point = await stage.crashPoint('coordinator', where);
@@ -95,7 +95,7 @@ const deadCoordinator: Scene = {
   },
 };
 
-/** The coordinator is given an order; each service stands at the first compensation that it is asked for, and is struck there. */
+/** Places an order, pauses each service during its first compensation, and calls `inject` there. */
 async function injectAtCompensation(
   stage: Stage,
   order: Order,
@@ -132,8 +132,8 @@ const failingCompensation: Scene = {
   },
 };
 
-/** After so many tries of a charge that is not answered the link is whole again: a coordinator need not give up. */
-const manyTries = 8;
+/** Number of unanswered charge attempts after which the link heals, because a coordinator may retry indefinitely. */
+const maxChargeAttempts = 8;
 
 const lateStep: Scene = {
   ...orderScene,
@@ -144,16 +144,16 @@ const lateStep: Scene = {
     const link = 'coordinator>account-service';
     const late = waitForCompletion(stage, 'account-service', 'charge');
     const givenUp = waitForCommands(stage, 'coordinator', ['call refund', 'call prevent']);
-    const insisting = waitForCommands(stage, 'coordinator', ['call charge'], manyTries);
+    const stillRetrying = waitForCommands(stage, 'coordinator', ['call charge'], maxChargeAttempts);
     const point = await stage.crashPoint('account-service', { side: 'before', words: 'begin' });
     const ordering = stage.client('coordinator').ask('order', book);
     if (await point.reached(ordering)) {
       await stage.fault('cut', link);
-      await Promise.race([givenUp, insisting, ordering.done]);
-      // What waited in the link is lost; only what is asked from now on arrives.
+      await Promise.race([givenUp, stillRetrying, ordering.done]);
+      // Discard the requests queued in the link, so that only new requests arrive.
       await stage.fault('sever', link);
       await stage.heal('cut', link);
-      // Whatever the coordinator makes of it is done before the charge goes on.
+      // Let the coordinator finish the order before the delayed charge resumes.
       await ordering.done;
       point.release();
       await late;
@@ -198,7 +198,7 @@ export const saga: Lab = defineLab({
   ],
   scenes: [lateRefusal, deadCoordinator, failingCompensation, lateStep, takenBack],
   search: sagaSearch(
-    // It does not wait for whoever is cut off.
+    // A short call timeout keeps the coordinator from waiting long for an unreachable service.
     { processes: [{ ...coordinator, callLimit: 600 }, ...servers], watch: orderScene.watch },
     [book, atlas, { ...book, id: 'order-4' }],
   ),

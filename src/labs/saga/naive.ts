@@ -16,7 +16,7 @@ const steps = [
   { service: 'order-service', operation: 'approve' },
 ];
 
-/** One step after the other, for as long as nothing goes wrong. */
+/** Runs the steps in order and stops at the first failure, without compensating. */
 export const coordinator = ({ call }: ServiceTools) => ({
   async order(order: Order) {
     for (const { service, operation } of steps) {

@@ -1,4 +1,4 @@
-/** The pattern of `patterns/saga.ts`, as the coordinator of this lab; its services have that of `patterns/saga-step.ts`. */
+/** The reference coordinator, built on `patterns/saga.ts`. The services use `patterns/saga-step.ts`. */
 import type { ServiceTools } from 'distributed-lab';
 import { type Json, nextLeaseEnd, type Orchestrator, resumeSagas, runSaga } from '../../patterns/saga.ts';
 
@@ -7,7 +7,7 @@ interface Order {
   readonly id: string;
 }
 
-/** The charge is the pivot: all that may be refused is asked before it, and nothing that it did is ever taken back. */
+/** The charge is the pivot. It is never refunded, so every other step that can be refused runs before it. */
 const steps = [
   { service: 'order-service', operation: 'open', compensation: 'reject' },
   { service: 'stock-service', operation: 'reserve', compensation: 'unreserve' },
@@ -31,7 +31,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
       return { order: order.id, state: ending[state], reason };
     },
 
-    /** A saga is left alone until the lease of whoever drove it is over. */
+    /** Resumes unfinished sagas, waiting for the previous coordinator's lease on each saga to expire. */
     async recover() {
       for (;;) {
         await resumeSagas(orchestrator);

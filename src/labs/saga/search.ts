@@ -1,4 +1,4 @@
-/** The workload on which the coordinator of a saga is searched for what breaks it: orders, one of which is refused on its way. */
+/** The fault search for saga coordinators. The workload places several orders, one of which is refused partway. */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
@@ -19,41 +19,41 @@ import {
 } from '../../workloads/services/service-search.ts';
 import { checkOrderCompleted, checkOrders } from './checker.ts';
 
-/** As many boundaries as three orders have. */
+/** Number of command boundaries in three orders. */
 const boundaries = 30;
-/** A service works off one request after the other; so many boundaries has one that is asked a few times. */
-const ofService = 24;
+/** Number of command boundaries in a service that handles a few requests in sequence. */
+const serviceBoundaries = 24;
 
 const services = ['order-service', 'stock-service', 'account-service'] as const;
 const databases = { 'order-service': 'orders', 'stock-service': 'inventory', 'account-service': 'accounts' } as const;
 
 const links = services.map((service) => `coordinator>${service}`);
 const log = 'coordinator>orders';
-/** Longer than a call waits, ms. */
-const silence = 2600;
-/** Who was not answered so often in a row may leave an order to a person. */
+/** Duration of a link outage in milliseconds. It exceeds the call timeout. */
+const outageMs = 2600;
+/** Number of consecutive unanswered calls after which a coordinator may leave an order to an operator. */
 const maxAttempts = 10;
-/** An order that has not begun after so long waits for another; no event tells that. ms */
-const toBegin = 1000;
+/** Milliseconds after which an order that has not started is assumed to be queued. No event reports queuing. */
+const startTimeoutMs = 1000;
 
 /**
- * No service dies by chance, since nothing is said of how long a coordinator has to go on asking; it may be out of reach for longer
- * than a call waits.
+ * Random fault schedules never kill a service, because the exercise does not specify how long a coordinator must keep
+ * retrying. A service can still be unreachable for longer than the call timeout.
  */
 const faults: readonly FaultRange[] = [
   ...processFaults('coordinator', { boundaries, links: services }),
-  ...linkFaults('coordinator', { boundaries, links: services, most: silence }),
+  ...linkFaults('coordinator', { boundaries, links: services, most: outageMs }),
   ...services.map(
     (service): FaultRange => ({
       kind: 'sever',
       targets: [{ target: `${service}>${databases[service]}`, processes: [service] }],
-      from: [{ when: 'crash-point', upTo: ofService }],
+      from: [{ when: 'crash-point', upTo: serviceBoundaries }],
       weight: 1,
     }),
   ),
 ];
 
-/** @param requests what is ordered, one after the other */
+/** @param requests the orders to place, in sequence */
 export function sagaSearch(
   base: Pick<LabSearch, 'processes' | 'watch'>,
   requests: readonly { readonly id: string }[],
@@ -66,7 +66,7 @@ export function sagaSearch(
       answers: [...links, log],
       again: { links, replies: maxAttempts - 1 },
       silent: links,
-      most: silence,
+      most: outageMs,
     }),
     scenarios: [
       noFaultScenario(
@@ -75,13 +75,16 @@ export function sagaSearch(
       ),
       {
         id: 'crash-during-two-orders',
-        description: text('coordinator dies in the midst of two orders.', 'coordinator 宕机时，手上有两笔订单没做完。'),
+        description: text(
+          'coordinator crashes with two orders in progress.',
+          'coordinator 宕机时，手上有两笔订单没做完。',
+        ),
         async run(stage) {
           for (const request of requests.slice(0, 2)) {
             const begun = await stage.crashPoint('coordinator', { side: 'after', service: 'order-service' });
             await begun.reached(stage.client('coordinator').ask('order', request));
           }
-          await dieAndRecover(stage);
+          await crashAndRecover(stage);
         },
       },
       {
@@ -93,31 +96,31 @@ export function sagaSearch(
         async run(stage) {
           const begun = await stage.crashPoint('coordinator', { side: 'after', service: 'order-service' });
           await begun.reached(stage.client('coordinator').ask('order', requests[0]));
-          await dieAndRecover(stage, longDelay);
+          await crashAndRecover(stage, longDelay);
         },
       },
       {
         id: 'crash-during-compensation',
         description: text(
-          'account-service is silent until coordinator turns back, and then coordinator dies.',
-          'account-service 一直不应答，coordinator 开始补偿，补偿到一半又宕机了。',
+          'account-service is unresponsive until coordinator starts compensating. Then coordinator crashes.',
+          'account-service 一直不响应，coordinator 开始补偿，补偿到一半又宕机了。',
         ),
         async run(stage) {
-          const turns = await stage.crashPoint('coordinator', { side: 'before', operation: 'call refund' });
+          const beforeRefund = await stage.crashPoint('coordinator', { side: 'before', operation: 'call refund' });
           const halfway = await stage.crashPoint('coordinator', { side: 'after', operation: 'call unreserve' });
           await stage.fault('cut', 'coordinator>account-service');
           const ordering = stage.client('coordinator').ask('order', requests[0]);
-          await Promise.race([turns.reached(ordering), halfway.hit, longDelay(stage)]);
+          await Promise.race([beforeRefund.reached(ordering), halfway.hit, longDelay(stage)]);
           await stage.heal('cut', 'coordinator>account-service');
-          turns.release();
+          beforeRefund.release();
           await halfway.reached(ordering);
-          await dieAndRecover(stage);
+          await crashAndRecover(stage);
         },
       },
       {
         id: 'outage-during-compensation',
         description: text(
-          'order-service is down for long while coordinator turns back.',
+          'order-service has a long outage while coordinator is compensating.',
           'coordinator 补偿期间，order-service 宕机了很久。',
         ),
         run: (stage) => downBefore('reject', stage, requests),
@@ -125,20 +128,23 @@ export function sagaSearch(
       {
         id: 'outage-before-last-step',
         description: text(
-          'order-service is down for long before the last step.',
+          'order-service has a long outage just before the last step.',
           '只差最后一步时，order-service 宕机了很久。',
         ),
         run: (stage) => downBefore('approve', stage, requests),
       },
       {
         id: 'order-during-compensation',
-        description: text('An order comes while another turns back.', '一笔订单正在补偿，又来了一笔。'),
+        description: text(
+          'A new order arrives while another order is being compensated.',
+          '一笔订单正在补偿，又来了一笔。',
+        ),
         run: (stage) =>
-          whileBefore('reject', stage, requests, async (goOn) => {
+          whilePausedBefore('reject', stage, requests, async (resume) => {
             const next = stage.client('coordinator').ask('order', { ...requests[0], id: 'order-9' });
-            // One that takes an order at a time does not begin it.
-            await Promise.race([next.sent('order-service').catch(() => {}), delay(toBegin)]);
-            await Promise.all([goOn(), succeeds(next)]);
+            // A coordinator that processes one order at a time will not start the new order yet.
+            await Promise.race([next.sent('order-service').catch(() => {}), delay(startTimeoutMs)]);
+            await Promise.all([resume(), succeeds(next)]);
           }),
       },
     ],
@@ -150,11 +156,12 @@ export function sagaSearch(
       stage.listen((event) => {
         isLogFaulted ||= event.type === 'fault' && event.target === log;
       });
-      // One process that is asked for all at once has to keep them apart.
+      // Without faults, send all orders concurrently to check that the coordinator keeps their state separate.
       for (const round of faults.length === 0 ? [requests] : requests.map((request) => [request])) {
         await Promise.all(round.map((request) => tracker.runWhenUp(() => orders.ask('order', request))));
       }
-      // Who has lost its log may leave an order to the next start. Each fault strikes once.
+      // A coordinator that could not reach its log may leave an order to recovery, so restart it. The loop ends because
+      // each fault is injected only once.
       for (;;) {
         await tracker.allUp();
         await tracker.waitUntilIdle('coordinator', ...services);
@@ -170,20 +177,23 @@ export function sagaSearch(
 type LastCall = 'approve' | 'reject';
 
 async function downBefore(last: LastCall, stage: Stage, requests: readonly object[]): Promise<void> {
-  await whileBefore(last, stage, requests, async (goOn) => {
+  await whilePausedBefore(last, stage, requests, async (resume) => {
     await stage.fault('kill', 'order-service');
-    await Promise.race([goOn(), longDelay(stage)]);
+    await Promise.race([resume(), longDelay(stage)]);
     await stage.heal('kill', 'order-service');
   });
   await succeeds(stage.client('coordinator').ask('recover', {}));
 }
 
-/** Orders one after the other until one comes to this call. @param meanwhile while it stands before that */
-async function whileBefore(
+/**
+ * Places orders in sequence until the coordinator is about to make the call `last`.
+ * @param meanwhile runs while the coordinator is paused before that call
+ */
+async function whilePausedBefore(
   last: LastCall,
   stage: Stage,
   requests: readonly object[],
-  meanwhile: (goOn: () => Promise<unknown>) => Promise<void>,
+  meanwhile: (resume: () => Promise<unknown>) => Promise<void>,
 ): Promise<void> {
   const point = await stage.crashPoint('coordinator', { side: 'before', operation: `call ${last}` });
   for (const request of requests) {
@@ -199,7 +209,7 @@ async function whileBefore(
   point.release();
 }
 
-async function dieAndRecover(stage: Stage, whileDown?: (stage: Stage) => Promise<void>): Promise<void> {
+async function crashAndRecover(stage: Stage, whileDown?: (stage: Stage) => Promise<void>): Promise<void> {
   const tracker = new ProcessTracker(stage);
   await stage.fault('kill', 'coordinator');
   await whileDown?.(stage);
@@ -208,30 +218,33 @@ async function dieAndRecover(stage: Stage, whileDown?: (stage: Stage) => Promise
   await tracker.waitUntilIdle('coordinator', ...services);
 }
 
-/** As all orders are judged, but for one that the coordinator is at still, or that it could not reach a service for. */
+/**
+ * Checks the orders, but reports a violation as inconclusive if the coordinator is still processing an order or has
+ * exhausted its retries on an unreachable service.
+ */
 function check(events: readonly HistoryEvent[]): CheckResult {
   const result = checkOrders(events);
   if (result.outcome !== 'violated') return result;
   const operations = [...operationsOf(events).values()].filter(({ invoke }) => invoke.process === 'coordinator');
-  const unended = operations.find(({ invoke, completion }) => invoke.service === undefined && !completion);
+  const unfinished = operations.find(({ invoke, completion }) => invoke.service === undefined && !completion);
   const calls = Map.groupBy(
     operations.filter(({ invoke }) => invoke.operation.startsWith('call ')),
     ({ invoke }) => (invoke.value as { readonly id?: string } | undefined)?.id ?? '',
   );
   const rows = new Map(events.flatMap((event) => (event.type === 'state' ? [[event.key, event.value] as const] : [])));
-  const given = [...calls].find(
-    ([id, made]) => unansweredAtLast(made) >= maxAttempts && !isLoggedAsOver(rows.get(`saga_log/${id}`)),
+  const abandoned = [...calls].find(
+    ([id, made]) => trailingFailures(made) >= maxAttempts && !isLoggedAsFinished(rows.get(`saga_log/${id}`)),
   );
-  const left = unended ? ((unended.invoke.value as { readonly id?: string }).id ?? 'an order') : given?.[0];
+  const left = unfinished ? ((unfinished.invoke.value as { readonly id?: string }).id ?? 'an order') : abandoned?.[0];
   return left === undefined ? result : stillInProgress(left);
 }
 
-/** What the log calls over, neither a recovery nor a person looks for. */
-function isLoggedAsOver(row: string | null | undefined): boolean {
+/** Returns whether the log marks a saga as finished, in which case neither recovery nor an operator revisits it. */
+function isLoggedAsFinished(row: string | null | undefined): boolean {
   const { state } = JSON.parse(row || '{}') as { readonly state?: string };
   return state === 'approved' || state === 'rejected';
 }
 
-function unansweredAtLast(calls: readonly Operation[]): number {
+function trailingFailures(calls: readonly Operation[]): number {
   return calls.length - 1 - calls.findLastIndex(({ completion }) => completion?.type === 'ok');
 }

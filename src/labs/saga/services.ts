@@ -1,4 +1,4 @@
-/** The services of this lab: each with its own database, its steps and their compensations by `patterns/saga-step.ts`. */
+/** The saga's participants. Each has its own database and runs its steps through `patterns/saga-step.ts`. */
 import type { PartTools, ServiceTools, Session } from 'distributed-lab';
 import { compensateStep, runStep, StepRefused } from '../../patterns/saga-step.ts';
 
@@ -7,11 +7,11 @@ interface Order {
   readonly customer: string;
   readonly item: string;
   readonly quantity: number;
-  /** Cents. */
+  /** Amount in cents. */
   readonly amount: number;
 }
 
-/** The order says which saga it is; a service has one step in it that can be compensated. */
+/** Identifies a service's only compensable step. The order ID doubles as the saga ID. */
 const first = ({ id }: Order) => ({ saga: id, step: 0 });
 const last = ({ id }: Order) => ({ saga: id, step: 1 });
 
@@ -29,7 +29,7 @@ export const orderService = ({ database }: ServiceTools) => ({
     });
   },
 
-  /** 'pending' is a semantic lock: only an order that nobody has decided yet is approved. */
+  /** Approves an order only if it is still 'pending'. That status acts as a semantic lock. */
   async approve(order: Order) {
     return runStep(database, last(order), async ({ query }) => {
       const approve = `UPDATE orders SET status = 'approved' WHERE id = $1 AND status = 'pending'`;
@@ -55,7 +55,7 @@ export const stockService = ({ database }: ServiceTools) => ({
   },
 });
 
-/** Moves money between two accounts, in the order of their names, so that two who move it the other way do not deadlock. */
+/** Transfers money. Updates the two accounts in name order, so that opposite transfers cannot deadlock. */
 async function move({ query }: Session, from: string, to: string, amount: number): Promise<void> {
   const change = { [from]: -amount, [to]: amount };
   for (const owner of Object.keys(change).sort()) {
@@ -74,7 +74,7 @@ export const accountService = ({ database }: ServiceTools) => ({
     return compensateStep(database, first(order), (session) => move(session, 'shop', order.customer, order.amount));
   },
 
-  /** A compensation for a pivot: keeps a charge from being done later, and leaves one that is done as it is. */
+  /** Compensates the pivot by blocking a charge that has not run yet. A completed charge stays in place. */
   async prevent(order: Order) {
     return compensateStep(database, first(order));
   },
@@ -87,7 +87,7 @@ export const accountService = ({ database }: ServiceTools) => ({
   },
 });
 
-/** Reads what the shop has, and takes no part in any saga. */
+/** Reads the shop's balance from outside any saga. */
 export const bookkeeper = ({ call }: PartTools) => ({
   async look() {
     return call('account-service', 'balance', { owner: 'shop' });

@@ -17,7 +17,7 @@ interface Step {
   readonly compensation?: string;
 }
 
-// All that may be refused comes before the money: what the bookkeeper sees is not taken back.
+// Reserve before charging, so that a sold-out item never causes a visible charge and refund.
 const steps: readonly Step[] = [
   { service: 'order-service', operation: 'open', compensation: 'reject' },
   { service: 'stock-service', operation: 'reserve', compensation: 'unreserve' },
@@ -26,7 +26,7 @@ const steps: readonly Step[] = [
 ];
 
 export const coordinator = ({ database, call, pause }: ServiceTools) => {
-  /** Asks until there is an answer; after `tries` without one it is unknown what was done. */
+  /** Retries with backoff. Returns 'unknown' if none of the `tries` attempts gets a response. */
   async function ask(service: string, operation: string, order: Order, tries: number): Promise<Outcome> {
     for (let tried = 1; ; tried += 1) {
       try {
@@ -42,7 +42,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
     await database.query('UPDATE saga_log SET state = $2 WHERE id = $1', [id, state]);
   }
 
-  /** Asks for all steps from the first on: those that were done before say so. */
+  /** Runs every step from the start. Steps that already ran return their earlier result. */
   async function forward(order: Order): Promise<boolean> {
     for (const { service, operation, compensation } of steps) {
       const { state } = await ask(service, operation, order, compensation ? 4 : Number.POSITIVE_INFINITY);
@@ -51,7 +51,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
     return true;
   }
 
-  /** In reverse order, and of all steps: one of which nothing is known may be done, or may come late. */
+  /** Compensates every step in reverse: an unacknowledged step may have run, or may run late. */
   async function backward(order: Order): Promise<void> {
     for (const { service, compensation } of steps.toReversed()) {
       if (compensation) await ask(service, compensation, order, Number.POSITIVE_INFINITY);

@@ -1,4 +1,4 @@
-/** Whether a compensation has given back what its step took: that it is noted as done does not say so. */
+/** Checks that compensations restore the stock. A step marked as compensated may have released the wrong quantity. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
@@ -13,37 +13,37 @@ interface Ordered {
   readonly quantity?: number;
 }
 
-/** undefined: the stock has all books but those of the orders that they are reserved for. */
+/** Returns a violation, or undefined if the final stock equals the initial stock minus the reserved books. */
 export function findLostBooks(events: readonly HistoryEvent[]): CheckResult | undefined {
   const rows = new Map(
     lastStates(events).flatMap(({ service, key, value }) =>
       service === 'inventory' && value !== null ? [[key, JSON.parse(value) as Record<string, unknown>] as const] : [],
     ),
   );
-  const there = rows.get('stock/book')?.quantity;
+  const actual = rows.get('stock/book')?.quantity;
   const reserved = [...rows.values()].flatMap(({ saga, state }) => (state === 'done' ? [saga] : []));
-  const asked = [...operationsOf(events).values()].filter(({ invoke }) => invoke.operation === 'order');
-  const orders = asked.map(({ invoke }) => invoke.value as Ordered);
+  const requests = [...operationsOf(events).values()].filter(({ invoke }) => invoke.operation === 'order');
+  const orders = requests.map(({ invoke }) => invoke.value as Ordered);
   const bookOrders = Map.groupBy(
     orders.filter(({ item }) => item === 'book'),
     ({ id }): unknown => id,
   );
-  const due = reserved.reduce<number>((left, saga) => {
+  const expected = reserved.reduce<number>((left, saga) => {
     const order = bookOrders.get(saga)?.[0];
     return left - (order?.quantity ?? 0);
   }, shop.books);
-  if (typeof there !== 'number' || there === due) return undefined;
+  if (typeof actual !== 'number' || actual === expected) return undefined;
   return {
     outcome: 'violated',
     name: 'stock-miscounted',
     sentence: text(
-      `The stock has ${there} books, and should have ${due}.`,
-      `库存应该有 ${due} 本书，现在却是 ${there} 本。`,
+      `The number of books in stock is ${actual} but should be ${expected}.`,
+      `库存应该有 ${expected} 本书，现在却是 ${actual} 本。`,
     ),
     cause: text(
-      'A step or its compensation was not given the order as it was placed.',
+      'A step or its compensation was called with data that differs from the original order.',
       '某个步骤或它的补偿，拿到的不是当初下的那笔订单。',
     ),
-    operations: asked.map(({ invoke }) => invoke.op),
+    operations: requests.map(({ invoke }) => invoke.op),
   };
 }

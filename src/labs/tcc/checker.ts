@@ -21,7 +21,7 @@ interface OrderRow {
   readonly status: 'pending' | 'placed' | 'cancelled';
 }
 
-/** The row of each database that says that its part of an order was done. */
+/** Returns the order ID if this row shows that the database completed its branch of that order. */
 function doneIn(state: ServerState): string | undefined {
   const order = rowOf<OrderRow>('orders', state);
   if (order) return order.status === 'placed' ? order.id : undefined;
@@ -42,7 +42,7 @@ const transactions: Transactions = {
   },
 };
 
-/** Blames the account service, and not who has asked it, for what was confirmed everywhere else. */
+/** Blames the account service instead of its caller when an order was confirmed elsewhere but not in `accounts`. */
 function blameService(events: readonly HistoryEvent[], result: CheckResult): CheckResult {
   const half = transactionOutcomes(events, transactions).find(
     ({ done, undone }) => done.length > 0 && undone.includes('accounts'),
@@ -52,19 +52,19 @@ function blameService(events: readonly HistoryEvent[], result: CheckResult): Che
   const last = servedBy('account-service', operations, half.transaction).at(-1);
   if (!last) return result;
   const { op, operation } = last.invoke;
-  const answer = last.completion?.type === 'ok' ? JSON.stringify(last.completion.value) : last.completion?.error;
+  const response = last.completion?.type === 'ok' ? JSON.stringify(last.completion.value) : last.completion?.error;
   return {
     ...result,
     cause: text(
-      `The account service was last asked to ${operation} it, and answered: ${answer ?? 'nothing'}.`,
-      `账户服务最后收到的是它的 ${operation}，回答：${answer ?? '无'}。`,
+      `The account service's last call for this order was ${operation}, which returned ${response ?? 'nothing'}.`,
+      `账户服务收到的这笔订单的最后一个请求是 ${operation}，响应：${response ?? '无'}。`,
     ),
     operations: [op],
     ...blame(operations, lastCommandOf(operations, op)),
   };
 }
 
-/** Each order that was placed is paid once. Where none was, nothing is to be said of it. */
+/** Checks that each placed order was paid exactly once. Returns no result if no order was placed. */
 function checkPayments(events: readonly HistoryEvent[]): CheckResult[] {
   const result = checkExactlyOnce(events, {
     effect(state) {
@@ -81,23 +81,26 @@ function checkPayments(events: readonly HistoryEvent[]): CheckResult[] {
   return [cause ? { ...result, cause } : result];
 }
 
-/** How often the service was asked to confirm what was paid twice. */
+/** Explains a duplicate payment by listing the Confirm requests that the service received for the order. */
 function confirms(events: readonly HistoryEvent[], { outcome, operations: proof }: CheckResult): Text | undefined {
   const operations = operationsOf(events);
   const paid = operations.get(proof.at(-1) ?? -1);
   const branch = paid && branchOf(paid);
   if (outcome !== 'violated' || !paid || branch === undefined) return undefined;
   const { process } = paid.invoke;
-  const asked = servedBy(process, operations, branch).filter(({ invoke }) => invoke.operation === 'confirm');
-  if (asked.length < 2) return undefined;
-  const times = asked.map(({ invoke }) => formatDuration(invoke.time));
+  const requests = servedBy(process, operations, branch).filter(({ invoke }) => invoke.operation === 'confirm');
+  if (requests.length < 2) return undefined;
+  const times = requests.map(({ invoke }) => formatDuration(invoke.time));
   return text(
-    `${process} was asked to confirm ${branch} ${times.length === 2 ? 'twice' : `${times.length} times`}, at ${times.join(', ')}: a coordinator that has not heard the answer asks again.`,
-    `${process} 一共收到${times.length === 2 ? '两' : ` ${times.length} `}次对 ${branch} 的 confirm（${times.join('、')}）：协调者没听到回答，就会再来一次。`,
+    `${process} received confirm for ${branch} ${times.length === 2 ? 'twice' : `${times.length} times`} (at ${times.join(', ')}). A coordinator retries when it gets no response.`,
+    `${process} 一共收到${times.length === 2 ? '两' : ` ${times.length} `}次对 ${branch} 的 confirm（${times.join('、')}）：协调者没收到响应就会重试。`,
   );
 }
 
-/** All or nothing and each once; what is given back or paid was reserved, what is reserved has an end, and no cent is made or lost. */
+/**
+ * Checks that orders are atomic and paid exactly once, that only reserved money is paid or released, that every
+ * reservation is resolved, and that money is conserved.
+ */
 export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
   return allOf(
     blameService(events, checkAtomicity(events, transactions)),
@@ -108,8 +111,11 @@ export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
   );
 }
 
-/** Besides, an order that nothing stood in the way of was placed: who reserves nothing has nothing to end. */
+/** Also checks that order `id` was placed. A service that refuses every Try passes all other checks. */
 export function checkOrderCompleted(events: readonly HistoryEvent[], id: string): CheckResult {
-  const sentence = text(`${id} was cancelled, though nothing stood in its way.`, `什么问题也没有，${id} 却被取消了。`);
+  const sentence = text(
+    `${id} was canceled even though it could have been fulfilled.`,
+    `${id} 本可以完成，却被取消了。`,
+  );
   return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id, sentence);
 }

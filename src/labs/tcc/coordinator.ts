@@ -1,6 +1,6 @@
 /**
- * The coordinator of this lab. As Seata's does, it writes down each order before it asks anybody, and what is decided before
- * it tells anybody; what it has brought to its end it does not ask about again.
+ * The lab's TCC coordinator. Like Seata's, it logs each order before the first Try and logs the decision before the
+ * first Confirm or Cancel. It never revisits a finished transaction.
  */
 import type { ServiceTools } from 'distributed-lab';
 
@@ -10,16 +10,16 @@ interface Order {
 
 type Outcome = 'confirm' | 'cancel';
 
-/** In the order in which they are told. The money comes first, and the order last: until then it is not placed. */
+/** The participants in notification order. The order service is last, so an order is paid before it is placed. */
 const services = ['account-service', 'stock-service', 'order-service'] as const;
-/** So often a service is asked to confirm or to cancel before that is left to the next recovery. */
+/** Maximum attempts at a Confirm or Cancel before it is left to the next recovery. */
 const attempts = 8;
 
 export const coordinator = ({ database, call, pause }: ServiceTools) => {
   const ask = (service: string, operation: string, order: Order): Promise<{ readonly state: string }> =>
     call(service, operation, { branch: order.id, request: order });
 
-  /** Whether it has reserved its part; who has not answered may have, or may do so yet. */
+  /** Returns whether the service acknowledged its Try. An unacknowledged Try may have run, or may still run. */
   async function hasTried(service: string, order: Order): Promise<boolean> {
     try {
       return (await ask(service, 'try', order)).state === 'tried';
@@ -28,8 +28,8 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
     }
   }
 
-  /** Asks until there is an answer; resolves with whether there was one. */
-  async function told(service: string, outcome: Outcome, order: Order): Promise<boolean> {
+  /** Sends Confirm or Cancel with retries, and returns whether the service acknowledged it. */
+  async function notify(service: string, outcome: Outcome, order: Order): Promise<boolean> {
     for (let attempt = 0; attempt < attempts; attempt += 1) {
       if (attempt > 0) await pause(Math.min(10 * 2 ** attempt, 200));
       try {
@@ -40,7 +40,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
     return false;
   }
 
-  /** The first who decides has decided. */
+  /** Logs a decision unless one already exists, and returns the logged decision. */
   async function decide({ id }: Order, outcome: Outcome): Promise<Outcome> {
     const { rows } = await database.query<{ state: Outcome }>(
       `UPDATE tcc_log SET state = CASE state WHEN 'trying' THEN $2 ELSE state END WHERE id = $1 RETURNING state`,
@@ -49,11 +49,12 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
     return (rows[0] as { state: Outcome }).state;
   }
 
-  /** Tells everybody, also those who have refused, or not answered: what they were asked for may still be on its way. */
+  /** Notifies every service, even one that refused or did not respond, because its Try may still be in flight. */
   async function end(order: Order, outcome: Outcome): Promise<void> {
-    const heard: boolean[] = [];
-    for (const service of services) heard.push(await told(service, outcome, order));
-    if (heard.every(Boolean)) await database.query(`UPDATE tcc_log SET state = 'ended' WHERE id = $1`, [order.id]);
+    const acknowledged: boolean[] = [];
+    for (const service of services) acknowledged.push(await notify(service, outcome, order));
+    if (acknowledged.every(Boolean))
+      await database.query(`UPDATE tcc_log SET state = 'ended' WHERE id = $1`, [order.id]);
   }
 
   return {
@@ -65,7 +66,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
       return { order: order.id, state: outcome === 'confirm' ? 'placed' : 'cancelled' };
     },
 
-    /** Ends what was begun and not ended: as it was decided, and what was not decided is cancelled. */
+    /** Finishes every open transaction according to its logged decision, and cancels those that have no decision. */
     async recover() {
       const { rows } = await database.query<{ request: Order }>(
         `SELECT request FROM tcc_log WHERE state <> 'ended' ORDER BY id`,

@@ -1,4 +1,7 @@
-/** What the rows of this lab mean. A service that keeps no fence is known by what it has set aside and what it has paid. */
+/**
+ * Annotations that the panel uses to display this lab's rows. If a service writes no fence rows, its state is inferred
+ * from its reservations and payments.
+ */
 import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
 
 export const meanings: DataAnnotations = {

@@ -15,24 +15,24 @@ import { tables } from './tables.ts';
 const file = 'tcc/services.ts';
 const operations = ['try', 'confirm', 'cancel'] as const;
 
-/** It runs the code that was chosen; the other services, and the coordinator, are the lab's. */
+/** The process that runs the code under test. The lab provides the coordinator and the other services. */
 const accountService = part('account-service', { part: 'accountService', operations, reaches: ['accounts'] });
 const stockService = part('stock-service', { part: 'stockService', file, operations, reaches: ['inventory'] });
 const orderService = part('order-service', { part: 'orderService', file, operations, reaches: ['orders'] });
 const services = [accountService, stockService, orderService];
 
-/** Its log is in the database of the orders. */
+/** The coordinator keeps its log in the `orders` database. */
 const coordinator = part('coordinator', {
   file: 'tcc/coordinator.ts',
   operations: ['order', 'recover'],
   reaches: ['orders'],
   calls: services.map(({ name }) => name),
-  // Nothing is slow here but the machine: what is to be unanswered has its connection broken.
+  // Long enough for a slow machine. Scenes make a call fail by dropping its connection, not by letting it time out.
   callLimit: 5000,
 });
 const link = 'coordinator>account-service';
-/** In a search it does not wait for who is frozen or cut off, ms. */
-const hastyLimit = 300;
+/** Call timeout during a fault search, in milliseconds. It limits the wait for a frozen or unreachable service. */
+const searchCallLimit = 300;
 
 const orderScene = {
   processes: [coordinator, ...services],
@@ -40,7 +40,7 @@ const orderScene = {
   check: checkOrders,
 } as const;
 
-/** The moment before the account service is asked to confirm: all have reserved, and it is decided. */
+/** The point just before the account service's Confirm, when every Try has succeeded and the decision is logged. */
 const beforeConfirm: CrashPointFilter = { side: 'before', operation: 'call confirm', service: 'account-service' };
 
 const refused: Scene = {
@@ -50,7 +50,7 @@ const refused: Scene = {
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
   async run(stage) {
     const decided = await stage.crashPoint('coordinator', beforeConfirm);
-    // 75.00 of Ann's 100.00, and once more: the second is refused while the first is reserved.
+    // Each order needs 75.00 of Ann's 100.00, so the second is refused while the first holds its reservation.
     const first = order(stage, 'order-1', 3);
     await decided.reached(first);
     await order(stage, 'order-2', 3).ok();
@@ -60,7 +60,7 @@ const refused: Scene = {
   check: (events) => checkOrderCompleted(events, 'order-1'),
 };
 
-/** A try comes to this place in the account service and stands there; its call breaks, and the coordinator cancels the order. */
+/** Pauses the account service's Try at `where` and drops its connection, so that the coordinator cancels the order. */
 async function cancelledAt(
   stage: Stage,
   where: CrashPointFilter,
@@ -77,7 +77,7 @@ async function cancelledAt(
     await tried;
   }
   await ordering.ok();
-  // Whatever the coordinator has not ended, it ends now.
+  // Let the coordinator finish any transaction that is still open.
   await recover(stage);
 }
 
@@ -85,7 +85,7 @@ const lateTry: Scene = {
   ...orderScene,
   id: 'late-try',
   expect: { naive: 'violated', recorded: 'violated', reference: 'holds' },
-  // Before it has touched the database, and until everybody has cancelled.
+  // The Try pauses before its first statement, and resumes after every service has canceled the order.
   run: (stage) => cancelledAt(stage, { side: 'before', service: 'accounts' }, (ordering) => ordering.ok()),
 };
 
@@ -94,7 +94,7 @@ const cancelBesideTry: Scene = {
   id: 'cancel-beside-try',
   watch: [...orderScene.watch, 'waiting/'],
   expect: { naive: 'holds', recorded: 'violated', reference: 'holds' },
-  // After it has moved the money and before it commits, and until the cancel is over, or waits for it.
+  // The Try pauses between reserving and committing, and resumes once the Cancel has finished or is blocked.
   run: (stage) =>
     cancelledAt(stage, { side: 'after', service: 'accounts', words: 'update account' }, (ordering) =>
       Promise.race([
@@ -105,8 +105,8 @@ const cancelBesideTry: Scene = {
     ),
 };
 
-/** The account service, if it was killed, is there again, the order comes to its end, and the coordinator ends what is left. */
-async function comesBack(stage: Stage, ordering: Operation): Promise<void> {
+/** Restarts the account service if it was killed, waits for the order to finish, and runs recovery. */
+async function restartAndFinish(stage: Stage, ordering: Operation): Promise<void> {
   await stage.heal('kill', 'account-service');
   await ordering.ok();
   await recover(stage);
@@ -117,7 +117,7 @@ const deadService: Scene = {
   id: 'dead-service',
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
   async run(stage) {
-    // In the midst of a confirm.
+    // Crash in the middle of a Confirm.
     const decided = await stage.crashPoint('coordinator', beforeConfirm);
     const first = order(stage, 'order-1');
     if (await decided.reached(first)) {
@@ -129,9 +129,9 @@ const deadService: Scene = {
       decided.release();
       if (await paying.reached(first)) await stage.fault('kill', 'account-service');
     }
-    await comesBack(stage, first);
+    await restartAndFinish(stage, first);
 
-    // After it, and before the coordinator hears of it.
+    // Crash after a Confirm has committed, but before the coordinator receives the response.
     const again = await stage.crashPoint('coordinator', beforeConfirm);
     const second = order(stage, 'order-2');
     if (await again.reached(second)) {
@@ -143,7 +143,7 @@ const deadService: Scene = {
       await stage.fault('sever', link);
       await stage.heal('hold', link);
     }
-    await comesBack(stage, second);
+    await restartAndFinish(stage, second);
   },
 };
 
@@ -153,9 +153,9 @@ const deadCoordinator: Scene = {
   expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
   async run(stage) {
     const points: readonly CrashPointFilter[] = [
-      // One of three has confirmed.
+      // One of the three services has confirmed.
       { side: 'after', operation: 'call confirm' },
-      // All have reserved, and nothing is decided.
+      // Every Try has succeeded, but no decision is logged yet.
       { side: 'after', operation: 'call try', nth: services.length },
     ];
     for (const [i, where] of points.entries()) {
@@ -176,12 +176,12 @@ export const tcc: Lab = defineLab({
   services: shopDatabases(undefined, tables),
   clients: [
     naiveClient,
-    { id: 'recorded', title: text('with a record', '加操作记录') },
+    { id: 'recorded', title: text('with a branch log', '加操作记录') },
     { ...referenceClient, pattern: 'tcc-participant.ts' },
   ],
   scenes: [refused, lateTry, cancelBesideTry, deadService, deadCoordinator],
   search: tccSearch(
-    { processes: [{ ...coordinator, callLimit: hastyLimit }, ...services], watch: orderScene.watch },
+    { processes: [{ ...coordinator, callLimit: searchCallLimit }, ...services], watch: orderScene.watch },
     order,
   ),
   meanings,

@@ -11,7 +11,7 @@ interface Message {
   readonly request: Order;
 }
 
-/** Sets the money aside. Resolves with false when there is not enough. */
+/** Reserves the order's amount. Returns false if the balance is too low. */
 async function reserve({ query }: Session, { customer, amount }: Order): Promise<boolean> {
   const { rowCount } = await query(
     'UPDATE account SET balance = balance - $2, reserved = reserved + $2 WHERE owner = $1 AND balance >= $2',
@@ -20,14 +20,14 @@ async function reserve({ query }: Session, { customer, amount }: Order): Promise
   return rowCount === 1;
 }
 
-/** Pays with what is set aside. */
+/** Pays the shop with the reserved money. */
 async function pay({ query }: Session, { id, customer, amount }: Order): Promise<void> {
   await query('UPDATE account SET reserved = reserved - $2 WHERE owner = $1', [customer, amount]);
   await query(`UPDATE account SET balance = balance + $1 WHERE owner = 'shop'`, [amount]);
   await query('INSERT INTO payment (order_id, customer, amount) VALUES ($1, $2, $3)', [id, customer, amount]);
 }
 
-/** Gives back what is set aside. */
+/** Releases the reserved money back to the customer's balance. */
 async function giveBack({ query }: Session, { customer, amount }: Order): Promise<void> {
   await query('UPDATE account SET balance = balance + $2, reserved = reserved - $2 WHERE owner = $1', [
     customer,
@@ -35,7 +35,7 @@ async function giveBack({ query }: Session, { customer, amount }: Order): Promis
   ]);
 }
 
-/** Does what it is asked for, as often as it is asked for it. */
+/** Executes every request that arrives, including duplicates. */
 export const accountService = ({ database }: ServiceTools) => ({
   async try({ request }: Message) {
     return (await reserve(database, request)) ? { state: 'tried' } : { state: 'refused', reason: 'not enough money' };

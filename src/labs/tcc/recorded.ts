@@ -11,7 +11,7 @@ interface Message {
   readonly request: Order;
 }
 
-/** Sets the money aside. Resolves with false when there is not enough. */
+/** Reserves the order's amount. Returns false if the balance is too low. */
 async function reserve({ query }: Session, { customer, amount }: Order): Promise<boolean> {
   const { rowCount } = await query(
     'UPDATE account SET balance = balance - $2, reserved = reserved + $2 WHERE owner = $1 AND balance >= $2',
@@ -20,14 +20,14 @@ async function reserve({ query }: Session, { customer, amount }: Order): Promise
   return rowCount === 1;
 }
 
-/** Pays with what is set aside. */
+/** Pays the shop with the reserved money. */
 async function pay({ query }: Session, { id, customer, amount }: Order): Promise<void> {
   await query('UPDATE account SET reserved = reserved - $2 WHERE owner = $1', [customer, amount]);
   await query(`UPDATE account SET balance = balance + $1 WHERE owner = 'shop'`, [amount]);
   await query('INSERT INTO payment (order_id, customer, amount) VALUES ($1, $2, $3)', [id, customer, amount]);
 }
 
-/** Gives back what is set aside. */
+/** Releases the reserved money back to the customer's balance. */
 async function giveBack({ query }: Session, { customer, amount }: Order): Promise<void> {
   await query('UPDATE account SET balance = balance + $2, reserved = reserved - $2 WHERE owner = $1', [
     customer,
@@ -35,7 +35,7 @@ async function giveBack({ query }: Session, { customer, amount }: Order): Promis
   ]);
 }
 
-/** A row for each branch says what was done about it, and is written with the change. */
+/** Records each branch's state in a row, in the same transaction as the balance change. */
 export const accountService = ({ database }: ServiceTools) => ({
   async try({ branch, request }: Message) {
     try {
@@ -67,7 +67,7 @@ export const accountService = ({ database }: ServiceTools) => ({
   },
 });
 
-/** Resolves with false when nothing is reserved: it was never tried, or has ended before. */
+/** Finishes a branch. Returns false if its Try never ran or the branch has already finished. */
 async function end({ query }: Session, branch: string, state: 'confirmed' | 'cancelled'): Promise<boolean> {
   const { rowCount } = await query(`UPDATE tcc_fence SET state = $2 WHERE branch = $1 AND state = 'tried'`, [
     branch,

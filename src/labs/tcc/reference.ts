@@ -1,4 +1,4 @@
-/** The pattern of `patterns/tcc-participant.ts`, as the account service of this lab. */
+/** The reference account service, built on `patterns/tcc-participant.ts`. */
 import type { ServiceTools } from 'distributed-lab';
 import { TccParticipant, TccRefused } from '../../patterns/tcc-participant.ts';
 
@@ -15,7 +15,7 @@ export const accountService = ({ database }: ServiceTools) =>
         'UPDATE account SET balance = balance - $2, reserved = reserved + $2 WHERE owner = $1 AND balance >= $2',
         [customer, amount],
       );
-      if (rowCount === 0) throw new TccRefused(`${customer} has not enough money`);
+      if (rowCount === 0) throw new TccRefused(`${customer} has insufficient funds`);
     },
     async confirm({ query }, { id, customer, amount }) {
       await query('UPDATE account SET reserved = reserved - $2 WHERE owner = $1', [customer, amount]);

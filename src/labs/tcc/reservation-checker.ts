@@ -1,4 +1,4 @@
-/** What is set aside in the accounts: nothing is given back or paid that was not, and all of it comes to an end. */
+/** Checks that only reserved money is paid or released, and that every reservation is eventually resolved. */
 
 import { blame, blameCommands } from '../../checkers/core/blame.ts';
 import { type CheckResult, passed } from '../../checkers/core/check-result.ts';
@@ -11,7 +11,7 @@ import { formatMoney } from '../../protocol/money.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { rowOf } from '../../workloads/services/table-rows.ts';
 
-/** Cents. */
+/** Money is in cents. */
 interface Account {
   readonly owner: string;
   readonly balance: number;
@@ -22,33 +22,33 @@ function accountIn(state: ServerState): Account | undefined {
   return rowOf<Account>('account', state);
 }
 
-/** All that is in an account, whether its owner can spend it or not. */
+/** Returns an account's total: the available balance plus the reserved amount. */
 export function moneyIn(state: ServerState): number | undefined {
   const account = accountIn(state);
   return account && account.balance + account.reserved;
 }
 
-/** Judges by the servers' word whether ever more was given back, or paid, than was set aside. */
+/** Checks the observed server states for any point at which more money was paid or released than was reserved. */
 export function checkReservations(events: readonly HistoryEvent[]): CheckResult {
   const changes = changesOf(events).filter(({ state }) => accountIn(state));
   const short = changes.find(({ state }) => reservedIn(state) < 0);
   if (!short) {
     return passed(
       'reservations-covered',
-      text('No order touched money that was reserved for another.', '谁也没有动过别的订单预留的钱。'),
+      text("No order used another order's reserved money.", '谁也没有动过别的订单预留的钱。'),
     );
   }
   const operations = operationsOf(events);
   const { owner, balance, reserved } = accountIn(short.state) as Account;
   const [free, aside, at] = [formatMoney(balance), formatMoney(reserved), formatDuration(short.state.time)];
-  const taken = firstOfNothing(operations, changes);
+  const taken = firstOverdraw(operations, changes);
   const guilty = commandOf(operations, (taken?.change ?? short).state);
   return {
     outcome: 'violated',
     name: 'reservation-overdrawn',
     sentence: text(
-      `At ${at} ${owner} has ${aside} reserved and ${free} to spend: more was taken out of the reserve than was put in.`,
-      `${at} 时，${owner} 的预留成了 ${aside}，可用余额 ${free}：拿走的比预留的还多。`,
+      `At ${at}, ${owner} had ${aside} reserved and ${free} available. More money was paid or released than had been reserved.`,
+      `${at} 时，${owner} 的预留成了 ${aside}，可用余额 ${free}：扣减或释放的金额超过了预留的金额。`,
     ),
     ...(taken ? { cause: causeOf(taken) } : {}),
     ...blameCommands(operations, guilty),
@@ -59,14 +59,14 @@ export function checkReservations(events: readonly HistoryEvent[]): CheckResult 
 interface Taken {
   readonly change: Change;
   readonly by: Operation;
-  /** The branch in whose name it was taken. */
+  /** The branch that paid or released the money. */
   readonly branch: string;
-  /** Cents. */
+  /** Money is in cents. */
   readonly amount: number;
 }
 
-/** The first that was taken in the name of a branch that had not so much set aside, as far as the history tells who asked. */
-function firstOfNothing(operations: Operations, changes: readonly Change[]): Taken | undefined {
+/** Finds the first change that took more than its branch had reserved. Skips changes with no known branch. */
+function firstOverdraw(operations: Operations, changes: readonly Change[]): Taken | undefined {
   const held = new Map<string, number>();
   for (const change of changes) {
     const by = operationOf(operations, change.state);
@@ -82,14 +82,14 @@ function firstOfNothing(operations: Operations, changes: readonly Change[]): Tak
 
 function causeOf({ by, branch, amount }: Taken): Text {
   const { process, operation } = by.invoke;
-  const much = formatMoney(amount);
+  const formatted = formatMoney(amount);
   return text(
-    `${process}'s ${operation} of ${branch} took ${much} out, but ${branch} had not reserved that.`,
-    `${process} 为 ${branch} 执行 ${operation}，从预留里拿走了 ${much}，可 ${branch} 并没有预留这笔钱。`,
+    `${process}'s ${operation} for ${branch} deducted ${formatted} from the reserved money, but ${branch} had not reserved that amount.`,
+    `${process} 为 ${branch} 执行 ${operation}，从预留里拿走了 ${formatted}，可 ${branch} 并没有预留这笔钱。`,
   );
 }
 
-/** Judges by the servers' last word whether something is left that has no end, and says who has seen to it. */
+/** Checks the final server state for unresolved reservations and orders, and explains the oldest one. */
 export function checkOpenReservations(events: readonly HistoryEvent[]): CheckResult {
   const result = checkUnfinished(events, leftIn);
   const [oldest] = findUnfinished(events, leftIn);
@@ -101,7 +101,7 @@ export function checkOpenReservations(events: readonly HistoryEvent[]): CheckRes
   return { ...result, ...explanation };
 }
 
-/** What is set aside was cancelled before. */
+/** Explains a leftover reservation whose branch the service had already reported as canceled. */
 function cancelledBefore(operations: Operations, by: Operation | undefined): Partial<CheckResult> {
   const branch = by && branchOf(by);
   if (!by || branch === undefined) return {};
@@ -113,13 +113,13 @@ function cancelledBefore(operations: Operations, by: Operation | undefined): Par
   const at = formatDuration(cancelled.completion.time);
   return {
     cause: text(
-      `The ${operation} of ${branch} reserved it, though ${process} had answered at ${at} that ${branch} is cancelled. So nobody will come back for it.`,
-      `这是 ${branch} 的 ${operation} 预留的，可 ${process} 在 ${at} 就答复说 ${branch} 已经取消：不会再有人来过问了。`,
+      `The ${operation} for ${branch} reserved this money even though ${process} had acknowledged the cancel for ${branch} at ${at}, so the money will never be released.`,
+      `这是 ${branch} 的 ${operation} 预留的，可 ${process} 在 ${at} 就已返回 ${branch} 取消成功，这笔钱再也不会被释放。`,
     ),
   };
 }
 
-/** The account service does not answer what it is asked for, however often. */
+/** Explains an order that is unfinished because calls to the account service keep failing. */
 function neverAnswered(operations: Operations, branch: string): Partial<CheckResult> {
   const failed = servedBy('account-service', operations, branch).filter(({ completion }) => completion?.type !== 'ok');
   const last = failed.at(-1);
@@ -128,8 +128,8 @@ function neverAnswered(operations: Operations, branch: string): Partial<CheckRes
   const error = last.completion?.error ?? '';
   return {
     cause: text(
-      `${process} refuses its ${operation}, so the coordinator has to ask for ever: ${error}`,
-      `${process} 一直不执行它的 ${operation}，协调者只能一直重试：${error}`,
+      `The order's ${operation} keeps failing in ${process}, so the coordinator has to retry forever: ${error}`,
+      `${process} 执行这笔订单的 ${operation} 一直失败，协调者只能不断重试：${error}`,
     ),
     operations: [op],
     ...blame(operations, lastCommandOf(operations, op)),
@@ -139,25 +139,23 @@ function neverAnswered(operations: Operations, branch: string): Partial<CheckRes
 function leftIn(state: ServerState): OpenItem | undefined {
   const account = accountIn(state);
   if (account && account.reserved > 0) {
-    const much = formatMoney(account.reserved);
-    return { id: account.owner, what: text(`${much} reserved`, `预留的 ${much}`) };
+    const formatted = formatMoney(account.reserved);
+    return { id: account.owner, what: text(`${formatted} reserved`, `预留的 ${formatted}`) };
   }
   const begun = rowOf<{ id: string; state: string }>('tcc_log', state);
-  return begun && begun.state !== 'ended'
-    ? { id: begun.id, what: text('an order that was never ended', '没有了结的订单') }
-    : undefined;
+  return begun && begun.state !== 'ended' ? { id: begun.id, what: text('an open order', '未结束的订单') } : undefined;
 }
 
 function reservedIn(state: ServerState): number {
   return accountIn(state)?.reserved ?? 0;
 }
 
-/** What a process was asked for about a branch, in order. */
+/** Returns the requests that a process received for a branch, in order. */
 export function servedBy(process: string, operations: Operations, branch: string): Operation[] {
   return [...operations.values()].filter((one) => one.invoke.process === process && branchOf(one) === branch);
 }
 
-/** What a participant is asked for is about a branch. */
+/** Returns the branch ID in a request to a participant. */
 export function branchOf({ invoke }: Operation): string | undefined {
   const { branch } = (invoke.value ?? {}) as { readonly branch?: unknown };
   return typeof branch === 'string' ? branch : undefined;

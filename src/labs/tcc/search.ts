@@ -1,4 +1,4 @@
-/** The workload on which an account service is searched for what breaks it: two orders, each brought to its end. */
+/** The fault search for TCC account services. The workload runs two orders to completion. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { operationsOf, type Operation as RecordedOperation } from '../../checkers/core/operations.ts';
@@ -31,22 +31,22 @@ import { rowOf } from '../../workloads/services/table-rows.ts';
 import { checkOrderCompleted, checkOrders } from './checker.ts';
 import { branchOf, checkReservations } from './reservation-checker.ts';
 
-/** As many boundaries as two orders have. */
+/** Number of command boundaries in two orders. */
 const boundaries = 40;
 
-/** The coordinator's log is always there: without it nobody would know what is to be ended. */
+/** No fault targets the coordinator's log, because recovery needs the log to find open transactions. */
 const faults: readonly FaultRange[] = [
   ...processFaults('account-service', { boundaries, links: ['accounts'] }),
   ...processFaults('coordinator', { boundaries, links: ['account-service', 'stock-service', 'order-service'] }),
   ...linkFaults('coordinator', { boundaries, links: ['account-service'], most: 700 }),
 ];
 
-/** @param order asks the coordinator for an order; the money is enough for four of a kind */
+/** @param order sends an order to the coordinator. The customer can afford four books in total. */
 export function tccSearch(
   base: Pick<LabSearch, 'processes' | 'watch'>,
   order: (stage: Stage, id: string, quantity?: number) => Operation,
 ): LabSearch {
-  /** @param rounds what is ordered at once */
+  /** @param rounds groups of order IDs. The orders in a group are placed concurrently. */
   const run = async (stage: Stage, rounds: readonly (readonly string[])[]): Promise<void> => {
     const tracker = new ProcessTracker(stage);
     const open = openKeys(stage, (state) => begunIn(state) !== undefined);
@@ -60,7 +60,7 @@ export function tccSearch(
       }
     }
   };
-  /** The coordinator does not hear that the second order has its money, and gives it up. */
+  /** Reserves money for two orders. The response to the second Try is delayed, so that order is canceled. */
   const twoReserved = (description: Text, first: 'confirm' | 'cancel'): Scenario => ({
     id: `two-reservations-${first}-first`,
     description,
@@ -70,20 +70,23 @@ export function tccSearch(
       stage.listen((event) => {
         if (event.type === 'invoke' && event.process === 'account-service' && event.operation === 'try') tried += 1;
       });
-      /** Returns what lets it go on. On a busy machine the coordinator may give an order up too soon: then another comes. */
+      /**
+       * Pauses a new order before the call `end` and returns a function that resumes it. If the order times out too
+       * early on a busy machine, another order takes its place.
+       */
       const decided = async (end: string): Promise<() => Promise<unknown>> => {
         for (let i = 1; ; i += 1) {
           const before = tried;
           const point = await stage.crashPoint('coordinator', { side: 'before', operation: `call ${end}` });
           const ordering = order(stage, `order-${++orders}`);
-          const goOn = (): Promise<unknown> => {
+          const resume = (): Promise<unknown> => {
             point.release();
             return succeeds(ordering);
           };
-          const stands = await point.reached(ordering);
+          const isPaused = await point.reached(ordering);
           await tracker.waitUntilIdle('account-service');
-          if ((stands && tried > before) || i === 3) return goOn;
-          await goOn();
+          if ((isPaused && tried > before) || i === 3) return resume;
+          await resume();
         }
       };
       const confirm = await decided('confirm');
@@ -94,10 +97,10 @@ export function tccSearch(
       await run(stage, [[]]);
     },
   });
-  /** A recovery overtakes an order that stands there, and both tell the same. */
-  const toldTwice = (end: 'confirm' | 'cancel', where: CrashPointFilter): Scenario => ({
+  /** Runs recovery while an order is paused at `where`, so that the same Confirm or Cancel is sent twice. */
+  const concurrentDuplicate = (end: 'confirm' | 'cancel', where: CrashPointFilter): Scenario => ({
     id: `concurrent-duplicate-${end}`,
-    description: text(`The same ${end} comes twice at once.`, `同一个 ${end} 同时到了两次。`),
+    description: text(`Two copies of the same ${end} request arrive concurrently.`, `同一个 ${end} 同时到了两次。`),
     run: inLockstep('account-service', end, async (stage) => {
       const point = await stage.crashPoint('coordinator', where);
       const ordering = order(stage, 'order-1');
@@ -112,25 +115,25 @@ export function tccSearch(
   const repeated: Scenario = {
     id: 'duplicate-requests',
     description: text(
-      'A try comes again while its money is reserved. When the order is over, all its requests come once more.',
+      'A duplicate try request arrives while the money is reserved. After the order finishes, all of its requests are delivered again.',
       '钱还预留着，同一个 try 又来了一次；订单结束后，它的每个请求又都重来了一遍。',
     ),
     async run(stage) {
       const service = stage.client('account-service');
-      const heard = new Map<string, unknown>();
+      const received = new Map<string, unknown>();
       stage.listen((event) => {
         if (event.type === 'invoke' && event.process === service.name && event.service === undefined)
-          heard.set(event.operation, event.value);
+          received.set(event.operation, event.value);
       });
-      const again = async (): Promise<void> => {
-        for (const [operation, message] of [...heard]) await succeeds(service.ask(operation, message));
+      const redeliver = async (): Promise<void> => {
+        for (const [operation, message] of [...received]) await succeeds(service.ask(operation, message));
       };
       const decided = await stage.crashPoint('coordinator', { side: 'before', operation: 'call confirm' });
       const ordering = order(stage, 'order-1');
-      if (await decided.reached(ordering)) await again();
+      if (await decided.reached(ordering)) await redeliver();
       decided.release();
       await succeeds(ordering);
-      await again();
+      await redeliver();
       await run(stage, [[]]);
     },
   };
@@ -153,7 +156,7 @@ export function tccSearch(
       {
         id: 'refused-while-reserved',
         description: text(
-          'An order is refused while the money is reserved for another.',
+          'An order is refused because the money is reserved for another order.',
           '钱已经为一笔订单预留，另一笔订单因此被拒。',
         ),
         async run(stage) {
@@ -168,25 +171,28 @@ export function tccSearch(
       },
       twoReserved(
         text(
-          'Money is reserved for two orders. One is cancelled, and then the other confirmed.',
+          'Money is reserved for two orders. One is canceled, and then the other is confirmed.',
           '两笔订单都预留了钱：一笔先取消，另一笔随后确认。',
         ),
         'cancel',
       ),
       twoReserved(
         text(
-          'Money is reserved for two orders. One is confirmed, and then the other cancelled.',
+          'Money is reserved for two orders. One is confirmed, and then the other is canceled.',
           '两笔订单都预留了钱：一笔先确认，另一笔随后取消。',
         ),
         'confirm',
       ),
       concurrentRequests('account-service', 'try', (stage) => run(stage, [['order-1', 'order-2']])),
       repeated,
-      toldTwice('confirm', { side: 'before', operation: 'call confirm' }),
-      toldTwice('cancel', { side: 'after', operation: 'call try', nth: 3 }),
+      concurrentDuplicate('confirm', { side: 'before', operation: 'call confirm' }),
+      concurrentDuplicate('cancel', { side: 'after', operation: 'call try', nth: 3 }),
       {
         id: 'try-after-cancel',
-        description: text('A try goes on seconds after its cancel.', 'cancel 之后又过了几秒，try 才开始执行。'),
+        description: text(
+          'A delayed try request runs several seconds after its order was canceled.',
+          'cancel 之后又过了几秒，try 才开始执行。',
+        ),
         async run(stage) {
           const tracker = new ProcessTracker(stage);
           const early = await stage.crashPoint('account-service', { side: 'before', during: 'try' });
@@ -199,7 +205,7 @@ export function tccSearch(
         },
       },
     ],
-    // The try stands until the coordinator has given it up.
+    // The Try stays paused until the coordinator times out and sends Cancel.
     race: {
       contenders: [
         { process: 'account-service', during: 'try' },
@@ -212,25 +218,28 @@ export function tccSearch(
   };
 }
 
-/** The order that the coordinator has begun and not ended. */
+/** Returns the order ID if this row is an unfinished entry in the coordinator's log. */
 function begunIn(state: ServerState): string | undefined {
   const begun = rowOf<{ id: string; state: string }>('tcc_log', state);
   return begun && begun.state !== 'ended' ? begun.id : undefined;
 }
 
-/** As all orders are judged; but of one that has no end because the account service was not heard, only what nothing can mend. */
+/**
+ * Checks the orders. If an order is still open because the account service's response never arrived, only an overdrawn
+ * reservation counts as a violation, since a later retry could fix anything else.
+ */
 function check(events: readonly HistoryEvent[]): CheckResult {
   const result = checkOrders(events);
   if (result.outcome !== 'violated') return result;
   const open = lastStates(events).flatMap((state) => begunIn(state) ?? []);
   const endings = lastEndings(events);
-  const unheard = open.find((id) => endings.get(id)?.completion?.type !== 'fail');
-  if (unheard === undefined) return result;
+  const unacknowledged = open.find((id) => endings.get(id)?.completion?.type !== 'fail');
+  if (unacknowledged === undefined) return result;
   const reservations = checkReservations(events);
-  return reservations.outcome === 'violated' ? reservations : stillInProgress(unheard);
+  return reservations.outcome === 'violated' ? reservations : stillInProgress(unacknowledged);
 }
 
-/** The last confirm or cancel call to the account service, by order. */
+/** Returns the last Confirm or Cancel call to the account service for each order. */
 function lastEndings(events: readonly HistoryEvent[]): ReadonlyMap<string | undefined, RecordedOperation> {
   const calls = [...operationsOf(events).values()].filter(
     ({ invoke }) => invoke.service === 'account-service' && /^call (confirm|cancel)$/.test(invoke.operation),

@@ -1,4 +1,4 @@
-/** The other two services of an order, each with its own database, behind the fence of `patterns/tcc-participant.ts`. */
+/** The order and stock services. Each has its own database and uses the fence in `patterns/tcc-participant.ts`. */
 import type { ServiceTools } from 'distributed-lab';
 import { TccParticipant, TccRefused } from '../../patterns/tcc-participant.ts';
 
@@ -7,7 +7,7 @@ interface Order {
   readonly customer: string;
   readonly item: string;
   readonly quantity: number;
-  /** Cents. */
+  /** Amount in cents. */
   readonly amount: number;
 }
 

@@ -11,7 +11,7 @@ interface Message {
   readonly request: Order;
 }
 
-/** Sets the money aside. Resolves with false when there is not enough. */
+/** Reserves the order's amount. Returns false if the balance is too low. */
 async function reserve({ query }: Session, { customer, amount }: Order): Promise<boolean> {
   const { rowCount } = await query(
     'UPDATE account SET balance = balance - $2, reserved = reserved + $2 WHERE owner = $1 AND balance >= $2',
@@ -20,14 +20,14 @@ async function reserve({ query }: Session, { customer, amount }: Order): Promise
   return rowCount === 1;
 }
 
-/** Pays with what is set aside. */
+/** Pays the shop with the reserved money. */
 async function pay({ query }: Session, { id, customer, amount }: Order): Promise<void> {
   await query('UPDATE account SET reserved = reserved - $2 WHERE owner = $1', [customer, amount]);
   await query(`UPDATE account SET balance = balance + $1 WHERE owner = 'shop'`, [amount]);
   await query('INSERT INTO payment (order_id, customer, amount) VALUES ($1, $2, $3)', [id, customer, amount]);
 }
 
-/** Gives back what is set aside. */
+/** Releases the reserved money back to the customer's balance. */
 async function giveBack({ query }: Session, { customer, amount }: Order): Promise<void> {
   await query('UPDATE account SET balance = balance + $2, reserved = reserved - $2 WHERE owner = $1', [
     customer,
@@ -47,7 +47,7 @@ export const accountService = ({ database }: ServiceTools) => ({
           `INSERT INTO tcc_fence (branch, state) VALUES ($1, 'tried') ON CONFLICT (branch) DO NOTHING`,
           [branch],
         );
-        // It was tried before, or cancelled before it came.
+        // This Try is a duplicate, or its Cancel arrived first.
         if (first === 0) return { state: await stateOf(session, branch) };
         if (!(await reserve(session, request))) throw new Refused(`${request.customer} has not enough money`);
         return { state: 'tried' };
@@ -71,7 +71,7 @@ export const accountService = ({ database }: ServiceTools) => ({
 
   async cancel({ branch, request }: Message) {
     return database.transaction(async (session) => {
-      // Where it was not tried this row keeps the try out; beside a try that is under way it waits for its commit.
+      // The tombstone blocks a late Try. If a Try is in progress, this INSERT waits for it.
       const { rowCount: unheardOf } = await session.query(
         `INSERT INTO tcc_fence (branch, state) VALUES ($1, 'cancelled') ON CONFLICT (branch) DO NOTHING`,
         [branch],

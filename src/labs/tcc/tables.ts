@@ -1,4 +1,7 @@
-/** What the databases of this lab have beside the shop's tables: a fence each, what is reserved, what shows that an order was done there, and the coordinator's log. */
+/**
+ * This lab's additions to the shop schema: a fence table in each database, `reserved` columns, shipment and payment
+ * records, and the coordinator's log.
+ */
 import { tccFence } from '../../patterns/tcc-participant.ts';
 
 const tccLog = `

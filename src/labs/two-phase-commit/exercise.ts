@@ -1,25 +1,29 @@
 import type { DatabasesTools } from 'distributed-lab';
 
-// Two-phase commit over three databases, with the decision in memory. Let it outlive its coordinator.
+// This coordinator runs two-phase commit across three databases, but keeps its decision only in
+// memory. Make the decision survive a coordinator crash.
 //
-//   order    does an order in all databases, or in none. Returns { outcome: 'committed' }, or 'aborted';
-//            an error says that nobody knows.
-//   recover  ends what is left prepared, all of it, and the same way everywhere. Another process of this code runs it,
-//            while the coordinator that began an order may be dead, or only slow.
+//   order    Commits an order in all databases or in none. Returns { outcome: 'committed' } or
+//            { outcome: 'aborted' }. Throwing an error means that the outcome is unknown.
+//   recover  Resolves every remaining prepared transaction, with the same outcome in all
+//            databases. It runs in another process. The coordinator that started the order may
+//            have crashed, or may just be slow.
 //
-// For what is decided there is a table in `orders`, empty at first:
-//   decisions (id text PRIMARY KEY, outcome text CHECK (outcome IN ('commit', 'abort')), decided timestamptz DEFAULT …)
-//zh-cn 跨三个库的两阶段提交，决定只记在内存里。让这个决定活得比协调者久。
+// The `orders` database has an initially empty table for the decision log:
+//   decisions (id text PRIMARY KEY, outcome text CHECK (outcome IN ('commit', 'abort')),
+//              decided timestamptz DEFAULT …)
+//zh-cn 跨三个库的两阶段提交，决定只记在内存里。请让决定在协调者宕机后也不丢失。
 //zh-cn
 //zh-cn   order    要么在所有库里都做成这笔订单，要么都不做。返回 { outcome: 'committed' } 或 'aborted'；
-//zh-cn            抛异常表示谁也不知道结果。
-//zh-cn   recover  了结所有遗留的预备事务，一个不剩，而且各个库的结局要一致。它由另一个进程执行，
+//zh-cn            抛异常表示结果未知。
+//zh-cn   recover  了结所有遗留的已准备事务，一个不剩，而且各个库的结局要一致。它由另一个进程执行，
 //zh-cn            跑的是同一份代码；开始那笔订单的协调者可能宕机了，也可能只是慢。
 //zh-cn
 //zh-cn 决定可以写进 `orders` 库里的这张表，一开始是空的：
 //zh-cn   decisions (id text PRIMARY KEY, outcome text CHECK (outcome IN ('commit', 'abort')), decided timestamptz DEFAULT …)
 
-// `databases.orders.query(sql, values)` resolves with { rows, rowCount }. An error's `code` is the SQLSTATE.
+// `databases.orders.query(sql, values)` resolves to { rows, rowCount }. If a query fails, the
+// error's `code` is the SQLSTATE.
 //zh-cn `databases.orders.query(sql, 参数)` 返回 { rows, rowCount }。错误的 `code` 是 SQLSTATE。
 
 type Name = 'orders' | 'inventory' | 'accounts';
@@ -33,7 +37,7 @@ interface Order {
   readonly amount: number;
 }
 
-/** What an order is in each database. */
+/** Returns the statements that an order runs in each database. */
 /**zh-cn 一笔订单在各个库里要做的事。 */
 const branches = ({ id, customer, item, quantity, amount }: Order): [Name, Statement[]][] => [
   ['orders', [[`INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')`, [id, customer, item, quantity, amount]]]],
@@ -55,9 +59,9 @@ const branches = ({ id, customer, item, quantity, amount }: Order): [Name, State
 ];
 
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
-  /** Orders that are decided, with the databases that have not been told yet. */
+  /** For each decided order, the databases that have not committed yet. */
   /**zh-cn 已经拍板的订单，以及还没通知到的库。 */
-  const untold = new Map<string, Name[]>();
+  const uncommitted = new Map<string, Name[]>();
 
   async function prepare(id: string, name: Name, statements: Statement[]): Promise<void> {
     await databases[name].session(async ({ query }) => {
@@ -68,12 +72,12 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   }
 
   async function commit(id: string): Promise<void> {
-    const names = untold.get(id) ?? [];
+    const names = uncommitted.get(id) ?? [];
     for (const name of [...names]) {
       await databases[name].query(`COMMIT PREPARED '${id}:${name}'`);
       names.shift();
     }
-    untold.delete(id);
+    uncommitted.delete(id);
   }
 
   return {
@@ -88,13 +92,13 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
         for (const name of prepared) await databases[name].query(`ROLLBACK PREPARED '${order.id}:${name}'`);
         return { outcome: 'aborted' };
       }
-      untold.set(order.id, prepared);
+      uncommitted.set(order.id, prepared);
       await commit(order.id);
       return { outcome: 'committed' };
     },
 
     async recover() {
-      for (const id of [...untold.keys()]) await commit(id);
+      for (const id of [...uncommitted.keys()]) await commit(id);
     },
   };
 };

@@ -12,7 +12,7 @@ import { tables } from './tables.ts';
 
 const coordinates = { part: 'coordinator', operations: ['order', 'recover'], reaches: shopServices } as const;
 const coordinator = part('coordinator', coordinates);
-/** Another process of the same code, for a recovery beside a coordinator that is alive. */
+/** A second process with the same code, which runs recovery while the coordinator is still alive. */
 const standby = part('standby', coordinates);
 const stockService = part('stock-service', {
   part: 'stockService',
@@ -29,12 +29,13 @@ const base = {
   check: checker.atomic,
 } as const;
 
-/** Where all databases have promised, and the last promise has come: the code has two of the three replies. */
+/** The point at which all three databases have prepared, just before the code receives the last response. */
 const allPrepared = { side: 'after', words: 'prepare transaction', nth: shopServices.length } as const;
 
 /**
- * Kills the coordinator of an order when one database has done what these words say, and has said so, and no other has been
- * asked: whether the code asks them side by side or one after the other. Resolves with false when it never came there.
+ * Places an order and kills the coordinator after one database has acknowledged the statement that matches `words`, but
+ * before any other database receives it. This works whether the code calls the databases in parallel or in sequence.
+ * Returns false if the coordinator never reaches that point.
  */
 async function killedHalfway(stage: Stage, words: string, id: string): Promise<boolean> {
   const first = await stage.crashPoint('coordinator', { side: 'after', words });
@@ -51,7 +52,7 @@ const allOrNone: Scene = {
   expect: { naive: 'holds', logged: 'holds', reference: 'holds' },
   async run(stage) {
     await order(stage, 'order-1').ok();
-    // More than Ann has: one of the three votes against it.
+    // Ann cannot afford this order, so `accounts` votes no.
     await order(stage, 'order-2', 4).ok();
   },
   check: (events) => checker.completed(events, 'order-1'),
@@ -81,7 +82,7 @@ const inDoubt: Scene = {
     await Promise.race([waiting, sale.done]);
     await restartAndRecover(stage);
     await stage.refreshState();
-    // Behind what is prepared still, nobody gets any further.
+    // The sale stays blocked for as long as a prepared transaction remains.
     if (left.size === 0) await sale.ok();
   },
   check: checker.atomicAndUnblocked,
@@ -92,9 +93,9 @@ const halfTold: Scene = {
   id: 'half-told',
   expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
   async run(stage) {
-    const told = await killedHalfway(stage, 'commit prepared', 'order-1');
-    // Who prepares nothing commits all the same: there it is killed with the next order.
-    if (!told && !stage.faultless) await killedHalfway(stage, 'commit', 'order-2');
+    const killed = await killedHalfway(stage, 'commit prepared', 'order-1');
+    // Code that skips the prepare phase still sends a plain COMMIT, so kill it there during a second order.
+    if (!killed && !stage.faultless) await killedHalfway(stage, 'commit', 'order-2');
     await restartAndRecover(stage);
   },
 };

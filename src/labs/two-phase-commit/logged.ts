@@ -11,7 +11,7 @@ interface Order {
   readonly amount: number;
 }
 
-/** What an order is in each database. */
+/** Returns the statements that an order runs in each database. */
 const branches = ({ id, customer, item, quantity, amount }: Order): [Name, Statement[]][] => [
   ['orders', [[`INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')`, [id, customer, item, quantity, amount]]]],
   [
@@ -31,10 +31,10 @@ const branches = ({ id, customer, item, quantity, amount }: Order): [Name, State
   ],
 ];
 
-/** What Postgres says of a prepared transaction that is not there. */
+/** The SQLSTATE that Postgres returns when a prepared transaction does not exist. */
 const notThere = '42704';
 
-/** The decision is written down before anybody is told. What is not decided is rolled back, and not a word written of that. */
+/** Logs each commit decision before sending it. Recovery rolls back undecided orders without logging the abort. */
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   const names = ['orders', 'inventory', 'accounts'] as const;
 
@@ -50,7 +50,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     try {
       await databases[name].query(`${verb} PREPARED '${id}:${name}'`);
     } catch (error) {
-      // Somebody has ended it before.
+      // A missing transaction has already been resolved.
       if ((error as { code?: string }).code !== notThere) throw error;
     }
   }

@@ -11,7 +11,7 @@ interface Order {
   readonly amount: number;
 }
 
-/** What an order is in each database. */
+/** Returns the statements that an order runs in each database. */
 const branches = ({ id, customer, item, quantity, amount }: Order): [Name, Statement[]][] => [
   ['orders', [[`INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')`, [id, customer, item, quantity, amount]]]],
   [
@@ -31,10 +31,10 @@ const branches = ({ id, customer, item, quantity, amount }: Order): [Name, State
   ],
 ];
 
-/** Two-phase commit whose decision is in memory: who dies takes it along. */
+/** Runs two-phase commit with the decision only in memory, so a coordinator crash loses it. */
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
-  /** Orders that are decided, with the databases that have not been told yet. */
-  const untold = new Map<string, Name[]>();
+  /** For each decided order, the databases that have not committed yet. */
+  const uncommitted = new Map<string, Name[]>();
 
   async function prepare(id: string, name: Name, statements: Statement[]): Promise<void> {
     await databases[name].session(async ({ query }) => {
@@ -45,12 +45,12 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   }
 
   async function commit(id: string): Promise<void> {
-    const names = untold.get(id) ?? [];
+    const names = uncommitted.get(id) ?? [];
     for (const name of [...names]) {
       await databases[name].query(`COMMIT PREPARED '${id}:${name}'`);
       names.shift();
     }
-    untold.delete(id);
+    uncommitted.delete(id);
   }
 
   return {
@@ -65,13 +65,13 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
         for (const name of prepared) await databases[name].query(`ROLLBACK PREPARED '${order.id}:${name}'`);
         return { outcome: 'aborted' };
       }
-      untold.set(order.id, prepared);
+      uncommitted.set(order.id, prepared);
       await commit(order.id);
       return { outcome: 'committed' };
     },
 
     async recover() {
-      for (const id of [...untold.keys()]) await commit(id);
+      for (const id of [...uncommitted.keys()]) await commit(id);
     },
   };
 };

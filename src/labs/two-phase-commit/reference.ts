@@ -1,4 +1,4 @@
-/** The pattern of `patterns/two-phase-commit.ts`, as the coordinator of this lab. */
+/** The reference coordinator, built on `patterns/two-phase-commit.ts`. */
 import type { DatabasesTools } from 'distributed-lab';
 import { TransactionAborted, TwoPhaseCommit } from '../../patterns/two-phase-commit.ts';
 

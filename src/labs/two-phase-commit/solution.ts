@@ -11,7 +11,7 @@ interface Order {
   readonly amount: number;
 }
 
-/** What an order is in each database. */
+/** Returns the statements that an order runs in each database. */
 const branches = ({ id, customer, item, quantity, amount }: Order): [Name, Statement[]][] => [
   ['orders', [[`INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')`, [id, customer, item, quantity, amount]]]],
   [
@@ -33,7 +33,7 @@ const branches = ({ id, customer, item, quantity, amount }: Order): [Name, State
 
 type Outcome = 'commit' | 'abort';
 
-/** What Postgres says of a prepared transaction that is not there. */
+/** The SQLSTATE that Postgres returns when a prepared transaction does not exist. */
 const notThere = '42704';
 
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
@@ -47,7 +47,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     });
   }
 
-  /** The first who writes decides; everybody else, the coordinator too, reads what stands. */
+  /** Logs a decision unless one exists, and returns the logged one. The first writer wins. */
   async function decide(id: string, outcome: Outcome): Promise<Outcome> {
     await databases.orders.query('INSERT INTO decisions (id, outcome) VALUES ($1, $2) ON CONFLICT DO NOTHING', [
       id,
@@ -64,7 +64,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     try {
       await databases[name].query(`${verb} PREPARED '${id}:${name}'`);
     } catch (error) {
-      // Somebody has ended it before, as it was decided.
+      // A missing transaction has already been resolved according to the logged decision.
       if ((error as { code?: string }).code !== notThere) throw error;
     }
   }
@@ -90,7 +90,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
         );
         for (const { gid } of rows) {
           const [id = ''] = gid.split(':');
-          // Written down before it is done: a coordinator that is only slow could still decide to commit the rest.
+          // Log the abort first. Otherwise a slow coordinator could still decide to commit.
           await end(id, name, await decide(id, 'abort'));
         }
       }

@@ -1,4 +1,4 @@
-/** The owner of the inventory: a sale over the counter, which is one local transaction and knows nothing of any coordinator. */
+/** The service that owns the inventory. An in-store sale is a local transaction that involves no coordinator. */
 import type { ServiceTools } from 'distributed-lab';
 
 export const stockService = ({ database }: ServiceTools) => ({

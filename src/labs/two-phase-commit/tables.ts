@@ -1,4 +1,4 @@
-/** What the databases of this lab have beside the shop's tables: what shows that an order was done there, and the log of decisions. */
+/** This lab's additions to the shop schema: the decision log, and records that show where an order committed. */
 import { decisionLog } from '../../patterns/two-phase-commit.ts';
 
 export const tables = {

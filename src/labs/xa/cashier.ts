@@ -1,4 +1,4 @@
-/** The owner of the accounts: a coffee over the counter, which is one local transaction and knows nothing of any coordinator. */
+/** The service that owns the accounts. Charging for a coffee is a local transaction that involves no coordinator. */
 import type { ServiceTools } from 'distributed-lab';
 
 export const cashier = ({ database }: ServiceTools) => ({

@@ -1,22 +1,26 @@
 import type { DatabasesTools, Session } from 'distributed-lab';
 
-// Two-phase commit by XA, as one does it on Postgres. It fails while a coordinator hangs: mend the recovery.
+// This coordinator runs two-phase commit over XA, using the approach that works on Postgres. Its
+// recovery fails when the original coordinator hangs. Fix the recovery.
 //
-//   order    does an order in both databases, or in none. Resolves with { outcome: 'committed' }, or 'aborted'.
-//   recover  ends what is left prepared, all of it, and the same way everywhere. Another process of this code runs it,
-//            while the coordinator that began an order may be dead, or only stand still.
+//   order    Commits an order in both databases or in neither. Returns { outcome: 'committed' }
+//            or { outcome: 'aborted' }.
+//   recover  Resolves every remaining prepared branch, with the same outcome in both databases.
+//            It runs in another process. The coordinator that started the order may have
+//            crashed, or may just be frozen.
 //
-// `databases.orders.session(…)` hands over one connection for as long as its function takes; `databases.orders.query(…)`
-// uses any. Both resolve with { rows, rowCount }. An error's `code` is what mysql2 calls it: 'ER_XAER_NOTA'.
-// `pause(ms)` waits.
+// `databases.orders.session(…)` gives its callback a dedicated connection until the callback
+// finishes. `databases.orders.query(…)` uses any available connection. Queries resolve to
+// { rows, rowCount }. An error's `code` is the mysql2 error name, such as 'ER_XAER_NOTA'.
+// `pause(ms)` sleeps.
 //zh-cn 用 XA 做两阶段提交，写法照搬 Postgres。协调者一卡死，恢复就不灵了：把它改好。
 //zh-cn
 //zh-cn   order    要么在两个库里都做成这笔订单，要么都不做。返回 { outcome: 'committed' } 或 'aborted'。
-//zh-cn   recover  了结所有遗留的预备分支，一个不剩，而且两个库的结局要一致。它由另一个进程执行，跑的是同一份代码；
+//zh-cn   recover  了结所有遗留的已准备分支，一个不剩，而且两个库的结局要一致。它由另一个进程执行，跑的是同一份代码；
 //zh-cn            发起这笔事务的协调者可能宕机了，也可能只是卡住不动。
 //zh-cn
 //zh-cn `databases.orders.session(…)` 把一个连接交给你的函数，直到函数返回；`databases.orders.query(…)` 随便用哪个连接。
-//zh-cn 两者都返回 { rows, rowCount }。错误的 `code` 是 mysql2 起的名字：'ER_XAER_NOTA'。`pause(ms)` 等待。
+//zh-cn 两者都返回 { rows, rowCount }。错误的 `code` 是 mysql2 的错误名，例如'ER_XAER_NOTA'。`pause(ms)` 等待。
 
 type Name = 'orders' | 'accounts';
 type Outcome = 'commit' | 'abort';
@@ -28,7 +32,7 @@ interface Order {
   readonly amount: number;
 }
 
-/** What an order is in each database. */
+/** Returns the statements that an order runs in each database. */
 /**zh-cn 一笔订单在各个库里要做的事。 */
 const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> => ({
   orders: [['INSERT INTO orders VALUES (?, ?, ?)', [id, customer, amount]]],
@@ -39,7 +43,7 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
   ],
 });
 
-/** What MariaDB says of a branch that is not there. */
+/** MariaDB's error code for an unknown branch ("Unknown XID"). */
 /**zh-cn 没有这个分支时，MariaDB 报的错。 */
 const notThere = 'ER_XAER_NOTA';
 
@@ -56,7 +60,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     await query(`XA PREPARE ${xid}`);
   }
 
-  /** The first who writes decides; everybody else, the coordinator too, reads what stands. */
+  /** Logs a decision unless one exists, and returns the logged one. The first writer wins. */
   /**zh-cn 谁先写下谁算数；后来的人，包括协调者自己，读到什么就照什么办。 */
   async function decide(id: string, outcome: Outcome): Promise<Outcome> {
     await databases.orders.query('INSERT IGNORE INTO decisions VALUES (?, ?)', [id, outcome]);
@@ -77,7 +81,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   return {
     async order(order: Order) {
       const { id } = order;
-      // A branch is ended over the connection that has prepared it: both are kept until then.
+      // Hold both connections, because each branch is resolved on the connection that prepared it.
       //zh-cn 分支由哪个连接准备，就由哪个连接提交或回滚，所以两个连接都要保持到第二阶段结束。
       return databases.orders.session((orders) =>
         databases.accounts.session(async (accounts) => {
@@ -89,7 +93,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
             wanted = 'abort';
           }
           const outcome = await decide(id, wanted);
-          // A database that does not hear it now hears it from a recovery.
+          // If a database is unreachable, recovery resolves its branch later.
           //zh-cn 现在通知不到的库，由恢复来通知。
           for (const name of names) await end(sessions[name], `'${id}','${name}'`, outcome).catch(() => {});
           return { outcome: outcome === 'commit' ? 'committed' : 'aborted' };

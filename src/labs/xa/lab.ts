@@ -14,7 +14,7 @@ const databases = ['orders', 'accounts'] as const;
 
 const coordinates = { part: 'coordinator', operations: ['order', 'recover'], reaches: databases } as const;
 const coordinator = part('coordinator', coordinates);
-/** Another process of the same code, for a recovery beside a coordinator that is alive. */
+/** A second process with the same code, which runs recovery while the coordinator is still alive. */
 const standby = part('standby', coordinates);
 const cashier = part('cashier', { file: 'xa/cashier.ts', operations: ['charge'], reaches: ['accounts'] });
 
@@ -26,12 +26,12 @@ const base = {
   check: checker.atomicAndUnblocked,
 } as const;
 
-/** Ann orders books. */
+/** Sends the coordinator a book order from Ann. */
 function order(stage: Stage, id: string, quantity = 1): Operation {
   return stage.client('coordinator').ask('order', { id, customer: 'ann', amount: quantity * shop.price });
 }
 
-/** Has the cashier charge Ann, and resolves when he has, or waits for her account. */
+/** Makes the cashier charge Ann. Resolves when the charge has finished or is blocked on her account's row lock. */
 async function charge(stage: Stage): Promise<Operation> {
   const waiting = waitUntilBlocked(stage, 'cashier');
   const charging = stage.client('cashier').ask('charge', { customer: 'ann', amount: 300 });
@@ -39,7 +39,7 @@ async function charge(stage: Stage): Promise<Operation> {
   return charging;
 }
 
-/** Where both databases have promised, and the last promise has come. */
+/** The point at which both databases have prepared, just before the code receives the last response. */
 const allPrepared = { side: 'after', words: 'xa prepare', nth: databases.length } as const;
 
 const allOrNone: Scene = {
@@ -49,7 +49,7 @@ const allOrNone: Scene = {
   expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
     await order(stage, 'order-1').ok();
-    // More than Ann has: one of the two votes against it.
+    // Ann cannot afford this order, so `accounts` votes no.
     await order(stage, 'order-2', 4).ok();
   },
   check: (events) => checker.completed(events, 'order-1'),
@@ -106,7 +106,7 @@ const coordinatorHangs: Scene = {
     const charging = await charge(stage);
     await recover(stage, 'standby');
     await stage.refreshState();
-    // While it stands there, nobody gets any further.
+    // If recovery left a branch prepared, the cashier stays blocked for as long as the coordinator hangs.
     if (left.size > 0) return;
     await charging.ok();
     point.release();
@@ -120,7 +120,7 @@ export const xa: Lab = defineLab({
   position: 100,
   services: databases.map((id) => ({ id, kind: 'mariadb', content: tables[id] })),
   clients: [
-    { id: 'naive', title: text('as on Postgres', '照搬 Postgres') },
+    { id: 'naive', title: text('Postgres-style', '照搬 Postgres') },
     { ...referenceClient, file: 'solution.ts' },
   ],
   scenes: [allOrNone, coordinatorDies, databaseRestarts, coordinatorHangs],

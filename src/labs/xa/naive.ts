@@ -10,7 +10,7 @@ interface Order {
   readonly amount: number;
 }
 
-/** What an order is in each database. */
+/** Returns the statements that an order runs in each database. */
 const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> => ({
   orders: [['INSERT INTO orders VALUES (?, ?, ?)', [id, customer, amount]]],
   accounts: [
@@ -20,10 +20,10 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
   ],
 });
 
-/** What MariaDB says of a branch that is not there. */
+/** MariaDB's error code for an unknown branch ("Unknown XID"). */
 const notThere = 'ER_XAER_NOTA';
 
-/** As one does it on Postgres: whoever recovers ends what is prepared, and takes 'not there' for 'ended before'. */
+/** Recovers the Postgres way: resolves each prepared branch, and assumes that an unknown one is already resolved. */
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   const names = ['orders', 'accounts'] as const;
 
@@ -37,7 +37,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     await query(`XA PREPARE ${xid}`);
   }
 
-  /** The first who writes decides; everybody else, the coordinator too, reads what stands. */
+  /** Logs a decision unless one exists, and returns the logged one. The first writer wins. */
   async function decide(id: string, outcome: Outcome): Promise<Outcome> {
     await databases.orders.query('INSERT IGNORE INTO decisions VALUES (?, ?)', [id, outcome]);
     const { rows } = await databases.orders.query<{ outcome: Outcome }>('SELECT outcome FROM decisions WHERE id = ?', [
@@ -57,7 +57,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   return {
     async order(order: Order) {
       const { id } = order;
-      // A branch is ended over the connection that has prepared it: both are kept until then.
+      // Hold both connections, because each branch is resolved on the connection that prepared it.
       return databases.orders.session((orders) =>
         databases.accounts.session(async (accounts) => {
           const sessions = { orders, accounts };
@@ -68,7 +68,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
             wanted = 'abort';
           }
           const outcome = await decide(id, wanted);
-          // A database that does not hear it now hears it from a recovery.
+          // If a database is unreachable, recovery resolves its branch later.
           for (const name of names) await end(sessions[name], `'${id}','${name}'`, outcome).catch(() => {});
           return { outcome: outcome === 'commit' ? 'committed' : 'aborted' };
         }),

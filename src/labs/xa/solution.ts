@@ -10,7 +10,7 @@ interface Order {
   readonly amount: number;
 }
 
-/** What an order is in each database. */
+/** Returns the statements that an order runs in each database. */
 const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> => ({
   orders: [['INSERT INTO orders VALUES (?, ?, ?)', [id, customer, amount]]],
   accounts: [
@@ -20,15 +20,15 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
   ],
 });
 
-/** What MariaDB says of a branch that is not there. */
+/** MariaDB's error code for an unknown branch ("Unknown XID"). */
 const notThere = 'ER_XAER_NOTA';
 
-/** Whoever prepares a branch says so with a named lock. Whoever recovers can then close that connection, and looks whether the branch is gone. */
+/** Tags each branch's connection with a named lock, so that recovery can find and kill it. */
 export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
   const names = ['orders', 'accounts'] as const;
 
   async function prepare({ query }: Session, xid: string, statements: Statement[]): Promise<void> {
-    // It is the connection's own, and ends with it.
+    // A named lock belongs to its connection and is released when the connection closes.
     await query('SELECT GET_LOCK(?, 0)', [xid]);
     await query(`XA START ${xid}`);
     try {
@@ -39,7 +39,7 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
     await query(`XA PREPARE ${xid}`);
   }
 
-  /** The first who writes decides; everybody else, the coordinator too, reads what stands. */
+  /** Logs a decision unless one exists, and returns the logged one. The first writer wins. */
   async function decide(id: string, outcome: Outcome): Promise<Outcome> {
     await databases.orders.query('INSERT IGNORE INTO decisions VALUES (?, ?)', [id, outcome]);
     const { rows } = await databases.orders.query<{ outcome: Outcome }>('SELECT outcome FROM decisions WHERE id = ?', [
@@ -61,13 +61,13 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
     return rows.map(({ data }) => data);
   }
 
-  /** Ends a branch of somebody else's. 'Not there' may mean that a connection still has it: that one is closed. */
+  /** Resolves another process's branch. If it is still listed, kills its owner and retries. */
   async function takeOver(name: Name, xid: string, outcome: Outcome): Promise<void> {
     const { query } = databases[name];
     await end({ query }, xid, outcome);
     while ((await prepared(name)).includes(xid)) {
       const { rows } = await query<{ owner: number | null }>('SELECT IS_USED_LOCK(?) AS owner', [xid]);
-      // It may have ended by itself.
+      // KILL fails if the connection has already closed.
       if (rows[0]?.owner) await query(`KILL ${rows[0].owner}`).catch(() => {});
       await pause(10);
       await end({ query }, xid, outcome);
@@ -88,7 +88,7 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
           }
           const outcome = await decide(id, wanted);
           for (const name of names) {
-            // A database that does not hear it now hears it from a recovery.
+            // If a database is unreachable, recovery resolves its branch later.
             await end(sessions[name], `'${id}','${name}'`, outcome).catch(() => {});
             await sessions[name].query('DO RELEASE_ALL_LOCKS()').catch(() => {});
           }

@@ -1,4 +1,4 @@
-/** What the two databases of this lab begin with; money in cents. */
+/** The schema and initial data for this lab's two databases. Money is in cents. */
 
 import { shop } from '../../workloads/orders/shop-databases.ts';
 import { tablesWithJournal } from '../../workloads/services/mariadb-journal.ts';

@@ -2,7 +2,7 @@
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { shop } from './shop-databases.ts';
 
-/** Ann orders books. */
+/** Sends the coordinator a book order from Ann. */
 export function order(stage: Stage, id: string, quantity = 1): Operation {
   const request = { id, customer: 'ann', item: 'book', quantity, amount: quantity * shop.price };
   return stage.client('coordinator').ask('order', request);

@@ -1,4 +1,4 @@
-/** Checks orders by the rows and the prepared transactions that they leave in each database. */
+/** Checks orders against the rows and prepared transactions that they leave in each database. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { allOf } from '../../checkers/core/combine-checks.ts';
@@ -14,10 +14,10 @@ import { checkUnfinished } from '../../checkers/transactions/unfinished-work.ts'
 import type { HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
-/** The table of each database whose row says that an order was done there. */
+/** For each database, the table whose rows show that an order committed there. */
 const evidence: Readonly<Record<string, string>> = { orders: 'orders', inventory: 'shipments', accounts: 'payments' };
 
-/** How orders are judged that have a part in each of these databases. */
+/** Creates a checker for orders that have a branch in each of these databases. */
 export function orderChecker(databases: readonly string[]): OrderChecker {
   const orders: Transactions = {
     branches: databases,
@@ -35,7 +35,7 @@ export function orderChecker(databases: readonly string[]): OrderChecker {
   const check = (events: readonly HistoryEvent[], ...more: readonly CheckResult[]): CheckResult =>
     allOf(
       checkAtomicity(events, orders),
-      // Before what is left prepared: who waits for that is worse off.
+      // A blocked client is more serious than a leftover prepared transaction, so report it first.
       ...more,
       checkUnfinished(events),
       checkMoneyConserved(events, {
@@ -47,8 +47,8 @@ export function orderChecker(databases: readonly string[]): OrderChecker {
     atomicAndUnblocked: (events) => check(events, checkBlockedByPrepared(events)),
     completed(events, id) {
       const sentence = text(
-        `${id} was not done, though nothing stood in its way.`,
-        `什么问题也没有，${id} 却没有做成。`,
+        `${id} was not committed even though it could have been fulfilled.`,
+        `${id} 本可以完成，却没有提交。`,
       );
       return requireCompleted(check(events), transactionOutcomes(events, orders), id, sentence);
     },
@@ -69,10 +69,10 @@ export function requireCompleted(
 }
 
 export interface OrderChecker {
-  /** All or nothing, nothing left prepared, and not a cent too many or too few. */
+  /** Checks that orders are atomic, that no prepared transaction remains, and that money is conserved. */
   atomic(events: readonly HistoryEvent[]): CheckResult;
-  /** The same, and nobody is left waiting for what is prepared. */
+  /** Runs `atomic`, and also checks that no client is still blocked by a prepared transaction. */
   atomicAndUnblocked(events: readonly HistoryEvent[]): CheckResult;
-  /** The same as of any orders, and an order that nothing stood in the way of was done: who never orders anything does nothing by half. */
+  /** Runs `atomic`, and also checks that order `id` committed. Code that commits nothing is trivially atomic. */
   completed(events: readonly HistoryEvent[], id: string): CheckResult;
 }

@@ -1,11 +1,11 @@
-/** What the labs of transactions are about: an order of a book, which three services with a database each have a part in. */
+/** The bookshop that the transaction labs share. An order spans three services, each with its own database. */
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 import { postgresJournal } from '../services/postgres-journal.ts';
 
 export const shopServices = ['orders', 'inventory', 'accounts'] as const;
 export type ShopService = (typeof shopServices)[number];
 
-/** What the shop begins with; money in cents. */
+/** The shop's initial data. Money is in cents. */
 export const shop = {
   books: 10,
   balances: { ann: 10_000, shop: 0 },
@@ -37,8 +37,8 @@ INSERT INTO account VALUES ('ann', ${shop.balances.ann}), ('shop', ${shop.balanc
 };
 
 /**
- * The databases of these services, a Postgres each, with a journal of every change.
- * @param more tables that a lab has besides, by service
+ * Returns a Postgres server spec for each service, with a journal that records every row change.
+ * @param more SQL for the lab's additional tables, by service
  */
 export function shopDatabases(
   services: readonly ShopService[] = shopServices,

@@ -1,4 +1,7 @@
-/** The workload on which a coordinator is searched for what breaks it: it orders, and a standby recovers beside it and after it. */
+/**
+ * The fault search for two-phase commit coordinators. The coordinator places orders, and a standby runs recovery both
+ * during and after each order.
+ */
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import type { FaultRange } from '../../engine/search/fault-schedule.ts';
@@ -11,14 +14,17 @@ import { dropNext, dropRequestAt, longDelay, noFaultScenario } from '../services
 import { faultCasesFor, openKeys, ProcessTracker, succeeds } from '../services/service-search.ts';
 import type { OrderChecker } from './order-checker.ts';
 
-/** As many boundaries between commands as one order has, asked one after the other; two orders have twice as many. */
+/** Number of command boundaries in one order when the databases are called in sequence. */
 const boundaries = 36;
-/** A fault that nothing ends lasts so long, ms. */
+/** Maximum fault duration in milliseconds. */
 const most = 400;
-/** So often a recovery is asked for before what is left is taken for left: what was under way at the fault may come late. */
+/**
+ * Number of recovery attempts before a prepared transaction counts as abandoned. One attempt is not enough, because a
+ * command that was in flight during the fault can arrive late.
+ */
 const tries = 5;
-/** A recovery of one branch has fewer commands. */
-const ofRecovery = 12;
+/** Upper bound on the number of commands needed to recover one branch. */
+const maxRecoveryCommands = 12;
 
 const from = [{ when: 'crash-point', upTo: boundaries }] as const;
 const until = { moments: [{ when: 'other-succeeds', operation: 'recover', upTo: 1 }], most } as const;
@@ -26,10 +32,10 @@ const processes = ['coordinator'];
 const coordinator = [{ target: 'coordinator', processes }];
 
 export interface TwoPhaseSearchOptions extends Pick<LabSearch, 'processes' | 'watch'> {
-  /** What an order has a part in. */
+  /** The databases in which an order has a branch. */
   readonly databases: readonly string[];
   readonly check: OrderChecker;
-  /** Asks the coordinator for an order. */
+  /** Sends an order to the coordinator. */
   order(stage: Stage, id: string, quantity?: number): Operation;
 }
 
@@ -37,10 +43,10 @@ type PausedOrder = (point: CrashPoint, ordering: Operation, standby: Standby) =>
 
 export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSearchOptions): LabSearch {
   const links = databases.map((database) => `coordinator>${database}`);
-  const lastPromise: CrashPointFilter = { side: 'after', words: 'PREPARE', nth: databases.length };
+  const lastPrepare: CrashPointFilter = { side: 'after', words: 'PREPARE', nth: databases.length };
   const lastDatabase = databases.at(-1) ?? '';
   const lastCommit: CrashPointFilter = { side: 'before', words: 'COMMIT', service: lastDatabase };
-  const ofStandby = databases.map((database) => `standby>${database}`);
+  const standbyLinks = databases.map((database) => `standby>${database}`);
   /** Pauses the first order at `where`, runs `next`, and then recovers whatever is left. */
   const pauseOrder = async (stage: Stage, where: CrashPointFilter, next: PausedOrder): Promise<void> => {
     const standby = new Standby(stage);
@@ -48,18 +54,25 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
     await next(point, order(stage, 'order-1'), standby);
     await standby.settle();
   };
-  /** A trial in a recovery may strike while the coordinator lives, and ends what is left: here nobody else will. */
-  const recoveriesFail = (id: string, description: Text, mishapsOn: (stage: Stage) => readonly Mishap[]): Scenario => ({
+  /**
+   * Builds a scenario in which recovery fails repeatedly after the coordinator has been killed. A fault case can miss
+   * such bugs, because a live coordinator may resolve whatever the failed recovery leaves behind.
+   */
+  const recoveriesFail = (
+    id: string,
+    description: Text,
+    injectorsFor: (stage: Stage) => readonly RecoveryFault[],
+  ): Scenario => ({
     id,
     description,
     run: (stage) =>
-      pauseOrder(stage, lastCommit, async (telling, ordering, standby) => {
-        if (!(await telling.reached(ordering))) return;
+      pauseOrder(stage, lastCommit, async (committing, ordering, standby) => {
+        if (!(await committing.reached(ordering))) return;
         await stage.fault('kill', 'coordinator');
-        await standby.failAtEachCommand(mishapsOn(stage));
+        await standby.failAtEachCommand(injectorsFor(stage));
       }),
   });
-  /** Nothing that delays a promise: one that comes after the last recovery is for the next to end. */
+  /** No fault delays a PREPARE, because one that arrived after the last recovery would never be resolved. */
   const faults: readonly FaultRange[] = [
     { kind: 'kill', targets: coordinator, from, until, weight: 4 },
     { kind: 'freeze', targets: coordinator, from, until, weight: 2 },
@@ -68,58 +81,61 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
   return {
     ...base,
     faults,
-    faultCases: faultCasesFor({ processes: [...processes, 'standby'], answers: [...links, ...ofStandby] }),
+    faultCases: faultCasesFor({ processes: [...processes, 'standby'], answers: [...links, ...standbyLinks] }),
     scenarios: [
       noFaultScenario(
         async (stage) => {
           await succeeds(order(stage, 'order-1'));
-          // More than the customer has: a database votes against it.
+          // The customer cannot afford this order, so one database votes no.
           await succeeds(order(stage, 'order-2', 4));
         },
         (events) => check.completed(events, 'order-1'),
       ),
       {
         id: 'overlapping-orders',
-        description: text('A second order comes before the first is decided.', '第一笔订单还没拍板，第二笔就来了。'),
-        // The first has all its rows by then, so that none waits for the other in a circle.
+        description: text(
+          'A second order arrives before coordinator has decided whether to commit the first.',
+          '第一笔订单还没决定是否提交，第二笔就来了。',
+        ),
+        // By this point the first order holds all of its row locks, so the two orders cannot deadlock.
         run: (stage) =>
-          pauseOrder(stage, lastPromise, async (promised, first) => {
-            await promised.reached(first);
+          pauseOrder(stage, lastPrepare, async (prepared, first) => {
+            await prepared.reached(first);
             const second = order(stage, 'order-2');
-            promised.release();
+            prepared.release();
             await Promise.all([first, second].map(succeeds));
           }),
       },
       {
         id: 'decision-reply-lost',
         description: text(
-          'All have promised. The next reply to coordinator is lost, and it dies one command later.',
-          '各方都已承诺。coordinator 的下一条回复丢了，它又发了一条命令就宕机了。',
+          'All databases have prepared. The next response to coordinator is lost, and coordinator crashes one command later.',
+          '所有数据库都已准备。发给 coordinator 的下一个响应丢了，它又发了一条命令就宕机了。',
         ),
         run: (stage) =>
-          pauseOrder(stage, lastPromise, async (promised, ordering) => {
-            if (!(await promised.reached(ordering))) return;
+          pauseOrder(stage, lastPrepare, async (prepared, ordering) => {
+            if (!(await prepared.reached(ordering))) return;
             const next = await stage.crashPoint('coordinator', { side: 'after', nth: 2 });
-            await dropNext(stage, 'replies', promised, links, ordering);
+            await dropNext(stage, 'replies', prepared, links, ordering);
             if (await next.reached(ordering)) await stage.fault('kill', 'coordinator');
           }),
       },
       {
         id: 'decision-write-fails',
         description: text(
-          'All have promised. Try after try, coordinator cannot write its decision. If it goes on all the same, it dies halfway.',
-          '各方都已承诺，coordinator 的决定却怎么也写不进去。它要是照样往下走，就会在半路宕机。',
+          'All databases have prepared, but coordinator repeatedly fails to log its decision. If it commits anyway, it crashes partway through the commit phase.',
+          '所有数据库都已准备，coordinator 的决定却怎么也写不进日志。它要是照样提交，就会在提交阶段宕机。',
         ),
         run: (stage) =>
-          pauseOrder(stage, lastPromise, async (promised, ordering) => {
-            if (!(await promised.reached(ordering))) return;
+          pauseOrder(stage, lastPrepare, async (prepared, ordering) => {
+            if (!(await prepared.reached(ordering))) return;
             const halfway = await stage.crashPoint('coordinator', lastCommit);
             const writing = (): Promise<CrashPoint> =>
               stage.crashPoint('coordinator', { side: 'before', words: 'decisions' });
             let next = await writing();
-            promised.release();
-            const goesOn = halfway.reached(ordering).then(() => false);
-            for (let i = 0; i < tries && (await Promise.race([next.hit, goesOn])); i++) {
+            prepared.release();
+            const proceeds = halfway.reached(ordering).then(() => false);
+            for (let i = 0; i < tries && (await Promise.race([next.hit, proceeds])); i++) {
               const point = next;
               next = await writing();
               await dropNext(stage, 'requests', point, links, ordering);
@@ -131,30 +147,30 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       {
         id: 'commit-lost-late-recovery',
         description: text(
-          'One database does not hear of the commit, and the recovery comes only seconds later.',
-          '有个数据库没收到提交命令，过了好几秒才有人来恢复。',
+          'One database never receives the commit, and recovery does not run until several seconds later.',
+          '有个数据库没收到提交命令，过了好几秒才开始恢复。',
         ),
         run: (stage) =>
-          pauseOrder(stage, lastCommit, async (telling, ordering) => {
-            await dropRequestAt(stage, telling, `coordinator>${lastDatabase}`, ordering);
+          pauseOrder(stage, lastCommit, async (committing, ordering) => {
+            await dropRequestAt(stage, committing, `coordinator>${lastDatabase}`, ordering);
             await longDelay(stage);
           }),
       },
       recoveriesFail(
         'recovery-disconnects',
         text(
-          'coordinator dies before its last commit. One recovery after the other loses its connection, each a command later.',
+          'coordinator crashes before its last commit. Recovery then loses its connection repeatedly, one command later on each attempt.',
           'coordinator 还差最后一次提交就宕机了。之后的恢复一次次断线，每次都比上一次多走一条命令。',
         ),
         (stage) =>
           (['requests', 'replies'] as const).map(
-            (lost) => (point, recovery) => dropNext(stage, lost, point, ofStandby, recovery),
+            (lost) => (point, recovery) => dropNext(stage, lost, point, standbyLinks, recovery),
           ),
       ),
       recoveriesFail(
         'recovery-crashes',
         text(
-          'coordinator dies before its last commit. standby dies in one recovery after the other, each time a command later.',
+          'coordinator crashes before its last commit. standby then crashes repeatedly during recovery, one command later on each attempt.',
           'coordinator 还差最后一次提交就宕机了。standby 恢复时也一次次宕机，每次都比上一次多走一条命令。',
         ),
         (stage) => [() => stage.fault('kill', 'standby').then(() => stage.heal('kill', 'standby'))],
@@ -163,7 +179,7 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
     race: {
       contenders: [{ process: 'coordinator' }, { process: 'standby' }],
       commands: 4,
-      start: lastPromise,
+      start: lastPrepare,
       async run(stage, started) {
         const standby = new Standby(stage);
         const ordering = succeeds(order(stage, 'order-1'));
@@ -175,7 +191,7 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
     async run(stage, random) {
       const tracker = new ProcessTracker(stage);
       const standby = new Standby(stage);
-      // Who stands still is taken for dead.
+      // The standby treats a frozen coordinator as crashed and starts recovery.
       stage.listen((event) => {
         if (
           event.type === 'fault' &&
@@ -188,10 +204,10 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       for (const id of ['order-1', 'order-2']) {
         await tracker.allUp();
         // For half of the orders, a recovery starts when the order reaches a random database.
-        const amidst = databases[Math.floor(random() * 2 * databases.length)];
+        const recoverAt = databases[Math.floor(random() * 2 * databases.length)];
         const ordering = order(stage, id);
-        if (amidst !== undefined) {
-          await ordering.sent(amidst).catch(() => {});
+        if (recoverAt !== undefined) {
+          await ordering.sent(recoverAt).catch(() => {});
           await standby.recover();
         }
         await succeeds(ordering);
@@ -200,19 +216,19 @@ export function twoPhaseSearch({ databases, check, order, ...base }: TwoPhaseSea
       }
       await tracker.allUp();
     },
-    check: (events) => check.atomic(withoutLatePromises(events)),
+    check: (events) => check.atomic(withoutLatePrepares(events)),
   };
 }
 
-/** Transactions that are prepared in any database, as far as the servers have told from now on. */
+/** Returns a live set of the prepared transactions in all databases, based on states observed after this call. */
 export function trackPrepared(stage: Stage): ReadonlySet<string> {
   return openKeys(stage, ({ key }) => key.startsWith('prepared/'));
 }
 
-/** Makes a recovery fail that stands before a command. */
-type Mishap = (point: CrashPoint, recovery: Operation) => Promise<void>;
+/** Injects a fault into a recovery that is paused before a command. */
+type RecoveryFault = (point: CrashPoint, recovery: Operation) => Promise<void>;
 
-/** The process that ends what the coordinator has left. */
+/** Controls the standby process, which resolves the transactions that the coordinator leaves behind. */
 class Standby {
   readonly #stage: Stage;
   readonly #tracker: ProcessTracker;
@@ -224,27 +240,27 @@ class Standby {
     this.#left = trackPrepared(stage);
   }
 
-  /** Comes to a recovery's end, however that is. */
+  /** Runs one recovery and waits for it to finish, whether it succeeds or fails. */
   async recover(): Promise<void> {
     await this.#tracker.waitUntilUp('standby');
     await succeeds(this.#stage.client('standby').ask('recover', {}));
   }
 
-  /** Recoveries meet each mishap at their first command, then at their second, until nothing is prepared. */
-  async failAtEachCommand(mishaps: readonly Mishap[]): Promise<void> {
-    for (let nth = 1; nth <= ofRecovery; nth++) {
-      for (const mishap of mishaps) {
+  /** Injects each fault at recovery's first command, then its second, and so on, until nothing is left prepared. */
+  async failAtEachCommand(injectors: readonly RecoveryFault[]): Promise<void> {
+    for (let nth = 1; nth <= maxRecoveryCommands; nth++) {
+      for (const inject of injectors) {
         await this.#stage.refreshState();
         if (this.#left.size === 0) return;
         const point = await this.#stage.crashPoint('standby', { side: 'before', nth });
         const recovery = this.#stage.client('standby').ask('recover', {});
-        if (await point.reached(recovery)) await mishap(point, recovery);
+        if (await point.reached(recovery)) await inject(point, recovery);
         await succeeds(recovery);
       }
     }
   }
 
-  /** Recovers until nothing is prepared; resolves with whether it came to that. */
+  /** Retries recovery up to the retry limit, and returns whether every prepared transaction was resolved. */
   async settle(): Promise<boolean> {
     for (let i = 0; i < tries; i++) {
       await this.recover();
@@ -255,8 +271,11 @@ class Standby {
   }
 }
 
-/** Without promises made after the last recovery began: those it could not know of. Their ends stay, whenever they are seen. */
-function withoutLatePromises(events: readonly HistoryEvent[]): HistoryEvent[] {
+/**
+ * Filters out prepare events from after the last recovery started, since that recovery could not have seen them. Events
+ * that resolve a prepared transaction are always kept.
+ */
+function withoutLatePrepares(events: readonly HistoryEvent[]): HistoryEvent[] {
   const last = events.findLast(
     (event) => event.type === 'invoke' && event.operation === 'recover' && event.service === undefined,
   );

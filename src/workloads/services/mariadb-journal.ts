@@ -1,15 +1,18 @@
 /**
- * What the content of a MariaDB is where a lab needs each change of its rows: tables with triggers that write down what was
- * changed, and by whom. The lab's observer tells of it.
+ * Builds MariaDB schemas for labs that need to see every row change. Triggers record each change and the client that
+ * made it in a journal, which the lab's observer reads.
  */
 
 export interface JournalledTable {
   readonly name: string;
-  /** Its columns with their types; the first is the primary key. */
+  /** Column types by name. The first column is the primary key. */
   readonly columns: Readonly<Record<string, string>>;
 }
 
-/** Makes the journal, and tables whose changes are written there, with who made them: each client tells in `@distributed_lab_client`. */
+/**
+ * Returns SQL that creates the journal, the tables and their triggers. Each client identifies itself by setting
+ * `@distributed_lab_client`.
+ */
 export function tablesWithJournal(tables: readonly JournalledTable[]): string {
   const journal = `CREATE TABLE distributed_lab_journal (
   seq bigint AUTO_INCREMENT PRIMARY KEY, made datetime(6) NOT NULL, made_by varchar(100),
@@ -34,7 +37,7 @@ function tableWithTriggers({ name, columns }: JournalledTable): string {
   ].join('\n');
 }
 
-/** The row as the observer writes it, too, when it looks at the table. */
+/** Returns a SQL expression that serializes a row in the same JSON format as the observer's table reads. */
 function jsonOf(columns: readonly string[]): string {
   return `JSON_OBJECT(${columns.map((name) => `'${name}', NEW.\`${name}\``).join(', ')})`;
 }

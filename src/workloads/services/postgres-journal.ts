@@ -1,7 +1,7 @@
 /**
- * What the content of a Postgres ends with where a lab needs each change of its rows and transactions are prepared in it:
- * a journal, written by triggers on all tables before it that have a primary key, of which the lab's observer tells.
- * NOTIFY would be prompter, but a transaction that has notified cannot be prepared.
+ * SQL to append to a Postgres schema when a lab needs to see every row change and uses prepared transactions. It adds a
+ * trigger to every existing table that has a primary key. The triggers write to a journal, which the lab's observer
+ * reads. NOTIFY would have lower latency, but a transaction that has run NOTIFY cannot be prepared.
  * Source: https://www.postgresql.org/docs/current/sql-prepare-transaction.html
  */
 export const postgresJournal = `

@@ -8,7 +8,7 @@ export class ServiceHarness {
   protected readonly stage: Stage;
   /** The latest state, by server and key: 'orders orders/order-1'. */
   protected readonly latestStates = new Map<string, ServerState>();
-  /** Services that run, by process. */
+  /** Running services, by process name. */
   readonly #running = new Map<string, Operation>();
 
   constructor(stage: Stage) {
@@ -18,19 +18,19 @@ export class ServiceHarness {
     });
   }
 
-  /** The current rows of a table. */
+  /** Returns the current rows of a table. */
   protected rows<Row>(table: string): Row[] {
     return [...this.latestStates.values()].flatMap((state) => rowOf<Row>(table, state) ?? []);
   }
 
-  /** Has a relay or a consumer run from now on. */
+  /** Starts a long-running service, such as a relay or a consumer. */
   startService(process: string): Operation {
     const running = this.stage.client(process).ask('run', {});
     this.#running.set(process, running);
     return running;
   }
 
-  /** Kills a process and starts it again: it knows only what its servers know. */
+  /** Kills and restarts a process, which loses all of its in-memory state. */
   async restart(process: string): Promise<void> {
     this.#running.delete(process);
     await this.stage.fault('kill', process);
@@ -38,16 +38,16 @@ export class ServiceHarness {
   }
 
   /**
-   * Resolves when the servers' word is such that `holds`.
-   * @throws HumanError 'threw' when a service that runs does not any more; 'scene-stuck' when it does not come to that
+   * Waits until the observed server state satisfies `condition`.
+   * @throws HumanError 'threw' if a running service fails, or 'scene-stuck' if the condition is not met in time.
    */
-  async waitUntil(holds: () => boolean, what: string): Promise<void> {
-    const fallen = [...this.#running.values()].map(async (running) => {
-      // That it runs on is as it should be.
+  async waitUntil(condition: () => boolean, what: string): Promise<void> {
+    const failures = [...this.#running.values()].map(async (running) => {
+      // Services are expected to keep running, so ignore a timeout here.
       await running.done.catch(() => new Promise<never>(() => {}));
       await running.ok();
       return new Promise<never>(() => {});
     });
-    await Promise.race([this.stage.waitForState(what, holds), ...fallen]);
+    await Promise.race([this.stage.waitForState(what, condition), ...failures]);
   }
 }

@@ -1,4 +1,4 @@
-/** What the situations of several searches are made of. */
+/** Building blocks for the scripted scenarios that several fault searches share. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Scenario } from '../../engine/search/scenario.ts';
 import type { CrashPoint } from '../../engine/stage/crash-point.ts';
@@ -6,20 +6,23 @@ import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import { succeeds } from './service-search.ts';
 
-/** So many commands of each request go in step. */
+/** Number of commands in each request that run in lockstep. */
 const steps = 6;
-/** A request that has no command after so long waits for the other; no event tells that. ms */
+/**
+ * Milliseconds without a command after which a request is assumed to be blocked by the other request. No event reports
+ * this kind of blocking.
+ */
 const timeout = 200;
 
-/** A process has two requests to keep apart. */
+/** Builds a scenario in which one process handles two requests concurrently. */
 export function concurrentRequests(process: string, during: string, run: Scenario['run']): Scenario {
-  const description = text(`${process} is asked for two things at once.`, `${process} 同时收到两个请求。`);
+  const description = text(`${process} receives two concurrent requests.`, `${process} 同时收到两个请求。`);
   return { id: 'concurrent-requests', description, run: inLockstep(process, during, run) };
 }
 
 /**
- * Has the commands of two requests go in step, so that both have read before either writes.
- * @param run asks for the operation `during` twice at once
+ * Runs the commands of two requests in lockstep, so that both requests read before either writes.
+ * @param run starts the operation `during` twice concurrently
  */
 export function inLockstep(process: string, during: string, run: Scenario['run']): Scenario['run'] {
   return async (stage) => {
@@ -37,13 +40,13 @@ export function inLockstep(process: string, during: string, run: Scenario['run']
 }
 
 export const lostCommitDescription: Text = text(
-  'The broker does not hear of a commit, and checks only when the order is answered.',
+  "The broker never receives a commit, and does not check the transaction's status until the order request has returned.",
   'broker 没收到 commit，等到下单请求已经返回才来回查。',
 );
 
 /**
- * The first request or reply from a crash point on is lost, with its connection.
- * @param links from the process that stands there, at its operation
+ * Resumes a process from a crash point, then drops the next request or response and closes that connection.
+ * @param links the outgoing links of the paused process, which is running `operation`
  */
 export async function dropNext(
   stage: Stage,
@@ -55,17 +58,18 @@ export async function dropNext(
   const kind = lost === 'requests' ? 'cut' : 'hold';
   for (const link of links) await stage.fault(kind, link);
   point.release();
-  const asked = await Promise.race([
+  const usedLink = await Promise.race([
     succeeds(operation),
     ...links.map((link) => stage.held(link, lost).then(() => link)),
   ]);
-  if (typeof asked === 'string') await stage.fault('sever', asked);
+  if (typeof usedLink === 'string') await stage.fault('sever', usedLink);
   for (const link of links) await stage.heal(kind, link);
 }
 
 /**
- * What a process sends from its crash point on is lost, with the connection. Resolves when its operation is over.
- * @param link from that process
+ * Drops the request that a process sends at a crash point, closes that connection, and waits for the operation to
+ * finish.
+ * @param link an outgoing link of that process
  */
 export async function dropRequestAt(
   stage: Stage,
@@ -77,21 +81,24 @@ export async function dropRequestAt(
   await succeeds(operation);
 }
 
-/** Code that refuses everything survives every fault. @param check asks that the first order was carried out */
+/**
+ * Builds a scenario without faults, to catch code that survives every fault by refusing all requests.
+ * @param check verifies that the first order completed
+ */
 export function noFaultScenario(run: Scenario['run'], check: NonNullable<Scenario['check']>): Scenario {
   return {
     id: 'no-faults',
-    description: text('Orders come, and nothing fails.', '正常下单，没有任何故障。'),
+    description: text('Orders are placed with no faults injected.', '正常下单，没有任何故障。'),
     run,
-    // A search waits only briefly for a call, and one that had no answer in time is a hindrance.
+    // Searches use short call timeouts. Skip the check if a call timed out, since that is a valid reason to refuse.
     check: (events) => (events.some(({ type }) => type === 'info') ? undefined : check(events)),
   };
 }
 
-/** Longer than 'a few seconds', ms. */
+/** Duration of a long delay in milliseconds, chosen to outlast a timeout of a few seconds. */
 export const longDelayMs = 6000;
 
-/** Lets so much time pass that what is tidied up 'after a few seconds' is gone. */
+/** Waits long enough for records that are kept for only a few seconds to be cleaned up. */
 export function longDelay({ signal }: Stage): Promise<void> {
   return delay(longDelayMs, undefined, { signal });
 }

@@ -1,4 +1,7 @@
-/** What searches of services have in common: faults between two commands of a process, and a play that goes on through them. */
+/**
+ * Shared parts of the fault searches for services: the faults to inject between a process's commands, and utilities
+ * that keep a workload running through those faults.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import type { FaultCase, FaultCasePlan } from '../../engine/search/fault-case-plan.ts';
@@ -9,26 +12,26 @@ import { isStatement } from '../../protocol/command-classification.ts';
 import type { ServerState, Unrecorded } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 
-/** A process is down, or frozen, for so long, ms. */
+/** Duration of a crash or freeze in milliseconds. */
 const down = 400;
 
-/** Longer than anybody waits for an answer, or keeps a claim for, ms. */
+/** Duration of a long fault in milliseconds. It exceeds the expected response timeouts and claim leases. */
 const long = 2500;
 
-/** Outlasts any number of tries that somebody might think enough. */
+/** An outage that outlasts any plausible fixed retry limit. */
 export const outage = { tries: 20, most: long } as const;
 
-/** How often a workload attempts an operation: more often than a schedule has faults. */
+/** Maximum attempts at a workload operation. It exceeds the number of faults in a schedule. */
 export const maxAttempts = 6;
 
 interface Exposure {
-  /** How many boundaries between commands the process passes in a run without faults. */
+  /** Number of command boundaries that the process passes in a run without faults. */
   readonly boundaries: number;
-  /** The destinations of its links that may fail. */
+  /** Destinations of the process's links that may fail. */
   readonly links: readonly string[];
 }
 
-/** Between two commands, the process is killed and restarted, or frozen, or one of its links is severed. */
+/** Returns faults that kill and restart the process, freeze it, or drop its connections between two commands. */
 export function processFaults(process: string, { boundaries, links }: Exposure): FaultRange[] {
   const from = [{ when: 'crash-point', upTo: boundaries }] as const;
   const onProcess = { targets: selfTargets([process]), from, until: { most: down } };
@@ -39,7 +42,7 @@ export function processFaults(process: string, { boundaries, links }: Exposure):
   ];
 }
 
-/** Requests or replies on a link are blocked for `most` ms, which should exceed the caller's timeout. */
+/** Returns faults that block a link's requests or responses for `most` ms, which should exceed the call timeout. */
 export function linkFaults(process: string, { boundaries, links, most }: Exposure & { most: number }): FaultRange[] {
   const from = [{ when: 'crash-point', upTo: boundaries }] as const;
   const targets = linkTargets([process], links);
@@ -49,22 +52,22 @@ export function linkFaults(process: string, { boundaries, links, most }: Exposur
 interface FaultCaseOptions {
   /** Additional cases, tested before the default ones. */
   readonly first?: readonly FaultCase[];
-  /** Whose code the learner writes: they are struck at each of their places. */
+  /** Processes that run the learner's code. Faults are injected at each of their injection points. */
   readonly processes: readonly string[];
-  /** Who asks them: only what is on its way between the two is struck. */
+  /** Processes that call the learner's code. Faults affect only their calls, not the callers themselves. */
   readonly callers?: readonly string[];
-  /** Links on which an answer may be lost. A database at the end of one may be away, too. */
+  /** Links that may lose a response. If a link leads to a database, that database may also become unavailable. */
   readonly answers: readonly string[];
-  /** On these, so many answers in a row may be lost, too. */
+  /** Links that may lose several consecutive responses, and the number of responses to drop. */
   readonly again?: { readonly links: readonly string[]; readonly replies: number };
-  /** Links that may fall silent, for `most` ms: longer than whoever asks waits for an answer. */
+  /** Links that may stop delivering traffic for `most` ms, which should exceed the caller's timeout. */
   readonly silent?: readonly string[];
   readonly most?: number;
-  /** A process stands still for so long, ms, where less will do than in most labs. */
+  /** Freeze duration in milliseconds, for labs in which a shorter freeze than the default is enough. */
   readonly still?: number;
 }
 
-/** What is tried at each place between two commands of a service: whoever dies is there again after a while. */
+/** Returns the fault cases to test at each of a service's injection points. Killed processes restart after a delay. */
 export function faultCasesFor({
   first = [],
   processes,
@@ -75,10 +78,10 @@ export function faultCasesFor({
   most = 0,
   still = long,
 }: FaultCaseOptions): FaultCasePlan {
-  // A transaction fails as a whole, and the code has done the most by its end.
+  // A transaction fails as a whole, so inject only at its commit, when the code has done the most work.
   const takesEffect = ({ process, operation, uncommitted }: InjectionPoint): boolean =>
     processes.includes(process) && isStatement(operation) && !uncommitted;
-  // What breaks most comes first: a search may end before it has tried all.
+  // The cases that find the most bugs come first, because a search may end before it has tested them all.
   const each: FaultCase[] = [
     { id: 'hold:discard-once', targets: answers, until: { replies: 1, most: 2 * down } },
     { id: 'kill', targets: processes, until: { most: down } },
@@ -101,7 +104,7 @@ export function linkTargets(processes: readonly string[], destinations: readonly
   return processes.flatMap((from) => destinations.map((to) => ({ target: `${from}>${to}`, processes: [from] })));
 }
 
-/** Comes to an operation's end, however that is. Resolves with whether it has succeeded. */
+/** Waits for an operation to finish and returns whether it succeeded. Never rejects. */
 export function succeeds(operation: Operation): Promise<boolean> {
   return operation.done.then(
     ({ type }) => type === 'ok',
@@ -109,7 +112,7 @@ export function succeeds(operation: Operation): Promise<boolean> {
   );
 }
 
-/** Keys that are open by the servers' last word, as far as they have told from now on. */
+/** Returns a live set of the keys whose latest state satisfies `isOpen`, based on states observed after this call. */
 export function openKeys(stage: Stage, isOpen: (state: ServerState) => boolean): ReadonlySet<string> {
   const keys = new Set<string>();
   stage.listen((event) => {
@@ -121,46 +124,46 @@ export function openKeys(stage: Stage, isOpen: (state: ServerState) => boolean):
   return keys;
 }
 
-/** What is to be said of an order that was under way when the play was over: on a busy machine it may have needed more time. */
+/** Returns an inconclusive result for an unfinished order, which may just have needed more time on a busy machine. */
 export function stillInProgress(id: string): CheckResult {
   return {
     outcome: 'unknown',
     name: 'still-under-way',
     sentence: text(
-      `${id} was still under way at the end: nobody knows what would have become of it.`,
-      `结束时 ${id} 还在进行中：没有人知道它最后会怎样。`,
+      `${id} was still in progress when the run ended, so its outcome is unknown.`,
+      `运行结束时 ${id} 还在进行中，结果未知。`,
     ),
     operations: [],
   };
 }
 
-/** So often a service that ends with an error is started again. */
-const starts = 10;
-/** The pause before each start is so much longer than the one before, ms: a connection that broke takes its time to come back. */
+/** Maximum number of times to start a service that keeps failing. */
+const maxStarts = 10;
+/** Milliseconds added to the delay before each successive restart, to give a dropped connection time to recover. */
 const backOff = 40;
 
-/** Whoever takes part in a play: who has died is waited for, and so is what is under way. */
+/** Tracks a run's processes, so that a workload can wait for restarts and for operations in progress. */
 export class ProcessTracker {
   readonly #stage: Stage;
-  readonly #returned: Record<string, () => unknown>;
-  /** Of those that have died: when they are there again. */
+  readonly #onRestart: Record<string, () => unknown>;
+  /** For each crashed process, a promise that resolves when the process is back up. */
   readonly #gone = new Map<string, PromiseWithResolvers<void>>();
-  /** The last death of each. */
+  /** The latest exit event of each process. */
   readonly #deaths = new Map<string, Unrecorded>();
-  /** Who is at each operation that has begun and is not over. */
-  readonly #underWay = new Map<number, string>();
+  /** The process that is running each unfinished operation, by operation ID. */
+  readonly #inProgress = new Map<number, string>();
 
-  /** @param returned by process, what it has to do first when it is there again */
-  constructor(stage: Stage, returned: Readonly<Record<string, () => unknown>> = {}) {
+  /** @param onRestart for each process, a callback to run as soon as it has restarted */
+  constructor(stage: Stage, onRestart: Readonly<Record<string, () => unknown>> = {}) {
     this.#stage = stage;
-    this.#returned = { ...returned };
+    this.#onRestart = { ...onRestart };
     stage.listen((event) => this.#onEvent(event));
   }
 
-  /** Has a service run, as whoever operates it does: what ends with an error, or dies, is started again. Returns its first start. */
+  /** Supervises a service, restarting it when it fails or crashes. Returns the operation for its first start. */
   keepRunning(process: string, begin: () => Operation): Operation {
     const run = async (first: Operation): Promise<void> => {
-      for (let i = 0; i < starts; i += 1) {
+      for (let i = 0; i < maxStarts; i += 1) {
         const { type } = await (i === 0 ? first : begin()).done;
         const death = this.#deaths.get(process);
         if (type === 'ok' || this.#gone.has(process)) return;
@@ -170,63 +173,63 @@ export class ProcessTracker {
     };
     const start = (): Operation => {
       const first = begin();
-      // With the run all ends.
+      // Supervision rejects when the run ends, which is expected.
       run(first).catch(() => {});
       return first;
     };
-    this.#returned[process] = start;
+    this.#onRestart[process] = start;
     return start();
   }
 
   #onEvent(event: Unrecorded): void {
-    if (event.type === 'invoke' && event.service === undefined) this.#underWay.set(event.op, event.process);
-    if (isCompletion(event)) this.#underWay.delete(event.op);
+    if (event.type === 'invoke' && event.service === undefined) this.#inProgress.set(event.op, event.process);
+    if (isCompletion(event)) this.#inProgress.delete(event.op);
     if (event.type !== 'life') return;
     if (event.phase === 'exit') this.#deaths.set(event.of, event);
     if (event.phase === 'exit' && !this.#gone.has(event.of)) this.#gone.set(event.of, Promise.withResolvers());
-    if (event.phase === 'ready') void this.#returns(event.of);
+    if (event.phase === 'ready') void this.#handleRestart(event.of);
   }
 
-  async #returns(process: string): Promise<void> {
+  async #handleRestart(process: string): Promise<void> {
     const death = this.#deaths.get(process);
-    await this.#returned[process]?.();
+    await this.#onRestart[process]?.();
     if (this.#deaths.get(process) !== death) return;
     this.#gone.get(process)?.resolve();
     this.#gone.delete(process);
   }
 
-  /** Whether a process has died and is not there again. */
+  /** Returns whether a process has crashed and is not back up yet. */
   isDown(process: string): boolean {
     return this.#gone.has(process);
   }
 
-  /** Resolves when a process is there, or there again. */
+  /** Waits until a process is up. */
   async waitUntilUp(process: string): Promise<void> {
     await this.#gone.get(process)?.promise;
   }
 
-  /** Resolves when everybody is there, or there again. */
+  /** Waits until every process is up. */
   async allUp(): Promise<void> {
     await Promise.all([...this.#gone.values()].map(({ promise }) => promise));
   }
 
-  /** Begins an operation once everybody is there, and comes to its end. Resolves with whether it has succeeded. */
+  /** Runs an operation once every process is up, and returns whether it succeeded. */
   async runWhenUp(begin: () => Operation): Promise<boolean> {
     await this.allUp();
     return succeeds(begin());
   }
 
-  /** Resolves when these processes are at nothing any more, or at something that will not end; or when the run is ended. */
+  /** Waits until these processes have no operation in progress, the time limit expires, or the run is aborted. */
   async waitUntilIdle(...processes: readonly string[]): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const look = (): void => {
-      if (signal.aborted || ![...this.#underWay.values()].some((process) => processes.includes(process))) resolve();
+    const checkIdle = (): void => {
+      if (signal.aborted || ![...this.#inProgress.values()].some((process) => processes.includes(process))) resolve();
     };
     const { limit, signal } = this.#stage.bounds;
     const timer = setTimeout(resolve, limit);
     signal.addEventListener('abort', () => resolve(), { once: true });
-    const unlisten = this.#stage.listen(look);
-    look();
+    const unlisten = this.#stage.listen(checkIdle);
+    checkIdle();
     await promise;
     clearTimeout(timer);
     unlisten();

@@ -8,8 +8,8 @@ import type { ServiceTools } from 'distributed-lab';
 //   recover  Runs after a restart. Finishes every saga that a crash interrupted, including sagas
 //            that another process started.
 //
-// `call(service, operation, order)` returns { state: 'done' }, { state: 'refused', reason } or {
-// state: 'compensated' }. It throws if the call fails or times out. In that case the step may
+// `call(service, operation, order)` returns { state: 'done' }, { state: 'refused', reason } or
+// { state: 'compensated' }. It throws if the call fails or times out. In that case the step may
 // already have run, or may still run later.
 //
 //   order-service    open, reject (compensates open), approve

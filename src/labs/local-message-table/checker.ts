@@ -1,4 +1,4 @@
-/** Whether each order that was committed has taken a book out of the stock, once, and no other has; and how it came about. */
+/** Checks that stock was deducted exactly once for each committed order, and for no other order. */
 
 import { blame, blameCommands, type Explanation } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
@@ -11,7 +11,10 @@ import { text } from '../../protocol/text.ts';
 import { committedOrders } from '../../workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../workloads/messaging/withdrawal-checker.ts';
 
-/** @param wanted what is to take effect */
+/**
+ * Checks the withdrawals and explains any violation.
+ * @param wanted lists the orders that must take effect
+ */
 export function checkDelivery(
   events: readonly HistoryEvent[],
   wanted: ExpectationReader = committedOrders,
@@ -23,22 +26,23 @@ export function checkDelivery(
     case 'never': {
       const sends = sendsOf(operations.values(), miscount.wanted.id);
       const [sent] = sends;
-      if (!sent) return { ...result, cause: text('No message about it was ever sent.', '它的消息根本没有发出去。') };
+      if (!sent)
+        return { ...result, cause: text('No message was ever sent for this order.', '它的消息根本没有发出去。') };
       const at = formatDuration(sent.invoke.time);
       const cause = text(
-        `Its message was sent at ${at}, and nothing came of it.`,
+        `The order's message was sent at ${at} but never took effect.`,
         `它的消息在 ${at} 就发出去了，却没有下文。`,
       );
       return { ...result, cause, ...tooSoon(events, operations, sends) };
     }
     case 'unwanted': {
-      // The doing of whoever sent the message, and not of whoever believed it.
+      // Blame the producer that sent the message, not the consumer that acted on it.
       const [sent] = sendsOf(operations.values(), miscount.found.id);
       if (!sent) return result;
       const { process, time } = sent.invoke;
       const at = formatDuration(time);
       const cause = text(
-        `${process} sent its message at ${at}, before a commit that never came.`,
+        `${process} sent the message at ${at}, before committing the order, and the commit never happened.`,
         `${process} 在 ${at} 就发了消息，订单却没有提交。`,
       );
       return { ...result, cause, ...blameCommands(operations, sent) };
@@ -48,11 +52,11 @@ export function checkDelivery(
       const cause =
         times > 1
           ? text(
-              `Its message was sent ${times === 2 ? 'twice' : `${times} times`}, and the receiver took each one for new.`,
+              `The order's message was sent ${times === 2 ? 'twice' : `${times} times`}, and the consumer treated each copy as a new message.`,
               `它的消息发了${times === 2 ? '两' : ` ${times} `}次，消费方每次都当成新的。`,
             )
           : text(
-              'Its message was delivered again, and the receiver took it for a new one.',
+              "The order's message was redelivered, and the consumer did not recognize it as a duplicate.",
               '它的消息又投递了一次，消费方当成了新的。',
             );
       return { ...result, cause };
@@ -60,7 +64,7 @@ export function checkDelivery(
   }
 }
 
-/** The receiver was done with a message before it had done what the message says. */
+/** Detects a consumer that marked a message as processed, or acknowledged it, before applying its effect. */
 function tooSoon(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -80,8 +84,8 @@ function tooSoon(
       const { process, time, op } = note.invoke;
       const at = formatDuration(time);
       const cause = text(
-        `${process} marked its message as handled at ${at}, and committed that without the work. When the message came again, it was skipped.`,
-        `${process} 在 ${at} 先把消息记成“已处理”并提交了，活还没干；消息再来，就被跳过了。`,
+        `${process} marked the message as processed at ${at} and committed without deducting stock, so the redelivered message was skipped.`,
+        `${process} 在 ${at} 先把消息记成“已处理”并提交了，却还没有出库；消息重新投递时就被跳过了。`,
       );
       return { cause, ...blame(operations, op) };
     }
@@ -90,15 +94,15 @@ function tooSoon(
     const { process, time, op } = acknowledged.invoke;
     const at = formatDuration(time);
     const cause = text(
-      `${process} acknowledged its message at ${at}, before it had done the work: then the broker does not deliver it again.`,
-      `${process} 在 ${at} 就确认了消息，活却还没干：确认过的消息，broker 不会再投递。`,
+      `${process} acknowledged the message at ${at}, before deducting stock, so the broker never redelivered it.`,
+      `${process} 在 ${at} 就确认了消息，却还没有出库：确认过的消息，broker 不会再投递。`,
     );
     return { cause, ...blame(operations, op) };
   }
   return undefined;
 }
 
-/** The first successful XACK of each stream entry, by entry ID. */
+/** Returns the first successful XACK of each stream entry, by entry ID. */
 function firstAcknowledgements(operations: Operations): ReadonlyMap<unknown, Operation> {
   const first = new Map<unknown, Operation>();
   for (const command of operations.values()) {
@@ -108,7 +112,7 @@ function firstAcknowledgements(operations: Operations): ReadonlyMap<unknown, Ope
   return first;
 }
 
-/** The commands that sent a message about an order. */
+/** Returns the commands that sent a message for an order. */
 function sendsOf(operations: Iterable<Operation>, id: string): Operation[] {
   return [...operations].filter(
     ({ invoke }) =>

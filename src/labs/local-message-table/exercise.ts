@@ -1,24 +1,30 @@
 import type { BrokerTools, ServiceTools } from 'distributed-lab';
 
-// An order and its message have to be both there or neither, and each message has to have one effect, however often it comes.
+// A message must be sent if and only if its order commits. Each message must take effect exactly
+// once, no matter how many times it is delivered.
 //
-//   order  writes the order, and has the stock hear of it.
-//   run    takes messages from the stream for as long as the process lives. One that fails five times is parked: the later
-//          ones of its key wait behind it, those of other keys go on.
+//   order  Writes the order and notifies the stock service.
+//   run    Consumes the stream until the process exits. Park (dead-letter) a message after five
+//          failures. Later messages with the same key wait behind it, and other keys continue.
 //
-// Each service has a Postgres of its own; the broker is a Redis.
-// A relay of the lab sends each committed row of `outbox` to the stream `messages`, with the fields key, number, payload,
-// in the order of each key; when it dies it may send some of them again. The key is the customer.
+// Each service has its own Postgres database, and the broker is Redis. The lab provides a relay
+// that publishes each committed `outbox` row to the `messages` stream, with the fields key, number
+// and payload. The key is the customer. The relay publishes each key's messages in order, but may
+// publish duplicates after a crash.
 //
 //   orders     orders (id, customer, item, quantity, amount, status)
-//              outbox (id, key, number, payload, sent_at): leave `id` and `sent_at` to Postgres and to the relay
-//              outbox_number(key): a function that counts the messages of a key, from 1
-//   inventory  withdrawal (id, order_id, item, quantity): what leaves the stock, the effect of a message
+//              outbox (id, key, number, payload, sent_at)
+//                Postgres generates `id`, and the relay sets `sent_at`.
+//              outbox_number(key)
+//                A function that returns the key's next sequence number, starting at 1.
+//   inventory  withdrawal (id, order_id, item, quantity)
+//                Inserting a row deducts stock. This is the effect of a message.
 //              inbox (key text, number bigint, PRIMARY KEY (key, number))
-//              inbox_trouble (key, number, payload, tries, error, parked boolean, PRIMARY KEY (key, number))
+//              inbox_trouble (key, number, payload, tries, error, parked boolean,
+//                             PRIMARY KEY (key, number))
 //zh-cn 订单和它的消息要么都在，要么都不在；每条消息不管来几次，效果都只有一次。
 //zh-cn
-//zh-cn   order  写订单，并且让库存知道。
+//zh-cn   order  写订单，并且通知库存服务。
 //zh-cn   run    只要进程还在，就不停地从队列里取消息。失败五次的转死信：同一个 key 后面的消息等着它，
 //zh-cn          别的 key 照常处理。
 //zh-cn
@@ -33,7 +39,8 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 //zh-cn              inbox (key text, number bigint, PRIMARY KEY (key, number))：防重表
 //zh-cn              inbox_trouble (key, number, payload, tries, error, parked boolean, PRIMARY KEY (key, number))
 
-// `database` is the service's own Postgres: `query`, `transaction`, `session`. `broker` is an ioredis connection.
+// `database` is the service's own Postgres database, with `query`, `transaction` and `session`.
+// `broker` is an ioredis connection.
 //zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`broker` 是一个 ioredis 连接。
 
 interface Order {
@@ -67,7 +74,7 @@ export const stockService = ({ database, broker, pause }: ServiceTools & BrokerT
   return {
     async run() {
       await broker.xgroup('CREATE', 'messages', 'stock', '0', 'MKSTREAM').catch(() => {});
-      // First what this consumer was given before and has not acknowledged, then what is new.
+      // Read this consumer's pending (unacknowledged) messages first, then new messages.
       //zh-cn 先读以前投递给这个消费者、还没确认的，再读新的。
       let from = '0';
       for (;;) {

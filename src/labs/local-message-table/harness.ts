@@ -10,19 +10,19 @@ import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 import { stream } from './tables.ts';
 
 interface Group {
-  /** Id of the last entry that it has handed out. */
+  /** The ID of the last entry delivered to the consumer group. */
   readonly delivered: string;
   readonly pending: readonly { readonly id: string }[];
 }
 
-/** The order whose message a row has set aside. */
+/** Reads the order ID and attempt count from the row of a parked message. */
 export function parked(state: ServerState): { id: string; tries: number } | undefined {
   const row = rowOf<{ payload: string; tries: number; parked: boolean }>('inbox_trouble', state);
   return row?.parked ? { id: JSON.parse(row.payload).id, tries: row.tries } : undefined;
 }
 
 export class OutboxHarness extends ServiceHarness {
-  /** What each entry of the stream says, by its id. A consumer may delete one before Redis has told of it. */
+  /** The content of each stream entry, by entry ID. A consumer may delete an entry before the observer reports it. */
   readonly #added = new Map<string, string>();
 
   constructor(stage: Stage) {
@@ -33,27 +33,30 @@ export class OutboxHarness extends ServiceHarness {
         this.#added.set(event.key.slice(stream.length + 1), event.value);
       if (event.type === 'invoke' && event.operation === 'redis.xadd' && event.key === stream)
         adding.set(event.op, JSON.stringify(event.value));
-      const says = event.type === 'ok' && adding.get(event.op);
-      if (says && /^\d+-\d+$/.test(`${event.value}`)) this.#added.set(`${event.value}`, says);
+      const content = event.type === 'ok' && adding.get(event.op);
+      if (content && /^\d+-\d+$/.test(`${event.value}`)) this.#added.set(`${event.value}`, content);
     });
   }
 
-  /** Asks the order service for an order. */
+  /** Sends an order to the order service. */
   placeOrder(order: Order): Operation {
     return this.stage.client('order-service').ask('order', order);
   }
 
   /**
-   * Whether a process comes to stand at a crash point, or what it would stand in is over without that: then it is let go.
-   * @param over by the servers' word
+   * Returns whether a process reaches a crash point. Releases the crash point if the work finishes without reaching it.
+   * @param over returns whether the server state shows that the work has finished
    */
   async reachesCrashPoint(point: CrashPoint, running: Operation, over: () => boolean, what: string): Promise<boolean> {
-    const stood = await Promise.race([point.reached(running), this.waitUntil(over, what).then(() => false)]);
-    if (!stood) point.release();
-    return stood;
+    const isReached = await Promise.race([point.reached(running), this.waitUntil(over, what).then(() => false)]);
+    if (!isReached) point.release();
+    return isReached;
   }
 
-  /** All run, and the relay dies before it marks the message of this order as sent. @param meanwhile before it is back */
+  /**
+   * Starts the services, places an order, and kills the relay before it marks the order's message as sent.
+   * @param meanwhile runs before the relay restarts
+   */
   async sendTwice(first: Order, meanwhile?: () => Promise<void>): Promise<void> {
     const beforeMark = await this.stage.crashPoint('relay', {
       side: 'before',
@@ -63,7 +66,7 @@ export class OutboxHarness extends ServiceHarness {
     const relaying = this.startService('relay');
     this.startService('stock-service');
     await this.placeOrder(first).ok();
-    // Code that has no outbox leaves the relay nothing to do.
+    // If the code does not use the outbox, the relay has nothing to send.
     const sent = (): boolean => this.isOrdered(first) && this.isWithdrawn(first) && this.isAllSent;
     if (!(await this.reachesCrashPoint(beforeMark, relaying, sent, `${first.id} is sent and handled`))) return;
     await meanwhile?.();
@@ -71,18 +74,18 @@ export class OutboxHarness extends ServiceHarness {
     this.startService('relay');
   }
 
-  /** Ann orders once more, and all that was ordered comes to its end. */
+  /** Places a final order, and waits until it and all earlier orders have been processed. */
   async settle(last: Order): Promise<void> {
     await this.placeOrder(last).ok();
-    await this.waitUntil(() => this.isSettled(last), `${last.id} and all before it are handled`);
+    await this.waitUntil(() => this.isSettled(last), `${last.id} and all earlier orders are handled`);
   }
 
-  /** Whether Postgres has taken the order. */
+  /** Returns whether the order has been committed. */
   isOrdered({ id }: Order): boolean {
     return this.latestStates.get(`orders orders/${id}`)?.value != null;
   }
 
-  /** Whether something has left the stock for the order. */
+  /** Returns whether stock has been deducted for the order. */
   isWithdrawn({ id }: Order): boolean {
     return [...this.latestStates.values()].some((state) => withdrawalIn(state)?.id === id);
   }
@@ -96,33 +99,33 @@ export class OutboxHarness extends ServiceHarness {
     return this.rows<{ sent_at: string | null }>('outbox').every(({ sent_at }) => sent_at !== null);
   }
 
-  /** Whether an entry of the stream that is about the order was handed out. */
+  /** Returns whether a stream entry for the order has been delivered. */
   isDelivered({ id }: Order): boolean {
     return this.#handedOut(id).length > 0;
   }
 
-  /** Whether an entry of the stream that is about the order was handed out, and all that was handed out is acknowledged. */
+  /** Returns whether an entry for the order has been delivered, and its consumer group has no pending entries. */
   isAcknowledged({ id }: Order): boolean {
     return this.#handedOut(id).some((pending) => pending.length === 0);
   }
 
-  /** Whether an entry about the order was handed out, and is acknowledged, whatever has become of others. */
+  /** Returns whether an entry for the order has been delivered and acknowledged, regardless of other entries. */
   isEntryAcknowledged({ id }: Order): boolean {
     const ids = this.#entries(id);
     return this.#handedOut(id).some((pending) => !pending.some((entry) => ids.includes(entry.id)));
   }
 
-  /** Whether all that was ordered before this has come to its end: it is the last of its key in the stream. */
+  /** Returns whether this order and all earlier orders have been processed. `last` must be its key's last message. */
   isSettled(last: Order): boolean {
     return this.isOrdered(last) && this.isWithdrawn(last) && this.isAllSent && this.isAcknowledged(last);
   }
 
-  /** Resolves when the database of the stock refuses another statement after so many, counted from now on. */
+  /** Waits until more than `times` further statements have failed in the inventory database. */
   waitForFailures(times: number): Promise<void> {
     return waitForEvent(this.stage, (event) => event.type === 'fail' && event.service === 'inventory', times + 1);
   }
 
-  /** What is pending in each group that was handed an entry about the order. */
+  /** Returns the pending entries of each consumer group that has received an entry for the order. */
   #handedOut(id: string): Group['pending'][] {
     const value = this.latestStates.get(`broker ${stream}`)?.value;
     const groups: readonly Group[] = value ? JSON.parse(value).groups : [];
@@ -130,13 +133,13 @@ export class OutboxHarness extends ServiceHarness {
     return groups.flatMap(({ delivered, pending }) => (ids.some((one) => isUpTo(one, delivered)) ? [pending] : []));
   }
 
-  /** Ids of the entries that are about an order. */
+  /** Returns the IDs of the order's stream entries. */
   #entries(id: string): string[] {
-    return [...this.#added].flatMap(([entry, says]) => (says.includes(`${id}\\"`) ? [entry] : []));
+    return [...this.#added].flatMap(([entry, content]) => (content.includes(`${id}\\"`) ? [entry] : []));
   }
 }
 
-/** Whether an entry of a stream comes at or before another. */
+/** Returns whether stream entry `id` is at or before entry `other`. */
 function isUpTo(id: string, other: string): boolean {
   const [time = 0, n = 0] = id.split('-').map(Number);
   const [otherTime = 0, otherN = 0] = other.split('-').map(Number);

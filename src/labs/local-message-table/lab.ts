@@ -11,10 +11,13 @@ import { OutboxHarness, parked } from './harness.ts';
 import { messageTableSearch } from './search.ts';
 import { services, watch } from './tables.ts';
 
-/** Twice as often as a message has to be tried: who has not parked it by then will not. */
-const mostFailures = 10;
+/**
+ * Twice the required number of attempts. A consumer that has not parked the message by then is assumed to retry
+ * forever.
+ */
+const maxFailures = 10;
 
-/** Each reaches its own database and the broker; only the relay's code is the lab's. */
+/** Each process connects to its own database and the broker. The lab provides only the relay's code. */
 const processes = [
   part('order-service', { part: 'orderService', operations: ['order'], reaches: ['orders', 'broker'] }),
   part('relay', { file: 'local-message-table/relay.ts', operations: ['run'], reaches: ['orders', 'broker'] }),
@@ -23,8 +26,8 @@ const processes = [
 
 const shopScene = { watch, processes, check: checkDelivery } as const;
 
-/** The order service takes Ann's first order and dies at whichever of these places it comes to first. */
-async function dieAt(stage: Stage, filters: readonly CrashPointFilter[]): Promise<void> {
+/** Places Ann's first order, and kills the order service at whichever of these crash points it reaches first. */
+async function crashAt(stage: Stage, filters: readonly CrashPointFilter[]): Promise<void> {
   const harness = new OutboxHarness(stage);
   harness.startService('relay');
   harness.startService('stock-service');
@@ -43,7 +46,7 @@ const diesBeforeSending: Scene = {
   id: 'dies-before-sending',
   expect: { naive: 'violated', 'send-first': 'holds', outbox: 'holds', reference: 'holds' },
   run: (stage) =>
-    dieAt(stage, [
+    crashAt(stage, [
       { side: 'after', service: 'orders', words: 'commit' },
       { side: 'before', service: 'broker' },
     ]),
@@ -54,7 +57,7 @@ const diesBeforeCommitting: Scene = {
   id: 'dies-before-committing',
   expect: { naive: 'holds', 'send-first': 'violated', outbox: 'holds', reference: 'holds' },
   run: (stage) =>
-    dieAt(stage, [
+    crashAt(stage, [
       { side: 'after', operation: 'redis.xadd' },
       { side: 'before', service: 'orders', words: 'commit' },
     ]),
@@ -80,10 +83,10 @@ const diesBeforeAcknowledging: Scene = {
     const first = order(1);
     harness.startService('relay');
     const ordering = harness.placeOrder(first);
-    // It dies on either side of its COMMIT, and finds the same message when it is back.
+    // The consumer crashes once before its COMMIT and once after, and receives the same message after each restart.
     for (const side of ['before', 'after'] as const) {
       const point = await stage.crashPoint('stock-service', { side, service: 'inventory', words: 'commit' });
-      // What is acknowledged too early is not handled yet; once the process has died, it never is.
+      // A message that was acknowledged too early has not been processed yet, and after a crash it never will be.
       const handled = (): boolean => harness.isAcknowledged(first) && (side === 'after' || harness.isWithdrawn(first));
       const running = harness.startService('stock-service');
       await ordering.ok();
@@ -96,7 +99,7 @@ const diesBeforeAcknowledging: Scene = {
   },
 };
 
-/** Ann orders a map, which the stock has never heard of, and then a book; Bob orders books. */
+/** Ann orders a map, which is not in the inventory, and then a book. Bob orders two books. */
 const [map, behind, others] = [order(1, 'ann', 'map'), order(2), [order(3, 'bob'), order(4, 'bob')]] as const;
 
 const poison: Scene = {
@@ -110,13 +113,15 @@ const poison: Scene = {
     harness.startService('stock-service');
     const [third, last] = others;
     for (const one of [map, behind, third]) await harness.placeOrder(one).ok();
-    const given = (): boolean => harness.isWithdrawn(third) && harness.isEntryAcknowledged(map);
+    const isUnblocked = (): boolean => harness.isWithdrawn(third) && harness.isEntryAcknowledged(map);
     const handled = (): boolean => harness.isWithdrawn(last);
-    const parked = harness.waitUntil(given, `${map.id} is given back, and ${third.id} is handled`).then(async () => {
-      await harness.placeOrder(last).ok();
-      await harness.waitUntil(handled, `${last.id} is handled`);
-    });
-    await Promise.race([parked, harness.waitForFailures(mostFailures)]);
+    const parked = harness
+      .waitUntil(isUnblocked, `${map.id} is acknowledged and ${third.id} is handled`)
+      .then(async () => {
+        await harness.placeOrder(last).ok();
+        await harness.waitUntil(handled, `${last.id} is handled`);
+      });
+    await Promise.race([parked, harness.waitForFailures(maxFailures)]);
   },
   check: (events) =>
     checkPoisonMessage(events, {

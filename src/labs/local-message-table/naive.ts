@@ -1,6 +1,6 @@
 import type { BrokerTools, ServiceTools } from 'distributed-lab';
 
-/** What a customer orders; `amount` in cents. */
+/** A customer's order. `amount` is in cents. */
 export interface Order {
   readonly id: string;
   readonly customer: string;
@@ -23,7 +23,7 @@ export const orderService = ({ database, broker }: ServiceTools & BrokerTools) =
   },
 });
 
-/** Takes each message, does what it asks for, and acknowledges it; what fails is tried again. */
+/** Processes and acknowledges each message. Retries a failing message until it succeeds. */
 export const stockService = ({ database, broker, pause }: ServiceTools & BrokerTools) => {
   async function handle({ id, item, quantity }: Order): Promise<void> {
     await database.transaction(async ({ query }) => {
@@ -34,7 +34,7 @@ export const stockService = ({ database, broker, pause }: ServiceTools & BrokerT
   return {
     async run() {
       await broker.xgroup('CREATE', 'messages', 'stock', '0', 'MKSTREAM').catch(() => {});
-      // First what this consumer was given before and has not acknowledged, then what is new.
+      // Read this consumer's pending (unacknowledged) messages first, then new messages.
       let from = '0';
       for (;;) {
         const asked = ['COUNT', 10, 'BLOCK', 1000, 'STREAMS', 'messages', from] as const;

@@ -4,10 +4,10 @@ import * as naive from './naive.ts';
 
 type Order = naive.Order;
 
-/** It does not know which messages it has handled. */
+/** This consumer does not track which messages it has processed. */
 export const stockService = naive.stockService;
 
-/** The message is a row that commits with the order; a relay sends it. */
+/** Writes the message to the outbox in the order's transaction. The relay publishes it. */
 export const orderService = ({ database }: ServiceTools) => ({
   async order(order: Order) {
     const { id, customer, item, quantity, amount } = order;

@@ -1,10 +1,10 @@
-/** The patterns of `patterns/local-message-table.ts`, `message-inbox.ts` and `stream-consumer.ts`, as the services of this lab. */
+/** Builds this lab's services on `patterns/local-message-table.ts`, `message-inbox.ts` and `stream-consumer.ts`. */
 import type { BrokerTools, ServiceTools } from 'distributed-lab';
 import { type Handle, Inbox } from '../../patterns/message-inbox.ts';
 import { StreamConsumer } from '../../patterns/stream-consumer.ts';
 import * as outbox from './outbox.ts';
 
-/** The sending half is right there. */
+/** The outbox client's producer is already correct. */
 export const orderService = outbox.orderService;
 
 const withdraw: Handle = async (session, { payload }) => {

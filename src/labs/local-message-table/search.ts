@@ -1,4 +1,6 @@
-/** The workload on which a sender and a receiver are searched for what breaks them: orders, and one more when the faults are over. */
+/**
+ * The fault search workload for the producer and consumer: several orders, then one more after the faults have ended.
+ */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ExpectedEffect, effectsOf } from '../../checkers/messaging/message-effects.ts';
@@ -15,7 +17,7 @@ import { faultCasesFor, maxAttempts, ProcessTracker, processFaults } from '../..
 import { checkDelivery } from './checker.ts';
 import { OutboxHarness } from './harness.ts';
 
-/** As many boundaries as a process has with a few messages. */
+/** The approximate number of command boundaries that a process passes for a few messages. */
 const boundaries = 30;
 
 const faults: readonly FaultRange[] = [
@@ -25,8 +27,9 @@ const faults: readonly FaultRange[] = [
 ];
 
 /**
- * What is to take effect: as always, but of what was ordered after the last order that did, nobody knows. They are of one
- * customer, whose messages are taken one after the other: one that was passed over never comes, the last may be on its way.
+ * Returns the committed orders, marking those after the last withdrawal as uncertain. All orders belong to one
+ * customer, so their messages are processed in sequence. A skipped message is lost, but later messages may still be in
+ * flight.
  */
 function wanted(events: readonly HistoryEvent[]): ExpectedEffect[] {
   const all = committedOrders(events);
@@ -35,14 +38,14 @@ function wanted(events: readonly HistoryEvent[]): ExpectedEffect[] {
   return all.map((one, i) => (i > last ? { ...one, certain: false } : one));
 }
 
-/** A message that has had no effect after so long waits for the one before it; no event tells that. ms */
+/** Time in milliseconds after which a message is assumed to be waiting for its predecessor. No event signals this. */
 const timeout = 500;
 const queue = [order(1), order(2), order(3)] as const;
 
 const backlog: Scenario = {
   id: 'backlog-with-slow-message',
   description: text(
-    'Messages of one customer pile up, and one of them is slow.',
+    "One customer's messages form a backlog, and one of them is slow to process.",
     '同一位顾客的消息积压了好几条，其中一条处理得很慢。',
   ),
   async run(stage) {
@@ -50,16 +53,16 @@ const backlog: Scenario = {
     const [first, slow, last] = queue;
     const pointOf = ({ id }: Order) =>
       stage.crashPoint('stock-service', { side: 'before', service: 'inventory', words: id });
-    const [busy, standing] = [await pointOf(first), await pointOf(slow)];
+    const [busy, paused] = [await pointOf(first), await pointOf(slow)];
     for (const process of ['relay', 'stock-service']) harness.startService(process);
     for (const one of queue) await harness.placeOrder(one).ok();
     await stage.refreshState();
     await harness.waitUntil(() => harness.isAllSent, 'all messages are sent');
     busy.release();
     const overtaken = harness.waitUntil(() => harness.isWithdrawn(last), `${last.id} is handled`);
-    await Promise.race([standing.hit.then(() => delay(timeout)), overtaken]);
-    standing.release();
-    await harness.waitUntil(() => harness.isSettled(last), `${last.id} and all before it are handled`);
+    await Promise.race([paused.hit.then(() => delay(timeout)), overtaken]);
+    paused.release();
+    await harness.waitUntil(() => harness.isSettled(last), `${last.id} and all earlier orders are handled`);
   },
   check: (events) =>
     checkKeyOrder(
@@ -72,7 +75,7 @@ const backlog: Scenario = {
 const diesInBatch: Scenario = {
   id: 'consumer-crash-in-batch',
   description: text(
-    'Messages of two customers pile up, and stock-service dies in the midst of them.',
+    "Two customers' messages form a backlog, and stock-service crashes partway through it.",
     '两位顾客的消息积压了好几条，stock-service 处理到一半宕机了。',
   ),
   async run(stage) {
@@ -91,15 +94,15 @@ const diesInBatch: Scenario = {
     await harness.placeOrder(last).ok();
     await harness.waitUntil(() => isDone() && harness.isSettled(last), 'all messages are handled');
   },
-  // It has waited for each of them.
+  // The scenario waits for every message, so none can still be in flight.
   check: (events) => checkDelivery(events, committedOrders),
 };
 
-const handedOutInVain: Scenario = {
+const deliveryLost: Scenario = {
   id: 'delivery-lost',
   description: text(
-    'The reply that brings stock-service a message is lost.',
-    'broker 把消息交给 stock-service 的那条回复丢了。',
+    'The broker response that delivers a message to stock-service is lost.',
+    'broker 向 stock-service 投递消息的那条响应丢了。',
   ),
   async run(stage) {
     const harness = new OutboxHarness(stage);
@@ -120,7 +123,7 @@ const handedOutInVain: Scenario = {
 const sentAgainLate: Scenario = {
   id: 'late-redelivery',
   description: text(
-    'The relay dies before it has marked its messages as sent, and is back only seconds later.',
+    'The relay crashes before marking its messages as sent, and restarts several seconds later.',
     'relay 还没把消息标成已发送就宕机了，过了好几秒才回来。',
   ),
   async run(stage) {
@@ -150,14 +153,17 @@ export function messageTableSearch(base: Pick<LabSearch, 'processes' | 'watch'>)
       concurrentRequests('order-service', 'order', (stage) => run(stage, [[1, 2]])),
       backlog,
       diesInBatch,
-      handedOutInVain,
+      deliveryLost,
       sentAgainLate,
     ],
     run: (stage) => run(stage, [[1], [2], [3]]),
   };
 }
 
-/** @param rounds numbers of the orders that are asked for at once */
+/**
+ * Runs the workload.
+ * @param rounds groups of order numbers; the orders in each group are placed concurrently
+ */
 async function run(stage: Stage, rounds: readonly (readonly number[])[]): Promise<void> {
   const harness = new OutboxHarness(stage);
   const tracker = new ProcessTracker(stage);
@@ -167,7 +173,8 @@ async function run(stage: Stage, rounds: readonly (readonly number[])[]): Promis
   for (let i = 0; i < maxAttempts; i += 1) {
     const last = order(4 + i);
     if (!(await tracker.runWhenUp(() => harness.placeOrder(last)))) continue;
-    // So is all before it then. An outage may use up the tries of a message, and those after it are parked behind it.
+    // Once the last order is handled, so are all earlier orders. An outage can exhaust a message's retries, in which
+    // case later messages are parked behind it.
     await stage.waitForState(`${last.id} is handled`, () => harness.isSettled(last) || harness.isParked(last));
     return;
   }

@@ -5,7 +5,7 @@ type Order = naive.Order;
 
 export const stockService = naive.stockService;
 
-/** Sends the message before the transaction is over, so that none is lost. */
+/** Sends the message before the transaction commits, so that the message cannot be lost. */
 export const orderService = ({ database, broker }: ServiceTools & BrokerTools) => ({
   async order(order: Order) {
     const { id, customer, item, quantity, amount } = order;

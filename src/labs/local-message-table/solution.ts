@@ -23,7 +23,7 @@ export const orderService = ({ database }: ServiceTools & BrokerTools) => ({
     const { id, customer, item, quantity, amount } = order;
     await database.transaction(async ({ query }) => {
       await query("INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')", [id, customer, item, quantity, amount]);
-      // It commits with the order, or vanishes with it; the relay sends it.
+      // The outbox row commits or rolls back with the order. The relay publishes it.
       await query('INSERT INTO outbox (key, number, payload) SELECT $1, number, $2 FROM outbox_number($1) AS number', [
         customer,
         JSON.stringify(order),
@@ -34,7 +34,7 @@ export const orderService = ({ database }: ServiceTools & BrokerTools) => ({
 });
 
 export const stockService = ({ database, broker, pause }: ServiceTools & BrokerTools) => {
-  /** Handles a message unless that was done before; behind a message of its key that is parked, it is parked, too. */
+  /** Processes a message unless it is a duplicate. Parks it if its key has a parked message. */
   async function handle({ query }: Session, { key, number, payload }: Message): Promise<void> {
     const { rowCount: stands } = await query('SELECT FROM inbox_trouble WHERE key = $1 AND parked LIMIT 1', [key]);
     if (stands > 0) return park(query, { key, number, payload }, 0, 'waits behind another');
@@ -56,7 +56,7 @@ export const stockService = ({ database, broker, pause }: ServiceTools & BrokerT
     );
   }
 
-  /** Tries a message a few times; what fails every time is parked, where somebody can look at it. */
+  /** Retries a message a few times, then parks it for an operator to inspect. */
   async function take(message: Message): Promise<void> {
     for (let tries = 1; ; tries += 1) {
       try {
@@ -71,7 +71,7 @@ export const stockService = ({ database, broker, pause }: ServiceTools & BrokerT
   return {
     async run() {
       await broker.xgroup('CREATE', 'messages', 'stock', '0', 'MKSTREAM').catch(() => {});
-      // First what this consumer was given before and has not acknowledged, then what is new.
+      // Read this consumer's pending (unacknowledged) messages first, then new messages.
       let from = '0';
       for (;;) {
         const asked = ['COUNT', 10, 'BLOCK', 1000, 'STREAMS', 'messages', from] as const;

@@ -1,4 +1,4 @@
-/** The servers of this lab, and what is watched of them. */
+/** This lab's servers and the data to observe on them. */
 
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 import { outboxTables } from '../../patterns/local-message-table.ts';
@@ -7,7 +7,7 @@ import { redisBroker } from '../../workloads/messaging/redis-broker.ts';
 import { withdrawalSchema } from '../../workloads/messaging/stock-withdrawals.ts';
 import { shopDatabases } from '../../workloads/orders/shop-databases.ts';
 
-/** The stream, and the prefix of the keys of its entries. */
+/** The stream's name, which is also the key prefix of its entries. */
 export const stream = 'messages';
 
 export const services: readonly ServerSpec[] = [
@@ -15,5 +15,5 @@ export const services: readonly ServerSpec[] = [
   redisBroker,
 ];
 
-/** What the servers are asked about. */
+/** The tables and the stream to observe. */
 export const watch = ['orders', 'outbox', 'stock', 'withdrawal', 'inbox', stream] as const;

@@ -1,4 +1,6 @@
-/** Whether each order that was committed has taken a book out of the stock, once, and no other has; and how it came about. */
+/**
+ * Checks that stock was deducted exactly once for each committed order and for no other, and explains any violation.
+ */
 
 import { blame, type Explanation } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
@@ -11,7 +13,7 @@ import { type Text, text } from '../../protocol/text.ts';
 import { checkWithdrawals } from '../../workloads/messaging/withdrawal-checker.ts';
 import { type HalfMessage, halfMessageIn, halfMessagesOf, isSent } from './half-messages.ts';
 
-/** What the broker was told of an order, or heard when it asked. */
+/** A command that the producer sent to the broker, or the producer's response to a status check. */
 interface Decision {
   readonly command: Operation;
   readonly time: number;
@@ -38,7 +40,7 @@ const openHalf: OpenItemReader = (state) => {
   return half && { id: half.order, what: text('a half message', '半消息') };
 };
 
-/** Whether the broker knows of each half message what to do with it. */
+/** Checks that no half message is left unresolved. */
 function checkHalfMessages(events: readonly HistoryEvent[], operations: Operations): CheckResult {
   const result = checkUnfinished(events, openHalf);
   const [oldest] = findUnfinished(events, openHalf);
@@ -46,7 +48,9 @@ function checkHalfMessages(events: readonly HistoryEvent[], operations: Operatio
   return half ? { ...result, ...whyOpen(operations, half) } : result;
 }
 
-/** The same where the checks run out: what was parked, and went its way after all. */
+/**
+ * Runs `checkDelivery`, and also reports a half message that was parked after its last status check and resolved later.
+ */
 export function checkParkedDelivery(events: readonly HistoryEvent[]): CheckResult {
   const result = checkDelivery(events);
   const parked = events.find(
@@ -61,8 +65,8 @@ export function checkParkedDelivery(events: readonly HistoryEvent[]): CheckResul
     ...result,
     name: 'parked-until-answered',
     sentence: text(
-      `The half message of ${half.order} was parked for ${length}, until the producer could answer. ${sentence.en}`,
-      `${half.order} 的半消息挂起了 ${length}，等到生产者能回答了才投递。${sentence['zh-cn']}`,
+      `The half message for ${half.order} was parked for ${length}, until the producer could report the transaction's status. ${sentence.en}`,
+      `${half.order} 的半消息挂起了 ${length}，等到生产者能响应回查了才投递。${sentence['zh-cn']}`,
     ),
   };
 }
@@ -70,59 +74,64 @@ export function checkParkedDelivery(events: readonly HistoryEvent[]): CheckResul
 function whyNever(events: readonly HistoryEvent[], operations: Operations, id: string): Partial<Explanation> {
   const half = halfMessagesOf(events).findLast(({ order }) => order === id);
   if (!half) {
-    return isSent(events, id) ? {} : { cause: text('No message about it was ever sent.', '它的消息根本没有发出去。') };
+    return isSent(events, id)
+      ? {}
+      : { cause: text('No message was ever sent for this order.', '它的消息根本没有发出去。') };
   }
   if (half.gone === undefined) return whyOpen(operations, half);
-  const word = decisionsOn(operations, half).findLast(({ says }) => says === 'rolled-back' || says === 'rollback');
-  return word ? because(operations, word) : {};
+  const decision = decisionsOn(operations, half).findLast(({ says }) => says === 'rolled-back' || says === 'rollback');
+  return decision ? because(operations, decision) : {};
 }
 
 function whyUnwanted(events: readonly HistoryEvent[], operations: Operations, id: string): Partial<Explanation> {
   const half = halfMessagesOf(events).findLast(({ order }) => order === id);
-  const word = half
+  const decision = half
     ? decisionsOn(operations, half).findLast(({ says }) => says === 'committed' || says === 'commit')
     : decisionsOf(operations).find(({ says, command }) => says === 'send' && mentions(command, id));
-  return word ? because(operations, word) : {};
+  return decision ? because(operations, decision) : {};
 }
 
 function whyOpen(operations: Operations, half: HalfMessage): Explanation {
-  const words = decisionsOn(operations, half);
-  const silent = words.filter(({ command }) => command.completion?.type !== 'ok').length;
-  const last = words.at(-1);
+  const decisions = decisionsOn(operations, half);
+  const silent = decisions.filter(({ command }) => command.completion?.type !== 'ok').length;
+  const last = decisions.at(-1);
   const prepared = [...operations.values()].find(
     ({ invoke, completion }) =>
       invoke.operation === 'call prepare' && (completion?.value as { half?: unknown } | undefined)?.half === half.id,
   );
   const blamed = last && blameFor(operations, last);
   return {
-    cause: sentenceOn(words.length, silent),
+    cause: sentenceOn(decisions.length, silent),
     ...(blamed?.line || !prepared ? blamed : blame(operations, prepared.invoke.op)),
   };
 }
 
-/** @param silent so many of the checks got no answer */
+/**
+ * Describes the status checks for an unresolved half message.
+ * @param silent the number of checks that got no response
+ */
 function sentenceOn(checks: number, silent: number): Text {
-  const asked = checks === 1 ? 'One check' : `${checks} checks`;
-  const times = text(`${asked} of its half message`, `它的半消息回查了 ${checks} 次`);
+  const asked = checks === 1 ? 'One status check' : `${checks} status checks`;
+  const times = text(`${asked} for the half message`, `它的半消息回查了 ${checks} 次`);
   if (silent === checks) {
     return text(
-      `${times.en} got no answer: the broker has stopped asking.`,
-      `${times['zh-cn']}，都没有回答：broker 不再回查了。`,
+      `${times.en} got no response, so the broker stopped checking.`,
+      `${times['zh-cn']}，都没有响应：broker 不再回查了。`,
     );
   }
   return silent === 0
     ? text(
-        `${times.en} ${checks === 1 ? 'was' : 'were'} answered 'unknown': the broker has stopped asking.`,
-        `${times['zh-cn']}，回答都是 unknown：broker 不再回查了。`,
+        `${times.en} returned 'unknown', so the broker stopped checking.`,
+        `${times['zh-cn']}，返回的都是 unknown：broker 不再回查了。`,
       )
     : text(
-        `${times.en} were answered 'unknown', or not at all: the broker has stopped asking.`,
-        `${times['zh-cn']}，不是 unknown 就是没有回答：broker 不再回查了。`,
+        `${times.en} returned 'unknown' or got no response, so the broker stopped checking.`,
+        `${times['zh-cn']}，不是返回 unknown 就是没有响应：broker 不再回查了。`,
       );
 }
 
-function because(operations: Operations, word: Decision): Explanation {
-  return { cause: sentenceOf(word), ...blameFor(operations, word) };
+function because(operations: Operations, decision: Decision): Explanation {
+  return { cause: sentenceOf(decision), ...blameFor(operations, decision) };
 }
 
 function sentenceOf({ says, command, time }: Decision): Text {
@@ -130,35 +139,37 @@ function sentenceOf({ says, command, time }: Decision): Text {
   const { process } = command.invoke;
   switch (says) {
     case 'send':
-      return text(`${process} had sent its message at ${at}.`, `${process} 在 ${at} 就把消息发出去了。`);
+      return text(`${process} had already sent the message at ${at}.`, `${process} 在 ${at} 就把消息发出去了。`);
     case 'commit':
       return text(
-        `${process} told the broker to deliver its message at ${at}.`,
+        `${process} committed the half message at ${at}, so the broker delivered it.`,
         `${process} 在 ${at} 就让 broker 投递了消息。`,
       );
     case 'rollback':
       return text(
-        `${process} told the broker to drop its half message at ${at}.`,
+        `${process} rolled back the half message at ${at}, so the broker discarded it.`,
         `${process} 在 ${at} 让 broker 丢弃了半消息。`,
       );
     default: {
-      const outcome = says === 'committed' ? text('delivered', '投递') : text('dropped', '丢弃');
+      const outcome = says === 'committed' ? text('delivered', '投递') : text('discarded', '丢弃');
       return text(
-        `A check was answered '${says}' at ${at}, so its half message was ${outcome.en}.`,
-        `${at} 来回查，得到的回答是 ${says}，半消息就被${outcome['zh-cn']}了。`,
+        `A status check returned '${says}' at ${at}, so the half message was ${outcome.en}.`,
+        `${at} 的回查返回了 ${says}，半消息就被${outcome['zh-cn']}了。`,
       );
     }
   }
 }
 
-/** Who said it: of a check, the code that has answered, by the last command that it sent for the answer. */
+/**
+ * Blames the command behind a decision. For a status check, this is the last command that the producer's handler sent.
+ */
 function blameFor(operations: Operations, { command, says }: Decision): Pick<Explanation, 'guilty' | 'line'> {
   const { op } = command.invoke;
   if (says === 'commit' || says === 'rollback' || says === 'send') return blame(operations, op);
   const answer = [...operations.values()].find(({ invoke }) => invoke.parent === op)?.invoke.op;
   if (answer === undefined) return {};
   const last = lastCommandOf(operations, answer);
-  // An answer that asked nobody has no line; that of the broker's call says nothing.
+  // If the handler sent no commands, there is no line to blame. The line of the broker's call would not help.
   return last === answer ? { guilty: answer } : blame(operations, last);
 }
 
@@ -169,13 +180,13 @@ function decisionsOn(operations: Operations, { id, transaction }: HalfMessage): 
   });
 }
 
-/** All that the broker was told or has heard. */
+/** Returns all send, commit and rollback commands and all status check results. */
 function decisionsOf(operations: Operations): Decision[] {
   return [...operations.values()].flatMap((command): Decision[] => {
     const { invoke, completion } = command;
-    const said = /^call (commit|rollback|send|check)$/.exec(invoke.operation)?.[1];
-    if (said === undefined) return [];
-    if (said !== 'check') return [{ command, time: invoke.time, says: said as Decision['says'] }];
+    const callName = /^call (commit|rollback|send|check)$/.exec(invoke.operation)?.[1];
+    if (callName === undefined) return [];
+    if (callName !== 'check') return [{ command, time: invoke.time, says: callName as Decision['says'] }];
     const { state } = (completion?.type === 'ok' ? (completion.value ?? {}) : {}) as { state?: unknown };
     const says = state === 'committed' || state === 'rolled-back' ? state : 'unknown';
     return [{ command, time: completion?.time ?? invoke.time, says }];

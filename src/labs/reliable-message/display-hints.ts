@@ -1,4 +1,4 @@
-/** What the rows and streams of this lab mean. */
+/** Describes how the panel should interpret this lab's rows and streams. */
 import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
 import { orderBranches } from '../../workloads/messaging/stock-withdrawals.ts';
 

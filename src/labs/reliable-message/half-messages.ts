@@ -1,27 +1,29 @@
-/** What the broker of this lab says of half messages and messages. */
+/** Reads half messages and delivered messages from the broker's state events. */
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 
 export interface HalfMessage {
-  /** Its name at the broker. */
+  /** The ID that the broker assigned. */
   readonly id: string;
-  /** By which the producer is asked. */
+  /** The transaction ID that the broker sends in a status check. */
   readonly transaction: string;
-  /** The order that it is about. */
+  /** The ID of the order in the payload. */
   readonly order: string;
-  /** When it was delivered or dropped, ns of the run; undefined: the broker has it still. */
+  /**
+   * The time of delivery or discard, in nanoseconds since the run started. Undefined while the message is unresolved.
+   */
   readonly gone?: number;
 }
 
 const halfPrefix = '{messages}:half/';
 
-/** The half message that the broker tells of. */
+/** Reads a half message from a broker state event. */
 export function halfMessageIn({ key, value }: Pick<ServerState, 'key' | 'value'>): HalfMessage | undefined {
   if (!key.startsWith(halfPrefix) || value === null) return undefined;
   const { key: transaction, payload } = JSON.parse(value) as { key: string; payload: string };
   return { id: key.slice(halfPrefix.length), transaction, order: orderIn(payload) ?? transaction };
 }
 
-/** All half messages of a run, in the order of their coming. */
+/** Returns all half messages of a run, in arrival order. */
 export function halfMessagesOf(events: readonly HistoryEvent[]): HalfMessage[] {
   const halves = new Map<string, HalfMessage>();
   for (const event of events) {
@@ -34,7 +36,7 @@ export function halfMessagesOf(events: readonly HistoryEvent[]): HalfMessage[] {
   return [...halves.values()];
 }
 
-/** Whether a message about an order was delivered, half or not before that. */
+/** Returns whether a message for the order was delivered, either directly or by committing a half message. */
 export function isSent(events: readonly HistoryEvent[], order: string): boolean {
   return events.some((event) => {
     if (event.type !== 'state' || !event.key.startsWith('messages/') || event.value === null) return false;
@@ -43,7 +45,7 @@ export function isSent(events: readonly HistoryEvent[], order: string): boolean 
   });
 }
 
-/** The order that a payload is about; undefined: it is none, since a learner's code has written it. */
+/** Returns the order ID in a payload, or undefined if the learner's code sent a payload that is not an order. */
 function orderIn(payload: string): string | undefined {
   try {
     const { id } = JSON.parse(payload) as { id?: unknown };

@@ -11,7 +11,7 @@ interface Summary {
   readonly groups: readonly { readonly delivered: string; readonly pending: readonly unknown[] }[];
 }
 
-/** So often a person asks for what is parked before it is taken for lost. */
+/** The maximum number of times to recheck parked messages before treating them as lost. */
 const resumes = 4;
 
 export class MessageHarness extends ServiceHarness {
@@ -19,12 +19,12 @@ export class MessageHarness extends ServiceHarness {
     return this.stage.client('order-service').ask('order', one);
   }
 
-  /** Has the broker ask for all half messages, until none is undecided; those without an answer are parked after so many checks. */
+  /** Makes the broker check every half message until it is resolved, or parked after `checks` inconclusive checks. */
   checkBack(checks?: number): Operation {
     return this.stage.client('message-broker').ask('checkBack', checks === undefined ? {} : { checks });
   }
 
-  /** A person has the broker ask again for what is parked, and again: an answer may come too late without being wrong. */
+  /** Rechecks parked messages, as an operator would. Retries, because a correct response can still arrive too late. */
   async resume(): Promise<void> {
     for (let i = 0; i < resumes; i++) {
       const { value } = await this.stage.client('message-broker').ask('resume', {}).ok();
@@ -32,21 +32,22 @@ export class MessageHarness extends ServiceHarness {
     }
   }
 
-  /** The order service takes an order, is killed at whichever of these places it comes to first, and started again. */
+  /** Places an order, then kills and restarts the order service at whichever of these crash points it reaches first. */
   async crashAt(one: Order, filters: readonly CrashPointFilter[]): Promise<void> {
     const points = await Promise.all(filters.map((where) => this.stage.crashPoint('order-service', where)));
     const ordering = this.placeOrder(one);
     const there = points.map((point) => point.reached(ordering));
-    // Whichever is first; an operation that is over comes to none.
+    // Wait for the first crash point. An operation that has completed can no longer reach any of them.
     const died = (await Promise.race(there)) || (await Promise.all(there)).includes(true);
     if (died) await this.restart('order-service');
     await ordering.done;
   }
 
   /**
-   * The order service takes an order, and is asked about it while it stands at this place, if its code comes there. Where it
-   * says no and commits all the same, it dies before it tells the broker: on RocketMQ that word would deliver the message yet.
-   * @param meanwhile between the answer and its going on
+   * Places an order, and runs a status check while the order service is paused at `where`, if its code gets there. A
+   * service that reports 'rolled-back' and then commits anyway is killed before it sends the commit to the broker,
+   * because on RocketMQ that commit would still deliver the message.
+   * @param meanwhile runs after the status check, before the service resumes
    */
   async checkAt(one: Order, where: CrashPointFilter, meanwhile?: () => Promise<void>): Promise<void> {
     const point = await this.stage.crashPoint('order-service', where);
@@ -54,7 +55,7 @@ export class MessageHarness extends ServiceHarness {
     if (await point.reached(ordering)) {
       const answered = this.#checked();
       const checking = this.checkBack();
-      // Where there is no half message, nobody asks.
+      // Without a half message, there is no status check.
       const isDenied = (await Promise.race([answered, checking.done])) === 'rolled-back';
       await meanwhile?.();
       const late =
@@ -67,22 +68,24 @@ export class MessageHarness extends ServiceHarness {
     await ordering.done;
   }
 
-  /** Ann orders once more; then what is undecided is decided, and all that was delivered is handled. */
+  /**
+   * Places a final order, resolves the remaining half messages, and waits until all delivered messages are consumed.
+   */
   async settle(number: number): Promise<void> {
     await this.placeOrder(order(number)).ok();
     await this.checkBack().ok();
     await this.waitUntilConsumed();
   }
 
-  /** Resolves when all that was delivered is handled. */
+  /** Waits until all delivered messages have been consumed. */
   async waitUntilConsumed(): Promise<void> {
     await this.stage.refreshState();
     await this.waitUntil(() => this.#isHandled, 'all messages are handled');
-    // What is acknowledged is in the stock, though the stock may not have said so yet.
+    // An acknowledged message has been applied to the inventory, but the observer may not have reported the change yet.
     await this.stage.refreshState();
   }
 
-  /** Resolves with the answer to the next check; with nothing when that is given up. */
+  /** Resolves with the result of the next status check, or with undefined if that check fails or times out. */
   #checked(): Promise<unknown> {
     const { promise, resolve } = Promise.withResolvers<unknown>();
     const unlisten = this.stage.listen((event) => {
@@ -93,7 +96,7 @@ export class MessageHarness extends ServiceHarness {
     return promise;
   }
 
-  /** Whether all that is in the stream is handed out and acknowledged. */
+  /** Whether every entry in the stream has been delivered and acknowledged. */
   get #isHandled(): boolean {
     const value = this.latestStates.get('broker messages')?.value;
     if (value == null) return true;

@@ -14,7 +14,10 @@ import { reliableMessageSearch } from './search.ts';
 
 const file = 'reliable-message/services.ts';
 
-/** Only the order service runs the code that was chosen. A check that gets no answer is given up before the next one is long due. */
+/**
+ * Only the order service runs the selected client's code. Status checks have a short timeout, so a missing response
+ * delays the next check only briefly.
+ */
 const processes = [
   part('order-service', {
     part: 'orderService',
@@ -56,8 +59,8 @@ const diesHalfway: Scene = {
   },
 };
 
-/** Where the transaction is over, and nobody knows but the producer. */
-const untold = [
+/** Crash points at which the transaction has committed but the broker has not been notified. */
+const beforeBrokerCall = [
   { side: 'before', operation: 'call commit' },
   { side: 'before', operation: 'call send' },
 ] as const;
@@ -69,7 +72,7 @@ const diesAfterCommitting: Scene = {
   async run(stage) {
     const harness = new MessageHarness(stage);
     harness.startService('stock-service');
-    await harness.crashAt(order(1), untold);
+    await harness.crashAt(order(1), beforeBrokerCall);
     await harness.crashAt(order(2), [{ side: 'before', operation: 'call prepare' }]);
     await harness.settle(3);
   },
@@ -96,10 +99,10 @@ const checksRunOut: Scene = {
     const harness = new MessageHarness(stage);
     const link = 'order-service>orders';
     harness.startService('stock-service');
-    await harness.crashAt(order(1), untold);
+    await harness.crashAt(order(1), beforeBrokerCall);
     await stage.fault('cut', link);
     await harness.checkBack(3).ok();
-    // What waits in the link is lost.
+    // Discard the traffic buffered in the link.
     await stage.fault('sever', link);
     await stage.heal('cut', link);
     await harness.resume();
@@ -121,8 +124,8 @@ export const reliableMessage: Lab = defineLab({
   ],
   clients: [
     { id: 'naive', title: text('naive: commit, then send', '朴素写法：先提交，再发送') },
-    { id: 'memory', title: text('answers from memory', '凭记忆回答') },
-    { id: 'table', title: text('answers from the orders', '查订单表回答') },
+    { id: 'memory', title: text('status from memory', '回查看内存') },
+    { id: 'table', title: text('status from orders table', '回查看订单表') },
     { ...referenceClient, pattern: 'reliable-message.ts' },
   ],
   scenes: [diesHalfway, diesAfterCommitting, checkedWhileRunning, checksRunOut],

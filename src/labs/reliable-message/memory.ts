@@ -8,7 +8,7 @@ interface Order {
   readonly amount: number;
 }
 
-/** Sends a half message first, and remembers what has become of its transaction. */
+/** Sends a half message first, and keeps each transaction's outcome in memory. */
 export const orderService = ({ database, call }: ServiceTools) => {
   const states = new Map<string, 'committed' | 'rolled-back'>();
 

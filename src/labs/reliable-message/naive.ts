@@ -19,7 +19,7 @@ export const orderService = ({ database, call }: ServiceTools) => ({
     return { id };
   },
 
-  /** Nobody asks: there is no half message. */
+  /** Never called, because this producer sends no half messages. */
   async check() {
     return { state: 'unknown' };
   },

@@ -1,4 +1,4 @@
-/** The pattern of `patterns/reliable-message.ts`, as the producer of this lab; its broker is a process of its own. */
+/** Builds this lab's producer on `patterns/reliable-message.ts`. The broker runs in a separate process. */
 import type { ServiceTools } from 'distributed-lab';
 import {
   checkTransaction,
@@ -26,7 +26,7 @@ export const orderService = ({ database, call }: ServiceTools) => {
   };
 
   return {
-    /** An order that was taken for dead when it had not begun yet is refused: it can be placed again, under another id. */
+    /** Rejects an order that a status check has already rolled back. The order can be placed again with a new ID. */
     async order(order: Order) {
       const { id, customer, item, quantity, amount } = order;
       const insert = "INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')";

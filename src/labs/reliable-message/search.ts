@@ -1,4 +1,7 @@
-/** The workload on which a producer is searched for what breaks it: orders, each with a check beside it, and checks until nothing is open. */
+/**
+ * The fault search workload for the producer. Each order runs concurrently with a status check, and checks then
+ * continue until every half message is resolved.
+ */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
@@ -30,16 +33,19 @@ import { checkDelivery } from './checker.ts';
 import { halfMessageIn, halfMessagesOf, isSent } from './half-messages.ts';
 import { MessageHarness } from './harness.ts';
 
-/** So often it is asked for what is open before that is taken for left: more often than a schedule has faults, and for longer. */
+/**
+ * The number of final rounds, and of status checks per round, before a half message counts as unresolved. These limits
+ * outlast the faults of any schedule.
+ */
 const tries = 3;
 const checks = 60;
-/** As many boundaries as a producer has with three orders and their checks. */
+/** The approximate number of command boundaries that a producer passes for three orders and their status checks. */
 const boundaries = 45;
 
 const faults: readonly FaultRange[] = [
   ...processFaults('order-service', { boundaries, links: ['orders', 'message-broker'] }),
   ...processFaults('message-broker', { boundaries, links: ['broker', 'order-service'] }),
-  // Longer than the broker waits for the answer to a check.
+  // These faults can last longer than the broker's status check timeout.
   ...linkFaults('order-service', { boundaries, links: ['orders', 'message-broker'], most: 700 }),
 ];
 
@@ -66,7 +72,7 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
       {
         id: 'slow-transaction-commits',
         description: text(
-          'A transaction stands still through ten checks. Then it commits, and order-service dies.',
+          'A transaction stays open through ten status checks. It then commits, and order-service crashes.',
           '事务做到一半停住，其间被回查了十次；随后它提交了，order-service 紧接着宕机。',
         ),
         run: (stage) =>
@@ -75,7 +81,7 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
       {
         id: 'slow-transaction-aborts',
         description: text(
-          'A transaction stands still through ten checks, and order-service dies before it commits.',
+          'A transaction stays open through ten status checks, and order-service crashes before committing it.',
           '事务做到一半停住，其间被回查了十次；还没提交，order-service 就宕机了。',
         ),
         run: (stage) => settling(stage, (harness) => outlastChecks(stage, harness, { side: 'after', ...writing })),
@@ -83,7 +89,7 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
       {
         id: 'check-before-transaction',
         description: text(
-          'The broker checks a half message, and its transaction begins only seconds later.',
+          'The broker checks a half message several seconds before its local transaction begins.',
           'broker 回查了一条半消息，而它的本地事务过了好几秒才开始。',
         ),
         run: (stage) =>
@@ -96,8 +102,8 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
         description: lostCommitDescription,
         run: (stage) =>
           settling(stage, async (harness) => {
-            const telling = await stage.crashPoint('order-service', { side: 'before', operation: 'call commit' });
-            await dropRequestAt(stage, telling, 'order-service>message-broker', harness.placeOrder(order(1)));
+            const beforeCommit = await stage.crashPoint('order-service', { side: 'before', operation: 'call commit' });
+            await dropRequestAt(stage, beforeCommit, 'order-service>message-broker', harness.placeOrder(order(1)));
           }),
       },
     ],
@@ -117,7 +123,8 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
     },
     run: (stage) =>
       settling(stage, async (harness, tracker) => {
-        // A fault may end the first and a check deny the last: without the second, nothing would be left to judge.
+        // A fault may abort the first order and a status check may roll back the last, so the second order ensures that
+        // the checker has something to verify.
         for (const [i, begin] of [begun, begun, checkedWhileOpen].entries()) {
           await tracker.allUp();
           const ordering = await begin(harness, order(i + 1), stage);
@@ -128,14 +135,17 @@ export function reliableMessageSearch(base: Pick<LabSearch, 'processes' | 'watch
   };
 }
 
-/** An order, once it has come to its database. */
+/** Places an order, and returns once the producer has sent its first database command. */
 async function begun(harness: MessageHarness, one: Order): Promise<Operation> {
   const ordering = harness.placeOrder(one);
   await ordering.sent('orders').catch(() => {});
   return ordering;
 }
 
-/** An order whose transaction has stood still through a check: the way that a check takes then would else be struck only by luck. */
+/**
+ * Places an order and keeps its transaction open during a status check. Otherwise, faults would reach this path through
+ * the check handler only by chance.
+ */
 async function checkedWhileOpen(harness: MessageHarness, one: Order, stage: Stage): Promise<Operation> {
   const slow = await stage.crashPoint('order-service', { side: 'before', ...writing });
   const ordering = harness.placeOrder(one);
@@ -145,7 +155,10 @@ async function checkedWhileOpen(harness: MessageHarness, one: Order, stage: Stag
   return ordering;
 }
 
-/** @param last where its process dies, once it has gone on */
+/**
+ * Keeps a transaction open through ten status checks, then resumes it.
+ * @param last where the producer crashes after it resumes
+ */
 async function outlastChecks(stage: Stage, harness: MessageHarness, last: CrashPointFilter): Promise<void> {
   const slow = await stage.crashPoint('order-service', { side: 'before', ...writing });
   const end = await stage.crashPoint('order-service', last);
@@ -156,7 +169,7 @@ async function outlastChecks(stage: Stage, harness: MessageHarness, last: CrashP
   await succeeds(stage.client('message-broker').ask('resume', {}));
 }
 
-/** Has orders placed, and then all decided and handled that is open. */
+/** Places orders with `place`, then resolves all half messages and waits until the delivered messages are consumed. */
 async function settling(
   stage: Stage,
   place: (harness: MessageHarness, tracker: ProcessTracker) => Promise<unknown>,
@@ -168,7 +181,7 @@ async function settling(
   await place(harness, tracker);
   for (let i = 0; i < tries; i += 1) {
     await tracker.runWhenUp(() => harness.checkBack(checks));
-    // What was parked while the producer was away is asked for once more.
+    // Recheck the messages that were parked while the producer was unavailable.
     await tracker.runWhenUp(() => stage.client('message-broker').ask('resume', {}));
     await tracker.waitUntilIdle('order-service');
     await stage.refreshState();
@@ -177,7 +190,10 @@ async function settling(
   await harness.waitUntilConsumed();
 }
 
-/** As all orders are judged, but for what is open since its producer was not heard, and for a message that is on its way. */
+/**
+ * Runs `checkDelivery`, but does not report a violation for a message that is still in flight, or for a half message
+ * that is unresolved because the producer was unreachable.
+ */
 function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   const result = checkDelivery(events);
   if (result.outcome !== 'violated') return result;
@@ -189,7 +205,7 @@ function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   return stillInProgress(miscount.wanted.id);
 }
 
-/** The transactions whose last status check got a response from the producer, even an error. */
+/** Returns the transactions whose last status check got a response from the producer, even an error. */
 function answeredChecks(events: readonly HistoryEvent[]): ReadonlySet<unknown> {
   const answered = new Set<unknown>();
   for (const { invoke, completion } of operationsOf(events).values()) {

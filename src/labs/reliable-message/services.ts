@@ -1,13 +1,13 @@
-/** What runs in this lab whoever's code the order service runs: the broker that checks back, and the stock that receives. */
+/** The services that the lab provides for every client: the transactional message broker and the stock consumer. */
 import type { BrokerTools, ServiceTools } from 'distributed-lab';
 import { type Handle, Inbox } from '../../patterns/message-inbox.ts';
 import { type Ask, TransactionBroker, type TransactionState } from '../../patterns/reliable-message.ts';
 import { StreamConsumer } from '../../patterns/stream-consumer.ts';
 
-/** As many checks as RocketMQ's, at intervals that one can wait for, ms. */
-const usual = { name: 'message-broker', first: 0, interval: 50, checks: 15 };
+/** The same number of status checks as RocketMQ, at much shorter intervals (in milliseconds). */
+const defaults = { name: 'message-broker', first: 0, interval: 50, checks: 15 };
 
-/** A broker like RocketMQ's, in front of the streams of a Redis. */
+/** A RocketMQ-style broker backed by Redis streams. */
 export const messageBroker = ({ broker, call, pause }: BrokerTools) => {
   const topic = new TransactionBroker(broker, 'messages');
   const ask: Ask = async (transaction) => {
@@ -36,17 +36,17 @@ export const messageBroker = ({ broker, call, pause }: BrokerTools) => {
       return topic.rollback(half);
     },
 
-    /** Checks until each half message is delivered, dropped or parked. */
-    async checkBack({ checks = usual.checks }: { checks?: number }) {
+    /** Runs status checks until every half message is delivered, discarded or parked. */
+    async checkBack({ checks = defaults.checks }: { checks?: number }) {
       await topic.open();
       while (await open()) {
-        await topic.check(ask, { ...usual, checks });
-        await pause(usual.interval / 2);
+        await topic.check(ask, { ...defaults, checks });
+        await pause(defaults.interval / 2);
       }
       return { parked: Object.values(await topic.parked()) };
     },
 
-    /** Asks once more for what is parked, when a person says so. */
+    /** Rechecks the parked messages at an operator's request. */
     async resume() {
       for (const [half, transaction] of Object.entries(await topic.parked())) {
         const state = await ask(transaction).catch(() => 'unknown');
@@ -63,7 +63,7 @@ const withdraw: Handle = async (session, { payload }) => {
   await session.query('INSERT INTO withdrawal (order_id, item, quantity) VALUES ($1, $2, $3)', [id, item, quantity]);
 };
 
-/** A message has one effect, however often it comes. */
+/** An idempotent consumer. Each message takes effect once, no matter how many times it is delivered. */
 export const stockService = ({ database, broker }: ServiceTools & BrokerTools) => ({
   async run() {
     const options = { stream: 'messages', group: 'stock', name: 'stock', retry: 20 };

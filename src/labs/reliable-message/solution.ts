@@ -16,13 +16,13 @@ export const orderService = ({ database, call }: ServiceTools) => ({
     const { id, customer, item, quantity, amount } = order;
     const payload = JSON.stringify(order);
     const { half } = await call<{ half: string }>('message-broker', 'prepare', { transaction: id, payload });
-    // Where this throws, a check finds out how it ended.
+    // If this throws, a later status check determines the outcome.
     await database.transaction(async ({ query }) => {
-      // First of all, so that who checks meanwhile waits for this transaction; it throws when a check was here before.
+      // Insert this row first, so a concurrent check blocks on it. Throws if a check came first.
       await query("INSERT INTO message_transaction (id, state) VALUES ($1, 'committed')", [id]);
       await query("INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')", [id, customer, item, quantity, amount]);
     });
-    // What the broker does not hear now, it asks for later.
+    // If this commit is lost, the broker will run a status check later.
     await call('message-broker', 'commit', { half }).catch(() => {});
     return { id };
   },
@@ -31,7 +31,7 @@ export const orderService = ({ database, call }: ServiceTools) => ({
     try {
       return await database.transaction(async ({ query }) => {
         await query("SET LOCAL lock_timeout = '50ms'");
-        // That there was no transaction is written down, or one that is only late would commit yet.
+        // Record the rollback. Otherwise, a transaction that is merely late could still commit.
         const deny = "INSERT INTO message_transaction (id, state) VALUES ($1, 'rolled-back') ON CONFLICT DO NOTHING";
         await query(deny, [transaction]);
         const found = 'SELECT state FROM message_transaction WHERE id = $1';

@@ -8,7 +8,7 @@ interface Order {
   readonly amount: number;
 }
 
-/** Sends a half message first; when it is asked, it looks whether the order is there. */
+/** Sends a half message first, and responds to a status check by looking up the order. */
 export const orderService = ({ database, call }: ServiceTools) => ({
   async order(order: Order) {
     const { id, customer, item, quantity, amount } = order;

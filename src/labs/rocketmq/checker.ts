@@ -1,4 +1,4 @@
-/** Whether each order that was committed has taken one book out of the stock, and what the broker did on the way there. */
+/** Checks that stock was deducted exactly once for each committed order, and describes how its message arrived. */
 import { blame, type Explanation } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
@@ -23,20 +23,20 @@ export function checkDelivery(events: Events): CheckResult {
   });
   if (left.outcome === 'violated') return left;
   const byOrder = Map.groupBy(events, messageKeyOf);
-  const [way] = committedOrders(events).flatMap(({ id }) => wayOf(byOrder.get(id) ?? [], id) ?? []);
-  if (!way || result.outcome !== 'holds') return result;
+  const [delivery] = committedOrders(events).flatMap(({ id }) => describeDelivery(byOrder.get(id) ?? [], id) ?? []);
+  if (!delivery || result.outcome !== 'holds') return result;
   const { en, 'zh-cn': zh } = result.sentence;
-  return { ...result, name: way.name, sentence: text(`${way.words.en} ${en}`, way.words['zh-cn'] + zh) };
+  return { ...result, name: delivery.name, sentence: text(`${delivery.words.en} ${en}`, delivery.words['zh-cn'] + zh) };
 }
 
-/** The key of the message that a command or a broker state refers to. It is the order's ID. */
+/** Returns the key of the message that a command or a broker state refers to. The key is the order's ID. */
 function messageKeyOf(event: HistoryEvent): string | undefined {
   if (event.type === 'state') return (rowOf<HalfMessage>('half', event) ?? rowOf<HalfMessage>('messages', event))?.key;
   return event.type === 'invoke' ? (event.value as HalfMessage | undefined)?.key : undefined;
 }
 
-/** What the broker has had of an order in a topic, at any time. */
-function toldOf(events: Events, topic: 'half' | 'messages', id: string): HalfMessage[] {
+/** Returns every recorded state of an order's messages in a topic. */
+function statesOf(events: Events, topic: 'half' | 'messages', id: string): HalfMessage[] {
   return events
     .flatMap((event) => (event.type === 'state' ? (rowOf<HalfMessage>(topic, event) ?? []) : []))
     .filter(({ key }) => key === id);
@@ -49,40 +49,40 @@ function sentOf(events: Events, command: 'commit' | 'rollback' | 'ack', id: stri
   );
 }
 
-/** What was out of the ordinary on a message's way. */
-function wayOf(events: Events, id: string): { name: string; words: Text } | undefined {
-  const givenUp = toldOf(events, 'half', id).find(({ state }) => state === 'given up');
-  const times = toldOf(events, 'messages', id).length;
+/** Describes anything unusual about how a message was delivered. */
+function describeDelivery(events: Events, id: string): { name: string; words: Text } | undefined {
+  const givenUp = statesOf(events, 'half', id).find(({ state }) => state === 'given up');
+  const times = statesOf(events, 'messages', id).length;
   if (givenUp) {
     const words = text(
-      `RocketMQ gave up on ${id} after ${givenUp.checks} checks, until a person had it ask again.`,
+      `RocketMQ gave up on ${id} after ${givenUp.checks} status checks, and delivered it only after an operator resumed the checks.`,
       `RocketMQ 回查 ${givenUp.checks} 次后放弃了 ${id}，靠人工让它重新回查才投递。`,
     );
     return { name: 'parked-until-answered', words };
   }
   if (sentOf(events, 'rollback', id)) {
     const words = text(
-      `${id} was rolled back at RocketMQ, and a later commit delivered it all the same.`,
+      `The half message for ${id} was rolled back, but RocketMQ still delivered it when a commit arrived later.`,
       `${id} 的半消息已经回滚，后到的 commit 照样把它投递了。`,
     );
     return { name: 'delivered-after-rollback', words };
   }
   if (times > 1) {
     const words = text(
-      `RocketMQ delivered ${id} ${often(times)}, and the stock took it once.`,
+      `RocketMQ delivered ${id} ${formatTimes(times)}, but the consumer processed it only once.`,
       `RocketMQ 把 ${id} 投递了 ${times} 次，库存只处理了一次。`,
     );
     return { name: 'duplicate-ignored', words };
   }
   if (!(sentOf(events, 'commit', id)?.value as HalfMessage | undefined)?.checks) return undefined;
   const words = text(
-    `RocketMQ got no commit for ${id}, asked back, and delivered it.`,
+    `RocketMQ received no commit for ${id}, checked the transaction's status with the producer, and delivered the message.`,
     `RocketMQ 没等到 ${id} 的结果，回查之后投递了。`,
   );
   return { name: 'delivered-by-check', words };
 }
 
-const often = (times: number): string => (times === 2 ? 'twice' : `${times} times`);
+const formatTimes = (times: number): string => (times === 2 ? 'twice' : `${times} times`);
 
 function explain(events: Events, miscount: Miscount): Partial<Explanation> {
   const { id } =
@@ -90,40 +90,48 @@ function explain(events: Events, miscount: Miscount): Partial<Explanation> {
   const because = (command: Invoke | undefined, words: (at: string) => Text): Partial<Explanation> | undefined =>
     command && { cause: words(formatDuration(command.time)), ...blame(operationsOf(events), command.op) };
   if (miscount.kind === 'twice') {
-    const times = toldOf(events, 'messages', id).length;
+    const times = statesOf(events, 'messages', id).length;
     const how =
       times > 1
         ? text(
-            `RocketMQ delivered it ${often(times)}, once for each commit`,
+            `RocketMQ delivered the message ${formatTimes(times)}, once for each commit`,
             `每个 commit 都会投递一次，RocketMQ 投递了 ${times} 次`,
           )
-        : text('It was not acknowledged and came again', '消息没有确认，于是又来了一次');
-    return { cause: text(`${how.en}; the stock did not know it again.`, `${how['zh-cn']}；库存没认出是同一条。`) };
+        : text('The unacknowledged message was redelivered', '消息没有确认，于是又来了一次');
+    return {
+      cause: text(
+        `${how.en}, and the consumer did not recognize the duplicate.`,
+        `${how['zh-cn']}；库存没认出是同一条。`,
+      ),
+    };
   }
   if (miscount.kind === 'unwanted') {
     return (
       because(sentOf(events, 'commit', id), (at) =>
-        text(`Its half message was committed at ${at}.`, `它的半消息却在 ${at} 被 commit 了。`),
+        text(`The order's half message was committed at ${at}.`, `它的半消息却在 ${at} 被 commit 了。`),
       ) ?? {}
     );
   }
   return (
     because(sentOf(events, 'ack', id), (at) =>
       text(
-        `Its message was acknowledged at ${at}, though its work was not done.`,
-        `消息在 ${at} 就确认了，活却没有干。`,
+        `The order's message was acknowledged at ${at}, although stock had not been deducted.`,
+        `消息在 ${at} 就确认了，却还没有出库。`,
       ),
     ) ??
     because(sentOf(events, 'rollback', id), (at) =>
       text(
-        `Its half message was rolled back at ${at}, so RocketMQ never asked again.`,
+        `The order's half message was rolled back at ${at}, so RocketMQ stopped checking its status.`,
         `它的半消息在 ${at} 被回滚，RocketMQ 从此不再回查。`,
       ),
     ) ?? {
       cause:
-        toldOf(events, 'half', id).length > 0
-          ? text('No check was answered, and RocketMQ gave up.', '回查一直没有得到回答，RocketMQ 放弃了。')
-          : text('No message about it was ever sent.', '它的消息根本没有发出去。'),
+        statesOf(events, 'half', id).length > 0
+          ? text(
+              'The producer never responded to a status check, so RocketMQ gave up.',
+              '回查一直没有得到响应，RocketMQ 放弃了。',
+            )
+          : text('No message was ever sent for this order.', '它的消息根本没有发出去。'),
     }
   );
 }

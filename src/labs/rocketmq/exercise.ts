@@ -1,22 +1,24 @@
 import type { RocketMqTools } from 'distributed-lab';
 
-// Each order that is committed takes exactly one book out of the stock, and no other does.
+// Deduct stock exactly once for each committed order, and never for an uncommitted order.
 //
-//   orderService.order  writes the order, and has the stock hear of it.
-//   orderService.run    answers the broker's checks: commit, rollback, or nothing, and it asks again.
-//   stockService.run    writes a withdrawal for each order.
+//   orderService.order  Writes the order and notifies the stock service.
+//   orderService.run    Responds to the broker's status checks with a commit or a rollback. If you
+//                       send neither, the broker checks again.
+//   stockService.run    Inserts a withdrawal for each order.
 //
-// Each service has a `database` of its own:
+// Each service has its own `database`:
 //
 //   orders (id, customer, item, quantity, amount, status)
-//   message_transaction (id PRIMARY KEY, state): 'committed' or 'rolled-back'
+//   message_transaction (id PRIMARY KEY, state)
+//     `state` is 'committed' or 'rolled-back'.
 //
 //   withdrawal (order_id, item, quantity)
 //   inbox (key PRIMARY KEY)
 //zh-cn 每笔已提交的订单恰好出库一次，没提交的不许出库。
 //zh-cn
 //zh-cn   orderService.order  写订单，并通知库存服务。
-//zh-cn   orderService.run    回答 broker 的回查：commit、rollback，或者不回答，等它再问。
+//zh-cn   orderService.run    响应 broker 的回查：commit、rollback，或者不响应，等它再次回查。
 //zh-cn   stockService.run    为每笔订单写一条出库记录。
 //zh-cn
 //zh-cn 两个服务各有自己的 `database`：
@@ -52,18 +54,18 @@ export const orderService = ({ database, rocketmq }: RocketMqTools) => ({
 
 export const stockService = ({ database, rocketmq }: RocketMqTools) => ({
   async run() {
-    const had = new Set<string>();
+    const seen = new Set<string>();
     for (;;) {
       const message = await rocketmq.receive();
       const { id, item, quantity }: Order = JSON.parse(message.body);
-      if (!had.has(message.key)) {
+      if (!seen.has(message.key)) {
         await database.query('INSERT INTO withdrawal (order_id, item, quantity) VALUES ($1, $2, $3)', [
           id,
           item,
           quantity,
         ]);
       }
-      had.add(message.key);
+      seen.add(message.key);
       await rocketmq.acknowledge(message);
     }
   },

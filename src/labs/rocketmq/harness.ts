@@ -4,7 +4,7 @@ import type { Operation } from '../../engine/stage/stage.ts';
 import type { Order } from '../../workloads/messaging/stock-withdrawals.ts';
 import { ServiceHarness } from '../../workloads/services/service-harness.ts';
 
-/** A half message, as the broker tells of it. */
+/** A half message, as reported in the broker's state. */
 export interface HalfMessage {
   readonly key: string;
   readonly checks: number;
@@ -14,7 +14,7 @@ export interface HalfMessage {
 export const producer = 'order-service';
 export const consumer = 'stock-service';
 
-/** The order is committed, and the broker does not know. */
+/** The point at which the order has committed but the broker has not been notified. */
 export const beforeBrokerCommit: CrashPointFilter = { side: 'before', operation: 'rocketmq.commit', during: 'order' };
 
 export class BrokerHarness extends ServiceHarness {
@@ -22,7 +22,7 @@ export class BrokerHarness extends ServiceHarness {
     return this.stage.client(producer).ask('order', one);
   }
 
-  /** The producer takes an order, and stands at this place if its code comes there. */
+  /** Places an order, and pauses the producer at `where` if its code gets there. */
   async pauseAt(one: Order, where: CrashPointFilter): Promise<{ ordering: Operation; point?: CrashPoint }> {
     const point = await this.stage.crashPoint(producer, { ...where, during: 'order' });
     const ordering = this.placeOrder(one);
@@ -31,12 +31,12 @@ export class BrokerHarness extends ServiceHarness {
     return { ordering };
   }
 
-  /** The same, and it is killed there and started again. */
+  /** Places an order, then kills and restarts the producer at `where` if its code gets there. */
   async crashAt(one: Order, where: CrashPointFilter): Promise<void> {
     if ((await this.pauseAt(one, where)).point) await this.restart(producer);
   }
 
-  /** An order that stands goes on, and the producer dies before it can tell the broker; then all comes to its end. */
+  /** Resumes a paused order, kills the producer before it sends the commit to the broker, and lets the run settle. */
   async resumeAndCrash(ordering: Operation, point?: CrashPoint): Promise<void> {
     const committed = await this.stage.crashPoint(producer, beforeBrokerCommit);
     point?.release();
@@ -47,7 +47,9 @@ export class BrokerHarness extends ServiceHarness {
     await this.settle();
   }
 
-  /** Has the producer answer checks. Resolves when the broker checks no more, or the producer has let one go by. */
+  /**
+   * Starts the producer's status check handler. Resolves when the broker stops checking or the producer skips a check.
+   */
   async answerChecks(): Promise<void> {
     const sent: string[] = [];
     const unlisten = this.stage.listen((event) => {
@@ -57,18 +59,18 @@ export class BrokerHarness extends ServiceHarness {
     this.startService(producer);
     await this.stage.refreshState();
     const isSilent = (): boolean => sent.length > 1 && sent.every((command) => command === 'rocketmq.check');
-    await this.waitUntil(() => isSilent() || !this.#isChecking, 'a check is answered');
+    await this.waitUntil(() => isSilent() || !this.#isChecking, 'the producer handles a status check');
     unlisten();
   }
 
-  /** Resolves when each half message has ended or is given up, and all that was delivered is acknowledged. */
+  /** Waits until every half message is resolved or abandoned, and every delivered message is acknowledged. */
   async waitUntilIdle(): Promise<void> {
     await this.stage.refreshState();
-    await this.waitUntil(() => !this.#isChecking, 'the broker checks no more');
+    await this.waitUntil(() => !this.#isChecking, 'the broker stops sending status checks');
     await this.waitUntil(() => this.rows('messages').length === 0, 'all messages are acknowledged');
   }
 
-  /** The same; what is given up, a person has checked once more. */
+  /** Waits until the broker is idle. If it gave up on any half message, resumes the checks and waits again. */
   async settle(): Promise<void> {
     await this.waitUntilIdle();
     if (this.rows('half').length === 0) return;

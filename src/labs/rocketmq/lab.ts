@@ -18,7 +18,7 @@ const common = {
   check: checkDelivery,
 } as const;
 
-/** The order is written and not committed. */
+/** The point at which the order has been inserted but not committed. */
 const written = { side: 'after', service: 'orders', words: 'insert into orders' } as const;
 
 const checkBack: Scene = {

@@ -2,7 +2,7 @@ import type { RocketMqTools } from 'distributed-lab';
 
 type Order = { id: string; customer: string; item: string; quantity: number; amount: number };
 
-/** Sends a half message first; when it is asked, it looks whether the order is there. */
+/** Sends a half message first, and responds to a status check by looking up the order. */
 export const orderService = ({ database, rocketmq }: RocketMqTools) => ({
   async order(order: Order) {
     const { id, customer, item, quantity, amount } = order;
@@ -24,21 +24,21 @@ export const orderService = ({ database, rocketmq }: RocketMqTools) => ({
   },
 });
 
-/** Remembers which messages it has had. */
+/** Deduplicates messages with an in-memory set of keys. */
 export const stockService = ({ database, rocketmq }: RocketMqTools) => ({
   async run() {
-    const had = new Set<string>();
+    const seen = new Set<string>();
     for (;;) {
       const message = await rocketmq.receive();
       const { id, item, quantity }: Order = JSON.parse(message.body);
-      if (!had.has(message.key)) {
+      if (!seen.has(message.key)) {
         await database.query('INSERT INTO withdrawal (order_id, item, quantity) VALUES ($1, $2, $3)', [
           id,
           item,
           quantity,
         ]);
       }
-      had.add(message.key);
+      seen.add(message.key);
       await rocketmq.acknowledge(message);
     }
   },

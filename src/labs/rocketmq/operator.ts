@@ -1,10 +1,10 @@
-/** The person who looks after the broker. */
+/** Simulates the broker's human operator. */
 import type { RocketMqTools } from 'distributed-lab';
 
 export const operator = ({ rocketmq }: Pick<RocketMqTools, 'rocketmq'>) => ({
   resume: () => rocketmq.resume(),
 
-  /** Leaves a half message, as another instance of the producer does that dies right after it. */
+  /** Leaves a half message unresolved, as if another producer instance had crashed right after sending it. */
   async abandon(order: { id: string }) {
     await rocketmq.prepare(order.id, JSON.stringify(order));
   },

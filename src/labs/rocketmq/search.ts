@@ -1,4 +1,4 @@
-/** The workload on which producer and consumer are searched for what breaks them: two orders, and a half message without one. */
+/** The fault search workload for the producer and consumer: two orders, and a half message that has no order. */
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import type { Scenario } from '../../engine/search/scenario.ts';
@@ -14,9 +14,9 @@ import {
 import { faultCasesFor, ProcessTracker, processFaults } from '../../workloads/services/service-search.ts';
 import { BrokerHarness, beforeBrokerCommit, consumer, producer } from './harness.ts';
 
-/** As many as either has with them. */
+/** The approximate number of command boundaries that either process passes in this workload. */
 const boundaries = 24;
-/** Twice as long as the broker waits before it checks, ms. */
+/** Twice the broker's longest delay before the first status check, in milliseconds. */
 const checked = 1500;
 const links = { [producer]: ['orders', 'rocketmq'], [consumer]: ['inventory', 'rocketmq'] };
 const all = Object.entries(links).flatMap(([from, to]) => to.map((service) => `${from}>${service}`));
@@ -26,8 +26,8 @@ const prepared = { side: 'after', operation: 'rocketmq.prepare' } as const;
 const checkedFirst: Scenario = {
   id: 'check-before-transaction',
   description: text(
-    'The broker checks a half message before its transaction has begun. order-service dies before it can say otherwise.',
-    '本地事务还没开始，broker 就来回查这条半消息了；order-service 没来得及改口就宕机了。',
+    'The broker checks a half message before its local transaction begins. order-service then crashes before it can send a commit to the broker.',
+    '本地事务还没开始，broker 就来回查这条半消息了；order-service 没来得及发出 commit 就宕机了。',
   ),
   async run(stage) {
     const harness = new BrokerHarness(stage);
@@ -38,22 +38,22 @@ const checkedFirst: Scenario = {
   },
 };
 
-/** Both in one run: each run that waits keeps a broker. */
-const goOnLate: Scenario = {
+/** Covers both cases in one run, because each waiting run occupies a broker. */
+const lateResume: Scenario = {
   id: 'late-resume-after-check',
   description: text(
-    'Two orders stand still, one after its transaction and one before. The broker checks them, and they go on only seconds later.',
+    'Two orders pause, one after its transaction and one before. The broker checks both, and they resume several seconds later.',
     '两个订单都卡住了，一个事务已经提交，一个还没开始。broker 回查了它们，过了好几秒它们才继续。',
   ),
   async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
-    const untold = await harness.pauseAt(order(1), beforeBrokerCommit);
+    const committed = await harness.pauseAt(order(1), beforeBrokerCommit);
     const { ordering, point } = await harness.pauseAt(order(2), prepared);
     await harness.answerChecks();
     await longDelay(stage);
-    untold.point?.release();
-    await untold.ordering.done;
+    committed.point?.release();
+    await committed.ordering.done;
     await harness.resumeAndCrash(ordering, point);
   },
 };
@@ -64,8 +64,8 @@ const checkedLast: Scenario = {
   async run(stage) {
     const harness = new BrokerHarness(stage);
     harness.startService(consumer);
-    const telling = await stage.crashPoint(producer, beforeBrokerCommit);
-    await dropRequestAt(stage, telling, `${producer}>rocketmq`, harness.placeOrder(order(1)));
+    const beforeCommit = await stage.crashPoint(producer, beforeBrokerCommit);
+    await dropRequestAt(stage, beforeCommit, `${producer}>rocketmq`, harness.placeOrder(order(1)));
     harness.startService(producer);
     await harness.settle();
   },
@@ -86,20 +86,23 @@ export function brokerSearch(base: Pick<LabSearch, 'processes' | 'watch' | 'chec
       concurrentRequests(producer, 'order', (stage) => run(stage, [[2, 3]])),
       checkedFirst,
       checkedLast,
-      goOnLate,
+      lateResume,
     ],
     run: (stage) => run(stage, [[2], [3]]),
   };
 }
 
-/** @param rounds numbers of the orders that are asked for at once */
+/**
+ * Runs the workload.
+ * @param rounds groups of order numbers; the orders in each group are placed concurrently
+ */
 async function run(stage: Stage, rounds: readonly (readonly number[])[]): Promise<void> {
   const harness = new BrokerHarness(stage);
   const tracker = new ProcessTracker(stage);
   for (const process of [producer, consumer]) tracker.keepRunning(process, () => stage.client(process).ask('run', {}));
   for (const round of rounds)
     await Promise.all(round.map((n) => tracker.runWhenUp(() => harness.placeOrder(order(n)))));
-  // Last: before a half message with ended ones behind it is checked, the broker sleeps for a second.
+  // Do this last. The broker sleeps for a second before checking a half message that is followed by resolved ones.
   await stage.client('operator').ask('abandon', order(1)).ok();
   await harness.settle();
 }

@@ -7,11 +7,11 @@ export const orderService = ({ database, rocketmq }: RocketMqTools) => ({
     const { id, customer, item, quantity, amount } = order;
     const half = await rocketmq.prepare(id, JSON.stringify(order));
     await database.transaction(async ({ query }) => {
-      // A check waits for this row. It throws when a check was here before.
+      // A concurrent status check blocks on this row. The insert throws if a check came first.
       await query("INSERT INTO message_transaction (id, state) VALUES ($1, 'committed')", [id]);
       await query("INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')", [id, customer, item, quantity, amount]);
     });
-    // What the broker does not hear now, it asks for later.
+    // If this commit is lost, the broker will run a status check later.
     await rocketmq.commit(half).catch(() => {});
     return { id };
   },
@@ -19,7 +19,7 @@ export const orderService = ({ database, rocketmq }: RocketMqTools) => ({
   async run() {
     for (;;) {
       const half = await rocketmq.nextCheck();
-      // Who does not know says nothing, and is asked again.
+      // If the outcome is unknown, do not respond. The broker will check again.
       const state = await outcome(database, half.key).catch(() => 'unknown');
       if (state === 'committed') await rocketmq.commit(half);
       if (state === 'rolled-back') await rocketmq.rollback(half);
@@ -27,7 +27,7 @@ export const orderService = ({ database, rocketmq }: RocketMqTools) => ({
   },
 });
 
-/** How a transaction has ended; one that has not begun never will. Throws while it runs. */
+/** Returns a transaction's outcome, and prevents a late start. Throws if it is still running. */
 function outcome(database: Database, id: string): Promise<string | undefined> {
   return database.transaction(async ({ query }) => {
     await query("SET LOCAL lock_timeout = '50ms'");
@@ -42,7 +42,7 @@ export const stockService = ({ database, rocketmq }: RocketMqTools) => ({
     for (;;) {
       const message = await rocketmq.receive();
       const { id, item, quantity }: Order = JSON.parse(message.body);
-      // The key and its effect are committed together.
+      // The inbox key and the withdrawal commit in the same transaction.
       await database.transaction(async ({ query }) => {
         const { rowCount } = await query('INSERT INTO inbox VALUES ($1) ON CONFLICT DO NOTHING', [message.key]);
         if (rowCount === 0) return;

@@ -6,7 +6,7 @@ import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
 import { shop } from '../orders/shop-databases.ts';
 import { rowOf } from '../services/table-rows.ts';
 
-/** What a customer orders; `amount` in cents. */
+/** A customer's order. `amount` is in cents. */
 export interface Order {
   readonly id: string;
   readonly customer: string;
@@ -15,8 +15,8 @@ export interface Order {
   readonly amount: number;
 }
 
-// What is withdrawn leaves the stock by itself, so that a message has one effect: a row that names its order. There may be
-// several for one order, or none could be seen to be too many.
+// A trigger deducts the stock, so a message's effect is a single row with its order ID. `order_id` is deliberately not
+// unique, so that duplicate withdrawals are visible to the checker.
 export const withdrawalSchema = `
 CREATE TABLE withdrawal (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
@@ -31,21 +31,21 @@ BEGIN
 END $$;
 CREATE TRIGGER withdraw AFTER INSERT ON withdrawal FOR EACH ROW EXECUTE FUNCTION withdraw();`;
 
-/** An order of one thing, a book by default: 'order-1'. */
+/** Returns an order for one item, a book by default, with an ID such as 'order-1'. */
 export function order(number: number, customer = 'ann', item = 'book'): Order {
   return { id: `order-${number}`, customer, item, quantity: 1, amount: shop.price };
 }
 
-/** The effect of a message: something has left the stock for an order. */
+/** Reads a message's effect from a row of the `withdrawal` table. */
 export function withdrawalIn(state: ServerState): Effect | undefined {
   const row = rowOf<{ order_id: string }>('withdrawal', state);
   return row && { id: row.order_id };
 }
 
-/** What is to have that effect: each order that was committed. */
+/** Lists the committed orders, each of which must have a withdrawal. */
 export const committedOrders = committed((state) => rowOf<{ id: string }>('orders', state)?.id);
 
-/** Where an order has taken effect, by the rows that are there. */
+/** The tables whose rows show that an order has taken effect in each database. */
 export const orderBranches: DataAnnotations['branches'] = [
   { table: 'orders', transaction: 'id', state: 'done' },
   { table: 'withdrawal', transaction: 'order_id', state: 'done' },

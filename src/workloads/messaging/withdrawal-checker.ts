@@ -1,4 +1,4 @@
-/** Checks that each committed order, and no other, withdrew exactly one book from the stock. */
+/** Checks that stock was deducted exactly once for each committed order, and for no other order. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { checkExactlyOnce, findMiscount, type Miscount } from '../../checkers/messaging/exactly-once.ts';
@@ -26,7 +26,7 @@ function describeMiscount(miscount: Miscount): Text {
       const { first, second } = miscount;
       const [a, b] = [first, second].map(({ state }) => formatDuration(state.time));
       return text(
-        `Two books left the stock for ${first.id}: at ${a} and at ${b}.`,
+        `Stock was deducted twice for ${first.id}: at ${a} and at ${b}.`,
         `${first.id} 出库了两次：${a} 一次，${b} 又一次。`,
       );
     }
@@ -34,14 +34,14 @@ function describeMiscount(miscount: Miscount): Text {
       const { id, state } = miscount.found;
       const at = formatDuration(state.time);
       return text(
-        `A book left the stock for ${id} at ${at}, but that order was never committed.`,
+        `Stock was deducted for ${id} at ${at}, but that order was never committed.`,
         `${id} 根本没有提交，库存却在 ${at} 为它出了库。`,
       );
     }
     case 'never': {
       const { id } = miscount.wanted;
       return text(
-        `${id} was committed, but no book ever left the stock for it.`,
+        `${id} was committed, but stock was never deducted for it.`,
         `${id} 下单成功了，库存却始终没有出库。`,
       );
     }
@@ -51,6 +51,9 @@ function describeMiscount(miscount: Miscount): Text {
 function describeSuccess(found: readonly ObservedEffect[]): Text {
   const [one] = found;
   return one && found.length === 1
-    ? text(`One book left the stock, for ${one.id}.`, `${one.id} 恰好出库一次。`)
-    : text(`${found.length} books left the stock, one for each order.`, `${found.length} 笔订单，各出库一次。`);
+    ? text(`Stock was deducted exactly once for ${one.id}.`, `${one.id} 恰好出库一次。`)
+    : text(
+        `Stock was deducted exactly once for each of the ${found.length} orders.`,
+        `${found.length} 笔订单，各出库一次。`,
+      );
 }

@@ -1,4 +1,4 @@
-/** What the rows of this lab mean. */
+/** Describes how the panel should interpret this lab's rows. */
 import type { DataAnnotations } from '../../protocol/lab-data-annotations.ts';
 
 export const meanings: DataAnnotations = {

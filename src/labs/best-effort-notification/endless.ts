@@ -5,10 +5,10 @@ import * as naive from './naive.ts';
 type Notice = naive.Notice;
 type Payment = naive.Payment;
 
-/** It takes whatever comes for news, and asks nobody. */
+/** Treats every notification as new, and never queries for missed notifications. */
 export const orderService = naive.orderService;
 
-/** The notice is a row that commits with the payment, and is sent every 100 ms until it is acknowledged. */
+/** Commits the notification with the payment, then sends it every 100 ms until it is acknowledged. */
 export const accountService = ({ database, call, pause }: ServiceTools) => ({
   async pay({ order, customer, amount }: Payment) {
     await database.transaction(async (session) => {

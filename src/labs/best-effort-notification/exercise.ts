@@ -1,37 +1,42 @@
 import type { ServiceTools } from 'distributed-lab';
 
-// The order service has to know in the end what each payment has become, and ship one book for each that is paid.
+// Each order must end up in the same state as its payment, and each paid order must ship exactly
+// one book.
 //
-//   accountService  pay, refund  change the payment, and have the order service hear of it.
-//                   run          sends what is to be told, for as long as the process lives. A notice that is not
-//                                acknowledged is sent again after 50, 100, 200 and 400 ms, and then given up. (A payment
-//                                platform takes a day for that: its seconds are milliseconds here.)
-//                   payment      is asked by the order service: what a payment is by now.
-//   orderService    notify       takes a notice in. A book is shipped for one that says 'paid'.
-//                   reconcile    is asked after a long time out of reach: it finds out what was never told.
+//   accountService  pay, refund  Update the payment and notify the order service.
+//                   run          Sends pending notifications until the process exits. Retry an
+//                                unacknowledged notification after 50, 100, 200 and 400 ms, then
+//                                give up. (A real payment platform retries for about a day.)
+//                   payment      Returns a payment's current state to the order service.
+//   orderService    notify       Handles a notification. A 'paid' notification ships a book.
+//                   reconcile    Called after a long outage. Queries for missed updates.
 //
-// `call(process, operation, request)` returns once the other has acknowledged. It throws when the other has answered with
-// an error, or not at all: it may have done it all the same.
+// `call(process, operation, request)` returns when the other service acknowledges the request. It
+// throws on an error response or on no response, but the request may still have been processed.
 //
-// Each service has a Postgres of its own:
+// Each service has its own Postgres database:
 //
-//   accounts  payment (order_id, customer, amount, state, version): the money follows the state by itself
-//             notification (key text, version bigint, body jsonb, state text DEFAULT 'pending', tries int DEFAULT 0,
-//                           next_try timestamptz DEFAULT now(), problem text, PRIMARY KEY (key, version)):
-//                           state is 'pending', 'acknowledged' or 'given up'
-//   orders    orders (id, customer, item, quantity, amount, status): 'placed', 'paid' or 'refunded'
-//             shipment (id, order_id): leave `id` to Postgres
+//   accounts  payment (order_id, customer, amount, state, version)
+//               A trigger moves the money when `state` changes.
+//             notification (key text, version bigint, body jsonb, state text DEFAULT 'pending',
+//                           tries int DEFAULT 0, next_try timestamptz DEFAULT now(),
+//                           problem text, PRIMARY KEY (key, version))
+//               `state` is 'pending', 'acknowledged' or 'given up'.
+//   orders    orders (id, customer, item, quantity, amount, status)
+//               `status` is 'placed', 'paid' or 'refunded'.
+//             shipment (id, order_id)
+//               Postgres generates `id`.
 //             received (key text PRIMARY KEY, version bigint NOT NULL)
 //zh-cn 最后，订单服务要知道每笔付款是什么状态，而且每笔付了款的订单恰好发一本书。
 //zh-cn
-//zh-cn   accountService  pay、refund  改变付款的状态，并让订单服务知道。
-//zh-cn                   run          只要进程还在，就不停地发送要通知的事。没有确认的，隔 50、100、200、400 ms
-//zh-cn                                各重发一次，然后放弃。（支付平台要发上一天：它的一秒在这里是一毫秒。）
+//zh-cn   accountService  pay、refund  改变付款的状态，并通知订单服务。
+//zh-cn                   run          只要进程还在，就不停地发送待发的通知。没有确认的，隔 50、100、200、400 ms
+//zh-cn                                各重发一次，然后放弃。（真实的支付平台会重试一天左右。）
 //zh-cn                   payment      供订单服务查询：一笔付款现在是什么状态。
 //zh-cn   orderService    notify       处理一条通知。通知说 'paid'，就发一本书。
 //zh-cn                   reconcile    长时间失联之后会被调用：把没收到的通知查回来。
 //zh-cn
-//zh-cn `call(进程, 操作, 请求)` 在对方确认之后返回。对方回答了错误，或者没有回答，就抛异常；
+//zh-cn `call(进程, 操作, 请求)` 在对方确认之后返回。对方返回了错误，或者没有响应，就抛异常；
 //zh-cn 即使这样，对方也可能已经做完了。
 //zh-cn
 //zh-cn 每个服务都有自己的 Postgres：
@@ -44,7 +49,8 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn             shipment (id, order_id)：`id` 由 Postgres 填
 //zh-cn             received (key text PRIMARY KEY, version bigint NOT NULL)
 
-// `database` is the service's own Postgres: `query`, `transaction`, `session`. `pause(ms)` waits.
+// `database` is the service's own Postgres database, with `query`, `transaction` and `session`.
+// `pause(ms)` waits for the given number of milliseconds.
 //zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`pause(ms)` 用来等待。
 
 interface Payment {
@@ -53,7 +59,7 @@ interface Payment {
   readonly amount: number;
 }
 
-/** What the payment of the order `key` has become; `version` counts its states. */
+/** The state of the payment for order `key`. `version` increases with each state change. */
 /**zh-cn 订单 `key` 的付款现在是什么状态；`version` 每变一次加一。 */
 interface Notice {
   readonly key: string;
@@ -62,14 +68,14 @@ interface Notice {
 }
 
 export const accountService = ({ database, call }: ServiceTools) => {
-  async function tell(notice: Notice): Promise<void> {
+  async function sendNotification(notice: Notice): Promise<void> {
     await call('order-service', 'notify', notice).catch(() => {});
   }
 
   return {
     async pay({ order, customer, amount }: Payment) {
       await database.query("INSERT INTO payment VALUES ($1, $2, $3, 'paid', 1)", [order, customer, amount]);
-      await tell({ key: order, version: 1, body: 'paid' });
+      await sendNotification({ key: order, version: 1, body: 'paid' });
       return { order, state: 'paid' };
     },
 
@@ -78,7 +84,7 @@ export const accountService = ({ database, call }: ServiceTools) => {
         "UPDATE payment SET state = 'refunded', version = version + 1 WHERE order_id = $1 RETURNING version",
         [order],
       );
-      await tell({ key: order, version: rows[0]?.version ?? 0, body: 'refunded' });
+      await sendNotification({ key: order, version: rows[0]?.version ?? 0, body: 'refunded' });
       return { order, state: 'refunded' };
     },
 

@@ -1,4 +1,7 @@
-/** Whether payments were made and taken back as their service has said: who changes nothing has nothing to tell. */
+/**
+ * Checks that every confirmed payment and refund took effect. Otherwise, a service could pass by changing nothing and
+ * sending no notifications.
+ */
 
 import { blame } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
@@ -9,7 +12,7 @@ import { text } from '../../protocol/text.ts';
 import { sender } from './harness.ts';
 import { paymentIn, statusLabels } from './tables.ts';
 
-/** The first payment that is not what was confirmed; undefined when there is none. */
+/** Returns a violation for the first payment whose stored state differs from the confirmed state, if there is one. */
 export function findFalseSuccess(events: readonly HistoryEvent[]): CheckResult | undefined {
   const operations = operationsOf(events);
   const payments = new Map(
@@ -23,15 +26,15 @@ export function findFalseSuccess(events: readonly HistoryEvent[]): CheckResult |
     const { process, operation, parent, op, value } = invoke;
     if (process !== sender || parent !== undefined || (operation !== 'pay' && operation !== 'refund')) continue;
     const { order } = value as { order: string };
-    // What was not answered may have happened, and then nothing that was said before is so any more.
+    // An unconfirmed request may still have taken effect, so any earlier confirmation may be out of date.
     if (completion?.type === 'ok') confirmed.set(order, { status: operation === 'pay' ? 'paid' : 'refunded', op });
     else confirmed.delete(order);
   }
   for (const [id, { status, op }] of confirmed) {
-    const is = payments.get(id);
-    if (is === status) continue;
-    const en = `${sender} says that ${id} is ${status}; accounts ${is ? `says that it is ${is}` : 'has no such payment'}.`;
-    const zh = `${sender} 说 ${id} ${statusLabels[status]['zh-cn']}，accounts ${is ? `却说它${statusLabels[is]['zh-cn']}` : '里却没有这笔付款'}。`;
+    const stored = payments.get(id);
+    if (stored === status) continue;
+    const en = `${sender} confirmed that ${id} is ${status}, but the accounts database ${stored ? `shows it as ${stored}` : 'has no such payment'}.`;
+    const zh = `${sender} 确认 ${id} ${statusLabels[status]['zh-cn']}，accounts ${stored ? `里却是${statusLabels[stored]['zh-cn']}` : '里却没有这笔付款'}。`;
     const sentence = text(en, zh);
     return { outcome: 'violated', name: 'false-success', sentence, operations: [op], ...blame(operations, op) };
   }

@@ -8,32 +8,32 @@ import type { Payment } from './naive.ts';
 import { orderIn } from './tables.ts';
 
 export const [sender, receiver] = ['account-service', 'order-service'] as const;
-/** The way of the notices. */
+/** The link that carries notifications. */
 export const link = `${sender}>${receiver}`;
-/** How a notice is sent. */
+/** The name of the operation that sends a notification. */
 export const notifyCall = 'call notify';
 
 export class NotificationHarness extends ServiceHarness {
-  /** Notices that the receiver is at. */
-  readonly #taking = new Set<number>();
+  /** Operation IDs of the notifications that the receiver is currently handling. */
+  readonly #handling = new Set<number>();
 
   constructor(stage: Stage) {
     super(stage);
     stage.listen((event) => {
       if (event.type === 'invoke' && event.process === receiver && event.operation === 'notify')
-        this.#taking.add(event.op);
-      if (isCompletion(event)) this.#taking.delete(event.op);
+        this.#handling.add(event.op);
+      if (isCompletion(event)) this.#handling.delete(event.op);
     });
   }
 
-  /** Kills the sender and starts it again: it knows only what its database knows. */
+  /** Kills and restarts the sender, which loses all of its in-memory state. */
   async restartSender(): Promise<void> {
     await this.restart(sender);
-    // What it had committed has been told by now.
+    // Make sure that everything the sender committed has been recorded.
     await this.stage.refreshState();
   }
 
-  /** Resolves when a payment is over, one way or the other, and the servers have said what came of it. */
+  /** Makes a payment. Resolves once the request has succeeded or failed and the server state has been refreshed. */
   async pay(payment: Payment): Promise<void> {
     await this.#ask('pay', payment);
   }
@@ -51,23 +51,26 @@ export class NotificationHarness extends ServiceHarness {
     return this.latestStates.get(`accounts payment/${order}`)?.value != null;
   }
 
-  /** Resolves when no notice is pending any more: each is acknowledged, or given up. Code that notes none has none. */
+  /**
+   * Waits until the `notification` table has no pending rows. Resolves immediately for code that does not use the
+   * table.
+   */
   settled(): Promise<void> {
     const isSettled = (): boolean =>
       this.rows<{ state: string }>('notification').every((row) => row.state !== 'pending');
-    return this.waitUntil(isSettled, 'no notice is pending');
+    return this.waitUntil(isSettled, 'no notification is pending');
   }
 
-  /** Resolves when the receiver has taken in that an order is paid. */
+  /** Waits until the receiver has marked the order as paid. */
   waitUntilNotified({ order }: Payment): Promise<void> {
-    const heard = (): boolean => {
-      const word = this.latestStates.get(`orders orders/${order}`);
-      return word !== undefined && orderIn(word)?.status === 'paid';
+    const isMarkedPaid = (): boolean => {
+      const state = this.latestStates.get(`orders orders/${order}`);
+      return state !== undefined && orderIn(state)?.status === 'paid';
     };
-    return this.waitUntil(heard, `${receiver} knows that ${order} is paid`);
+    return this.waitUntil(isMarkedPaid, `${receiver} has marked ${order} as paid`);
   }
 
-  /** Resolves when so many tries to tell the receiver of something have come to their end, counted from now on. */
+  /** Waits until `times` more notification attempts have completed. */
   waitForAttempts(times = 1): Promise<void> {
     const attempts = new Set<number>();
     const endsAttempt = (event: Unrecorded): boolean => {
@@ -77,9 +80,9 @@ export class NotificationHarness extends ServiceHarness {
     return waitForEvent(this.stage, endsAttempt, times);
   }
 
-  /** Resolves when the receiver is at no notice any more, and its database has said what came of all. */
+  /** Waits until the receiver is no longer handling any notification, then refreshes the server state. */
   async waitUntilIdle(): Promise<void> {
-    if (this.#taking.size > 0) await waitForEvent(this.stage, () => this.#taking.size === 0);
+    if (this.#handling.size > 0) await waitForEvent(this.stage, () => this.#handling.size === 0);
     await this.stage.refreshState();
   }
 }

@@ -9,7 +9,7 @@ import { link, NotificationHarness, receiver, sender } from './harness.ts';
 import { notificationSearch } from './search.ts';
 import { payment, services, watch } from './tables.ts';
 
-/** More tries than two notices may take together, whoever gives up after ten of each. */
+/** More attempts than two notifications need if the sender gives up on each after ten. */
 const manyTries = 30;
 
 const processes = [
@@ -28,18 +28,18 @@ const processes = [
   }),
 ];
 
-const tellingScene = { processes, watch, check: checkNotifications } as const;
+const notificationScene = { processes, watch, check: checkNotifications } as const;
 
-/** Ann pays for these. */
+/** Ann's two payments. */
 const [first, second] = [payment(1), payment(2)];
 
-/** Whether a process comes to stand at one of these crash points before `over`. */
-async function stands(points: readonly CrashPoint[], over: Promise<void>): Promise<boolean> {
+/** Returns whether a process reaches any of the crash points before `over` resolves. */
+async function reachesAny(points: readonly CrashPoint[], over: Promise<void>): Promise<boolean> {
   return Promise.race([...points.map(({ hit }) => hit), over.then(() => false)]);
 }
 
 const receiverDown: Scene = {
-  ...tellingScene,
+  ...notificationScene,
   id: 'receiver-down',
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
   async run(stage) {
@@ -50,8 +50,8 @@ const receiverDown: Scene = {
     );
     const points = await Promise.all(halves.map((where) => stage.crashPoint(receiver, where)));
     const over = harness.pay(first).then(() => harness.settled());
-    if (await stands(points, over)) {
-      // The first try fails halfway and is answered with an error, the second is not answered at all.
+    if (await reachesAny(points, over)) {
+      // The first attempt fails partway through and gets an error response. The second gets no response.
       const refused = harness.waitForAttempts();
       await stage.fault('sever', `${receiver}>orders`);
       for (const point of points) point.release();
@@ -59,7 +59,7 @@ const receiverDown: Scene = {
       const unanswered = harness.waitForAttempts();
       await stage.fault('cut', link);
       await Promise.race([unanswered, over]);
-      // What waited in the link is lost; only what is sent from now on arrives.
+      // Discard the traffic buffered in the link, so that only new requests arrive.
       await stage.fault('sever', link);
       await stage.heal('cut', link);
     }
@@ -68,8 +68,10 @@ const receiverDown: Scene = {
   },
 };
 
-/** It dies where the payment is written, but not what is to be told; and where that is written, but not sent. */
-const deaths: readonly (readonly CrashPointFilter[])[] = [
+/**
+ * Where the sender crashes: after writing the payment but not the notification, then after committing but not sending.
+ */
+const crashFilters: readonly (readonly CrashPointFilter[])[] = [
   [{ side: 'after', service: 'accounts', words: 'into payment' }],
   [
     { side: 'after', service: 'accounts', words: 'commit' },
@@ -78,18 +80,18 @@ const deaths: readonly (readonly CrashPointFilter[])[] = [
 ];
 
 const senderDies: Scene = {
-  ...tellingScene,
+  ...notificationScene,
   id: 'sender-dies',
   expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
   async run(stage) {
     const harness = new NotificationHarness(stage);
     harness.startService(sender);
     for (const [i, paying] of [first, second].entries()) {
-      const points = await Promise.all((deaths[i] ?? []).map((where) => stage.crashPoint(sender, where)));
+      const points = await Promise.all((crashFilters[i] ?? []).map((where) => stage.crashPoint(sender, where)));
       const over = harness.pay(paying).then(() => harness.settled());
-      if (await stands(points, over)) {
+      if (await reachesAny(points, over)) {
         await harness.restartSender();
-        // Ann sees that it was not paid, and pays again.
+        // If the payment was rolled back, Ann pays again.
         if (!harness.isPaid(paying)) await harness.pay(paying);
         harness.startService(sender);
       } else for (const point of points) point.release();
@@ -100,7 +102,7 @@ const senderDies: Scene = {
 };
 
 const lostReply: Scene = {
-  ...tellingScene,
+  ...notificationScene,
   id: 'lost-reply',
   expect: { naive: 'holds', endless: 'violated', reference: 'holds' },
   async run(stage) {
@@ -117,7 +119,7 @@ const lostReply: Scene = {
 };
 
 const lateNotice: Scene = {
-  ...tellingScene,
+  ...notificationScene,
   id: 'late-notice',
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
   async run(stage) {
@@ -125,21 +127,21 @@ const lateNotice: Scene = {
     harness.startService(sender);
     const point = await stage.crashPoint(receiver, { side: 'before', service: 'orders' });
     const paid = harness.pay(first);
-    await stands(
+    await reachesAny(
       [point],
       paid.then(() => harness.settled()),
     );
     await paid;
     await harness.refund(first);
     await harness.settled();
-    // The first notice has stood in the receiver all the while.
+    // Resume the first notification, which has been paused in the receiver all this time.
     point.release();
     await harness.waitUntilIdle();
   },
 };
 
 const downForLong: Scene = {
-  ...tellingScene,
+  ...notificationScene,
   id: 'down-for-long',
   expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
   async run(stage) {
@@ -149,12 +151,12 @@ const downForLong: Scene = {
     await harness.settled();
     await harness.waitUntilIdle();
     await stage.fault('kill', receiver);
-    const insisting = harness.waitForAttempts(manyTries).then(() => true);
+    const keepsRetrying = harness.waitForAttempts(manyTries).then(() => true);
     await harness.refund(first);
     await harness.pay(second);
-    if (await Promise.race([insisting, harness.settled().then(() => false)])) return;
+    if (await Promise.race([keepsRetrying, harness.settled().then(() => false)])) return;
     await stage.heal('kill', receiver);
-    // What it asks for twice is news once.
+    // Reconcile twice to check that reconciliation is idempotent.
     for (let i = 0; i < 2; i += 1) await stage.client(receiver).ask('reconcile', {}).done;
     await stage.refreshState();
   },
@@ -167,8 +169,8 @@ export const bestEffortNotification: Lab = defineLab({
   position: 150,
   services,
   clients: [
-    { id: 'naive', title: text('naive: tells once', '朴素写法：只通知一次') },
-    { id: 'endless', title: text('again and again, for ever', '没完没了地重试') },
+    { id: 'naive', title: text('naive: notify once', '朴素写法：只通知一次') },
+    { id: 'endless', title: text('retry forever', '无限重试') },
     { ...referenceClient, pattern: 'best-effort-notification.ts' },
   ],
   scenes: [receiverDown, senderDies, lostReply, lateNotice, downForLong],

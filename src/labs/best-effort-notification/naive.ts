@@ -1,30 +1,30 @@
 import type { ServiceTools } from 'distributed-lab';
 
-/** Who pays for which order; `amount` in cents. */
+/** A customer's payment for an order. `amount` is in cents. */
 export interface Payment {
   readonly order: string;
   readonly customer: string;
   readonly amount: number;
 }
 
-/** What the payment of the order `key` has become; `version` counts its states. */
+/** The state of the payment for order `key`. `version` increases with each state change. */
 export interface Notice {
   readonly key: string;
   readonly version: number;
   readonly body: 'paid' | 'refunded';
 }
 
-/** Tells the order service once. */
+/** Notifies the order service once, without retrying. */
 export const accountService = ({ database, call }: ServiceTools) => {
-  async function tell(notice: Notice): Promise<void> {
-    // Who has paid has paid, whoever hears of it.
+  async function sendNotification(notice: Notice): Promise<void> {
+    // The payment succeeds even if the notification fails.
     await call('order-service', 'notify', notice).catch(() => {});
   }
 
   return {
     async pay({ order, customer, amount }: Payment) {
       await database.query("INSERT INTO payment VALUES ($1, $2, $3, 'paid', 1)", [order, customer, amount]);
-      await tell({ key: order, version: 1, body: 'paid' });
+      await sendNotification({ key: order, version: 1, body: 'paid' });
       return { order, state: 'paid' };
     },
 
@@ -33,13 +33,13 @@ export const accountService = ({ database, call }: ServiceTools) => {
         "UPDATE payment SET state = 'refunded', version = version + 1 WHERE order_id = $1 RETURNING version",
         [order],
       );
-      await tell({ key: order, version: rows[0]?.version ?? 0, body: 'refunded' });
+      await sendNotification({ key: order, version: rows[0]?.version ?? 0, body: 'refunded' });
       return { order, state: 'refunded' };
     },
 
     async run() {},
 
-    /** What the payment of an order is by now, for whoever asks. */
+    /** Returns the current state of an order's payment. */
     async payment({ order }: { order: string }) {
       const { rows } = await database.query<Notice>(
         'SELECT order_id AS key, version, state AS body FROM payment WHERE order_id = $1',
@@ -50,7 +50,7 @@ export const accountService = ({ database, call }: ServiceTools) => {
   };
 };
 
-/** Does what each notice says, as often as it is told. */
+/** Applies every notification, including duplicates. */
 export const orderService = ({ database }: ServiceTools) => ({
   async notify({ key, body }: Notice) {
     await database.transaction(async ({ query }) => {

@@ -1,4 +1,4 @@
-/** The pattern of `patterns/best-effort-notification.ts`, as the services of this lab. A day of pauses is 750 ms here. */
+/** Builds this lab's services on `patterns/best-effort-notification.ts`. A day of retries is scaled down to 750 ms. */
 import type { ServiceTools, Session } from 'distributed-lab';
 import {
   type Delivery,
@@ -16,12 +16,12 @@ interface Payment {
   readonly amount: number;
 }
 
-/** ms */
+/** The timeout for each attempt and the intervals between attempts, in milliseconds. */
 const limit = 150;
 const intervals = [50, 100, 200, 400];
 
 export const accountService = ({ database, call }: ServiceTools) => {
-  /** A call that is answered without an error is what 200 is in HTTP. */
+  /** Treats a call that returns without an error as HTTP 200. */
   const send: Delivery['send'] = (notice) => call('order-service', 'notify', notice).then(() => 200);
 
   return {
@@ -64,7 +64,7 @@ export const orderService = ({ database, call }: ServiceTools) => ({
     return { news: await receive(database, notice, apply) };
   },
 
-  /** Asks for whatever may have changed since: a refund is the end. */
+  /** Queries every order that may have changed. Refunded orders are final. */
   async reconcile() {
     const { rows } = await database.query<{ id: string }>("SELECT id FROM orders WHERE status <> 'refunded'");
     const ids = rows.map(({ id }) => id);

@@ -1,4 +1,4 @@
-/** The workload on which a sender and a receiver are searched for what breaks them: payments, a refund, and a query at the end. */
+/** The fault search workload for the sender and receiver: two payments, a refund and a final reconciliation. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
@@ -25,12 +25,12 @@ import { link, NotificationHarness, notifyCall, receiver, sender } from './harne
 import type { Payment } from './naive.ts';
 import { payment } from './tables.ts';
 
-/** As many boundaries between commands as a sender passes with three notices, or a receiver that takes them in. */
+/** The approximate number of command boundaries that the sender or the receiver passes for three notifications. */
 const boundaries = 30;
-/** A fault that nothing ends lasts so long, ms. */
+/** The maximum fault duration in milliseconds. */
 const most = 400;
-/** So often something is asked for before what was struck is taken for done or not: more often than a schedule has faults. */
-const tries = 5;
+/** The maximum number of attempts for each workload step. It exceeds the number of faults in a schedule. */
+const maxAttempts = 5;
 
 const from = [{ when: 'crash-point', upTo: boundaries }] as const;
 const until = { moments: [{ when: 'other-succeeds', operation: 'reconcile', upTo: 1 }], most } as const;
@@ -44,10 +44,10 @@ const faults: readonly FaultRange[] = [
   { kind: 'sever', targets: links, from, weight: 3 },
 ];
 
-/** Only so the sender comes to give a notice up, and the receiver to find something by its query. */
-const neverTold: FaultCase = { id: 'cut:discard', targets: [link], until: outage };
+/** An outage long enough for the sender to give up on a notification, so that reconciliation has something to find. */
+const notificationOutage: FaultCase = { id: 'cut:discard', targets: [link], until: outage };
 
-/** No later notice makes up for this one. */
+/** Builds a scenario in which the last notification fails, so no later notification can hide the failure. */
 const lastNoticeFails = (id: string, description: Text, where: CrashPointFilter): Scenario => ({
   id,
   description,
@@ -69,7 +69,7 @@ const lastNoticeFails = (id: string, description: Text, where: CrashPointFilter)
 const failsAtFirst = lastNoticeFails(
   'receiver-disconnect',
   text(
-    `${receiver} loses its database as it takes the last notice in.`,
+    `${receiver} loses its database connection while handling the last notification.`,
     `${receiver} 处理最后一条通知时，数据库连接断了。`,
   ),
   { side: 'after' },
@@ -78,7 +78,7 @@ const failsAtFirst = lastNoticeFails(
 const failsAtCommit = lastNoticeFails(
   'receiver-commit-lost',
   text(
-    `${receiver}'s COMMIT of the last notice never arrives.`,
+    `${receiver}'s COMMIT for the last notification never reaches the database.`,
     `${receiver} 处理完最后一条通知，COMMIT 却没送到数据库。`,
   ),
   { side: 'before', words: 'COMMIT' },
@@ -86,7 +86,10 @@ const failsAtCommit = lastNoticeFails(
 
 const senderDies: Scenario = {
   id: 'sender-crash',
-  description: text(`${sender} dies just before it sends the last notice.`, `${sender} 正要发出最后一条通知时宕机了。`),
+  description: text(
+    `${sender} crashes just before sending the last notification.`,
+    `${sender} 正要发出最后一条通知时宕机了。`,
+  ),
   async run(stage) {
     const harness = new NotificationHarness(stage);
     const sending = await stage.crashPoint(sender, { side: 'before', operation: notifyCall });
@@ -101,24 +104,30 @@ const senderDies: Scenario = {
   },
 };
 
-/** A sender that tries more often than this does not give up, which a scene asks of it. */
-const insisting = 12;
+/**
+ * The number of attempts after which a scenario stops waiting for the sender to give up. A scene checks the retry
+ * limit.
+ */
+const attemptLimit = 12;
 
-/** The receiver has to ask on past an order of which there is no news. @param told what it has heard of before */
-function missed(id: string, description: Text, told: readonly Payment[]): Scenario {
+/**
+ * Builds a scenario in which reconciliation must continue past an unchanged order to find a missed payment.
+ * @param notified the payments whose notifications arrive before the receiver goes down
+ */
+function missed(id: string, description: Text, notified: readonly Payment[]): Scenario {
   return {
     id,
     description,
     async run(stage) {
       const harness = new NotificationHarness(stage);
       harness.startService(sender);
-      for (const one of told) await harness.pay(one);
+      for (const one of notified) await harness.pay(one);
       await harness.settled().catch(unlessStuck);
       await harness.waitUntilIdle();
       await stage.fault('kill', receiver);
-      const insists = harness.waitForAttempts(insisting);
+      const keepsRetrying = harness.waitForAttempts(attemptLimit);
       await harness.pay(payment(2));
-      await Promise.race([insists, harness.settled().catch(unlessStuck)]);
+      await Promise.race([keepsRetrying, harness.settled().catch(unlessStuck)]);
       await stage.heal('kill', receiver);
       await succeeds(stage.client(receiver).ask('reconcile', {}));
       await harness.waitUntilIdle();
@@ -129,7 +138,7 @@ function missed(id: string, description: Text, told: readonly Payment[]): Scenar
 const oneUnpaid = missed(
   'reconcile-past-unpaid',
   text(
-    `One order is not paid. Another is, while ${receiver} is down, which asks for both afterwards.`,
+    `One order stays unpaid, and another is paid while ${receiver} is down. The service then reconciles both orders.`,
     `一笔订单一直没付款；另一笔在 ${receiver} 宕机期间付了款。它恢复后主动查询这两笔。`,
   ),
   [],
@@ -138,13 +147,13 @@ const oneUnpaid = missed(
 const oneKnown = missed(
   'reconcile-past-known',
   text(
-    `${receiver} has heard of one payment, and is down during another. It asks for both afterwards.`,
+    `${receiver} is notified of one payment but is down during the next. It then reconciles both orders.`,
     `${receiver} 收到了第一笔付款的通知，第二笔付款时却宕机了。它恢复后主动查询这两笔。`,
   ),
   [payment(1)],
 );
 
-/** A notice is taken in while the receiver asks for the same by itself. */
+/** The receiver handles a notification while it is reconciling the same payment. */
 const race: Race = {
   contenders: [
     { process: receiver, during: 'reconcile' },
@@ -170,46 +179,50 @@ export function notificationSearch(base: Pick<LabSearch, 'processes' | 'watch'>)
     faults,
     supervised: [sender],
     scenarios: [failsAtFirst, failsAtCommit, senderDies, oneUnpaid, oneKnown],
-    faultCases: faultCasesFor({ first: [neverTold], processes: [sender, receiver], answers }),
+    faultCases: faultCasesFor({ first: [notificationOutage], processes: [sender, receiver], answers }),
     race,
     check: checkUnderFaults,
     run(stage, _, planned) {
-      // A fault strikes the first notice. Its refund is to overtake it, but would hide what the receiver has left half done.
+      // Faults are injected into the first notification, and refunding the same order tests out-of-order delivery. If
+      // the fault interrupts the receiver, refund the other order instead, because the refund would hide partial work.
       const isCutShort = planned.some(
         ({ kind, from, until }) => from.process === receiver && (kind === 'kill' || (kind === 'cut' && until?.sever)),
       );
-      return new Course(stage).run(payment(isCutShort ? 2 : 1));
+      return new WorkloadRun(stage).run(payment(isCutShort ? 2 : 1));
     },
   };
 }
 
-/** The receiver's query is for what the sender has given up: it does not make up for a notice that was forgotten. */
+/**
+ * Checks a search run. Reconciliation is meant for notifications that the sender gave up on, so it does not excuse a
+ * notification that was lost.
+ */
 function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   const result = checkNotifications(events);
   const failed = result.outcome === 'violated' ? undefined : findFailedReconcile(events);
   if (failed) return failed;
   const query = events.findIndex((event) => event.type === 'invoke' && event.operation === 'reconcile');
   const before = events.slice(0, query);
-  const isTold = before.some((event) => event.type === 'invoke' && event.operation === 'run');
+  const senderStarted = before.some((event) => event.type === 'invoke' && event.operation === 'run');
   const isGivenUp = before.some(
     (event) => event.type === 'state' && rowOf<{ state: string }>('notification', event)?.state === 'given up',
   );
-  if (result.outcome === 'violated' || query === -1 || !isTold || isGivenUp) return result;
-  const told = checkNotifications(before);
-  return told.name === 'services-disagree' ? told : result;
+  if (result.outcome === 'violated' || query === -1 || !senderStarted || isGivenUp) return result;
+  const notified = checkNotifications(before);
+  return notified.name === 'services-disagree' ? notified : result;
 }
 
-/** A notice that is pending for good is for the judge to see. */
+/** Ignores a wait timeout, so that the checker can report a notification that stays pending. */
 function unlessStuck(error: unknown): void {
   if (!isWaitTimeout(error)) throw error;
 }
 
-/** One run: who dies is waited for, and what was struck is asked for again. */
-class Course {
+/** One run of the workload. It waits for crashed processes to restart and retries steps that a fault interrupted. */
+class WorkloadRun {
   readonly #stage: Stage;
   readonly #harness: NotificationHarness;
   readonly #tracker: ProcessTracker;
-  /** The end of the last outage of the sender's database. */
+  /** Resolves when the latest outage of the sender's database ends. */
   #outage: PromiseWithResolvers<void> | undefined;
 
   constructor(stage: Stage) {
@@ -230,33 +243,33 @@ class Course {
       await this.#tracker.allUp();
       await this.#harness.refund(refunded).catch(() => {});
     }
-    await this.#again(() => this.#harness.settled().catch(unlessStuck));
+    await this.#retry(() => this.#harness.settled().catch(unlessStuck));
     await this.#harness.waitUntilIdle();
-    await this.#again(() => this.#query());
+    await this.#retry(() => this.#query());
     await this.#tracker.allUp();
     await this.#harness.waitUntilIdle();
   }
 
-  /** A query may pass over what a fault keeps it from: there is a next one. */
+  /** Runs `reconcile`, and throws to trigger a retry if a fault may have made it skip orders. */
   async #query(): Promise<void> {
-    let isHindered = false;
+    let isInterrupted = false;
     const unlisten = this.#stage.listen(({ type }) => {
-      isHindered ||= type === 'fault' || type === 'info';
+      isInterrupted ||= type === 'fault' || type === 'info';
     });
     await this.#stage.client(receiver).ask('reconcile', {}).ok().finally(unlisten);
-    if (isHindered) throw new Error('The query was hindered');
+    if (isInterrupted) throw new Error('Reconciliation was interrupted by a fault or a timeout');
   }
 
   async #pay(one: Payment): Promise<void> {
-    await this.#again(async () => {
+    await this.#retry(async () => {
       await this.#harness.pay(one);
       if (!this.#harness.isPaid(one)) throw new Error(`${one.order} is not paid`);
     });
   }
 
-  /** Whatever the code does, it is asked a few times at the most. */
-  async #again(act: () => Promise<void>): Promise<void> {
-    for (let i = 0; i < tries; i += 1) {
+  /** Retries `act` until it succeeds, up to `maxAttempts` times. */
+  async #retry(act: () => Promise<void>): Promise<void> {
+    for (let i = 0; i < maxAttempts; i += 1) {
       await this.#outage?.promise;
       await this.#tracker.allUp();
       const [{ status }] = await Promise.allSettled([act()]);

@@ -1,4 +1,6 @@
-/** Whether a book was shipped for each order that is paid, once, and for none of which the order service knew better. */
+/**
+ * Checks that each paid order shipped exactly once, and that no order shipped unpaid or after its refund was recorded.
+ */
 
 import { blameCommands } from '../../checkers/core/blame.ts';
 import { type CheckResult, passed } from '../../checkers/core/check-result.ts';
@@ -14,7 +16,7 @@ import { orderIn, paymentIn, shipmentIn } from './tables.ts';
 
 export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
   const shipped = effectsOf(events, shipmentIn);
-  // Of an order that was refunded nobody knows whether that came in time.
+  // A refunded order may or may not have shipped, depending on when the refund notification arrived.
   const wanted = lastStates(events).flatMap((state) => {
     const payment = paymentIn(state);
     if (!payment) return [];
@@ -24,7 +26,7 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
   if (late) {
     const [at, since] = [late.found.state.time, late.since].map(formatDuration);
     const sentence = text(
-      `A book was shipped for ${late.found.id} at ${at}, though ${receiver} had known since ${since} that it is refunded.`,
+      `A book was shipped for ${late.found.id} at ${at}, although ${receiver} had already recorded the refund at ${since}.`,
       `${receiver} 在 ${since} 就知道 ${late.found.id} 已退款，${at} 却还是发了货。`,
     );
     return violated(events, 'shipped-after-refund', sentence, [late.found]);
@@ -43,14 +45,14 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
     case 'unwanted': {
       const { found } = miscount;
       const sentence = text(
-        `A book was shipped for ${found.id}, which nobody has paid for.`,
+        `A book was shipped for ${found.id}, but that order was never paid.`,
         `${found.id} 没有人付款，却发了货。`,
       );
       return violated(events, 'unconfirmed-effect', sentence, [found]);
     }
     case 'never': {
       const { id } = miscount.wanted;
-      const sentence = text(`${id} is paid, and no book was shipped for it.`, `${id} 已付款，却没有发货。`);
+      const sentence = text(`${id} was paid, but no book was shipped for it.`, `${id} 已付款，却没有发货。`);
       return violated(events, 'missing-effect', sentence, []);
     }
     default: {
@@ -67,26 +69,26 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
 }
 
 function causeOf(events: readonly HistoryEvent[], { state }: ObservedEffect): Text {
-  const asked = operationOf(operationsOf(events), state)?.invoke.operation === 'reconcile';
-  return asked
+  const isReconcile = operationOf(operationsOf(events), state)?.invoke.operation === 'reconcile';
+  return isReconcile
     ? text(
-        `${receiver} asked, and took what it knew already for something new.`,
-        `${receiver} 去查了一遍，把早就知道的事当成了新的。`,
+        `During reconciliation, ${receiver} reapplied a payment that it had already processed.`,
+        `${receiver} 主动查询时，把已经处理过的付款又处理了一遍。`,
       )
     : text(
-        `The notice came again, and ${receiver} took it for a new one.`,
+        `The notification was delivered again, and ${receiver} did not recognize it as a duplicate.`,
         `同一条通知又来了一次，${receiver} 当成了新的。`,
       );
 }
 
-/** The first shipment for an order whose refund was known by then, and since when that was. */
+/** Returns the first shipment made after its order was marked as refunded, and the time of that refund. */
 function shippedLate(
   events: readonly HistoryEvent[],
 ): { readonly found: ObservedEffect; readonly since: number } | undefined {
   const refunded = new Map<string, number>();
   for (const { state } of changesOf(events)) {
     const order = orderIn(state);
-    // A row that is no longer 'refunded' has been so all the same.
+    // Remember the refund even if the status is overwritten later.
     if (order?.status === 'refunded' && !refunded.has(order.id)) refunded.set(order.id, state.time);
     const shipment = shipmentIn(state);
     const since = shipment && refunded.get(shipment.id);
@@ -95,7 +97,7 @@ function shippedLate(
   return undefined;
 }
 
-/** The last of these shipments is to blame. */
+/** Builds a violation that blames the last of the given shipments. */
 function violated(
   events: readonly HistoryEvent[],
   name: string,

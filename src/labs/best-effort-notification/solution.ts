@@ -6,7 +6,7 @@ interface Payment {
   readonly amount: number;
 }
 
-/** What the payment of the order `key` has become; `version` counts its states. */
+/** The state of the payment for order `key`. `version` increases with each state change. */
 interface Notice {
   readonly key: string;
   readonly version: number;
@@ -16,7 +16,7 @@ interface Notice {
 const mostTries = 5;
 
 export const accountService = ({ database, call, pause }: ServiceTools) => {
-  /** It commits with the change of the payment, or vanishes with it. */
+  /** Stores a notification, which commits or rolls back together with the payment change. */
   async function note({ query }: Session, { key, version, body }: Notice): Promise<void> {
     await query('INSERT INTO notification (key, version, body) VALUES ($1, $2, $3)', [
       key,
@@ -29,7 +29,7 @@ export const accountService = ({ database, call, pause }: ServiceTools) => {
     await database.query('UPDATE notification SET state = $3 WHERE key = $1 AND version = $2', [key, version, state]);
   }
 
-  /** One try of each notice that is due. It is counted before it is made, so that a crash counts, too. */
+  /** Sends each due notification once. Counts the attempt first, so a crash also counts. */
   async function sendDue(): Promise<void> {
     const { rows } = await database.query<Notice & { readonly tries: number }>(
       `UPDATE notification SET tries = tries + 1, next_try = now() + 50 * 2 ^ tries * interval '1 ms'
@@ -88,7 +88,7 @@ export const accountService = ({ database, call, pause }: ServiceTools) => {
 };
 
 export const orderService = ({ database, call }: ServiceTools) => {
-  /** Does what a notice says, unless that state or a newer one is known. */
+  /** Applies a notification, unless the same or a newer version has already been applied. */
   async function takeIn({ key, version, body }: Notice): Promise<void> {
     await database.transaction(async ({ query }) => {
       const { rowCount: news } = await query(
@@ -106,7 +106,7 @@ export const orderService = ({ database, call }: ServiceTools) => {
     notify: takeIn,
 
     async reconcile() {
-      // A refund is the end; all else may have changed since.
+      // A refund is final. Any other order may have changed.
       const { rows } = await database.query<{ id: string }>("SELECT id FROM orders WHERE status <> 'refunded'");
       for (const { id } of rows) {
         const latest = await call<Notice | null>('account-service', 'payment', { order: id });

@@ -1,4 +1,4 @@
-/** What is paid and told in the scenes of this lab, and how its rows are read. */
+/** This lab's tables and sample payments, and functions that read their rows. */
 
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 import { notificationSchema, receivedSchema } from '../../patterns/best-effort-notification.ts';
@@ -8,7 +8,7 @@ import { shop, shopDatabases } from '../../workloads/orders/shop-databases.ts';
 import { rowOf } from '../../workloads/services/table-rows.ts';
 import type { Payment } from './naive.ts';
 
-// The money moves by itself, so that a payment is one row: what it has become, and a count of its states.
+// A trigger moves the money, so each payment is a single row with a state and a version.
 const payments = `
 CREATE TABLE payment (
   order_id text PRIMARY KEY,
@@ -27,7 +27,7 @@ BEGIN
 END $$;
 CREATE TRIGGER move_money AFTER INSERT OR UPDATE OF state ON payment FOR EACH ROW EXECUTE FUNCTION move_money();`;
 
-// There may be several shipments for one order, or none could be seen to be too many.
+// `order_id` is deliberately not unique, so that duplicate shipments are visible to the checker.
 const shipments = `
 CREATE TABLE shipment (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
@@ -42,29 +42,29 @@ export const services: readonly ServerSpec[] = shopDatabases(['orders', 'account
   accounts: `${payments}\n${notificationSchema}`,
 });
 
-/** What the servers are asked about. */
+/** The tables to observe. */
 export const watch = ['orders', 'shipment', 'received', 'payment', 'notification'] as const;
 
-/** Ann pays for one of the two orders that she has placed. */
+/** Returns Ann's payment for one of her two orders. */
 export function payment(number: 1 | 2): Payment {
   return { order: `order-${number}`, customer: 'ann', amount: shop.price };
 }
 
 export type Status = 'placed' | 'paid' | 'refunded';
 
-/** How a verdict says what an order is. */
+/** The order status labels used in verdicts. */
 export const statusLabels: Readonly<Record<Status, Text>> = {
   placed: text('placed', '未付款'),
   paid: text('paid', '已付款'),
   refunded: text('refunded', '已退款'),
 };
 
-/** An order as the order service has it. */
+/** Reads an order from a row of the `orders` table. */
 export function orderIn(state: ServerState): { readonly id: string; readonly status: Status } | undefined {
   return rowOf('orders', state);
 }
 
-/** What the payment of an order has become. */
+/** Reads an order's payment state from a row of the `payment` table. */
 export function paymentIn(
   state: ServerState,
 ): { readonly id: string; readonly status: 'paid' | 'refunded' } | undefined {
@@ -72,7 +72,7 @@ export function paymentIn(
   return row && { id: row.order_id, status: row.state };
 }
 
-/** The order that a book was shipped for. */
+/** Reads the order ID from a row of the `shipment` table. */
 export function shipmentIn(state: ServerState): { readonly id: string } | undefined {
   const row = rowOf<{ order_id: string }>('shipment', state);
   return row && { id: row.order_id };

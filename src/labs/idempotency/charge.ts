@@ -1,7 +1,7 @@
-/** What a payment is, and what it does: the same for all clients of this lab, which differ in what they make of its key. */
+/** The payment types and charging logic shared by this lab's clients, which differ only in how they use the key. */
 import type { Session } from 'distributed-lab';
 
-/** Ann's payment for an order, `amount` in cents. Each time the same payment is asked for it has the same key. */
+/** A payment for an order. `amount` is in cents. Every request for the same payment has the same `key`. */
 export interface Payment {
   readonly key: string;
   readonly order: string;
@@ -9,13 +9,13 @@ export interface Payment {
   readonly amount: number;
 }
 
-/** An answer as HTTP has it. */
+/** An HTTP-style response. */
 export interface Answer {
   readonly status: number;
   readonly body: unknown;
 }
 
-/** Takes the money and writes it down. */
+/** Debits the account and records the charge. */
 export async function charge({ query }: Session, { order, customer, amount }: Payment): Promise<Answer> {
   const { rowCount } = await query('UPDATE account SET balance = balance - $2 WHERE owner = $1 AND balance >= $2', [
     customer,

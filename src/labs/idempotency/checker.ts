@@ -1,4 +1,4 @@
-/** Whether each payment was charged once, and every request with its key was told so. */
+/** Checks that each payment was charged exactly once, and that every request with its key got the right response. */
 
 import { blame, blameCommands } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
@@ -32,20 +32,20 @@ type FirstCharge = (order: string) => Charge | undefined;
 
 function checkPayments(events: readonly HistoryEvent[]): CheckResult {
   const operations = operationsOf(events);
-  const [asked, charges] = [completedRequests(operations), chargesOf(events)];
-  if (asked.length === 0)
-    return inconclusive('nobody-answered', text('Nobody was answered.', '没有任何请求得到回答。'));
+  const [requests, charges] = [completedRequests(operations), chargesOf(events)];
+  if (requests.length === 0)
+    return inconclusive('nobody-answered', text('No request received a response.', '没有任何请求得到响应。'));
   const byOrder = Map.groupBy(charges, ({ order }) => order);
   const firstCharge: FirstCharge = (order) => byOrder.get(order)?.[0];
   const twice = findDoubleCharge(events, operations, charges, firstCharge);
   if (twice) return twice;
-  const byKey = Map.groupBy(asked, ({ payment }) => payment.key);
+  const byKey = Map.groupBy(requests, ({ payment }) => payment.key);
   const owner = memoized((key: string) => ownerOf(byKey.get(key) ?? [], firstCharge, operations));
-  for (const one of asked) {
+  for (const one of requests) {
     const wrong = checkResponse(events, operations, one, owner(one.payment.key), firstCharge(one.payment.order));
     if (wrong) return wrong;
   }
-  return holds(asked, charges);
+  return holds(requests, charges);
 }
 
 function findDoubleCharge(
@@ -59,12 +59,12 @@ function findDoubleCharge(
   if (!first || !second) return undefined;
   const commands = [first, second].map(({ state }) => commandOf(operations, state));
   const cause = explainDoubleCharge(events, operations, first, second);
-  const told = ({ amount, made, state }: Charge): { by: string; sum: string; at: string } => ({
+  const describeCharge = ({ amount, made, state }: Charge): { by: string; sum: string; at: string } => ({
     by: state.by ?? '?',
     sum: formatMoney(amount),
     at: formatDuration(made),
   });
-  const [a, b] = [told(first), told(second)];
+  const [a, b] = [describeCharge(first), describeCharge(second)];
   return {
     outcome: 'violated',
     name: 'duplicate-effect',
@@ -78,7 +78,7 @@ function findDoubleCharge(
   };
 }
 
-/** Judges what a request was told in the end. undefined: nothing is wrong with it. */
+/** Checks a request's final response. Returns undefined if the response is correct. */
 function checkResponse(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -88,7 +88,7 @@ function checkResponse(
 ): CheckResult | undefined {
   const { payment, answer } = one;
   const { order, key, amount } = payment;
-  const [sum, said] = [formatMoney(amount), describeResponse(answer)];
+  const [sum, response] = [formatMoney(amount), describeResponse(answer)];
   const by = one.served?.invoke.process ?? 'balancer';
   const wrong = (name: string, sentence: Text, cause?: Text): CheckResult =>
     violated(operations, one, { name, sentence, ...(cause ? { cause } : {}) });
@@ -99,10 +99,13 @@ function checkResponse(
     return wrong(
       'reused-key-accepted',
       text(
-        `${key} came again ${changed.how.en}, and ${by} answered ${said} as if nothing were wrong.`,
-        `${key} 再来的时候，${changed.how['zh-cn']}，${by} 却若无其事地回答 ${said}。`,
+        `${key} was reused ${changed.how.en}, but ${by} did not detect the mismatch and returned ${response}.`,
+        `${key} 被再次使用时，${changed.how['zh-cn']}，${by} 却没有发现，返回了 ${response}。`,
       ),
-      text(`A key is for one request. ${changed.why.en}`, `一个 key 只能对应一个请求。${changed.why['zh-cn']}`),
+      text(
+        `An idempotency key identifies exactly one request. ${changed.why.en}`,
+        `一个 key 只能对应一个请求。${changed.why['zh-cn']}`,
+      ),
     );
   }
   if (!charge && amount > shop.balances.ann && answer.status !== 201) {
@@ -110,12 +113,12 @@ function checkResponse(
     return wrong(
       'answer-not-repeated',
       text(
-        `There is not enough money for ${order}, but a request for it was answered with ${said}.`,
-        `余额不够付 ${order}，得到的回答却是 ${said}。`,
+        `The balance is too low to pay for ${order}, but the response was ${response}.`,
+        `余额不够付 ${order}，得到的响应却是 ${response}。`,
       ),
       text(
-        'A refusal is an answer, too: every request with this key has to get 402.',
-        '拒绝也是一种回答：带着这个 key 的请求，都该得到 402。',
+        'Declined payments must be idempotent too, so every request with this key must get 402.',
+        '扣款被拒也要幂等：带着这个 key 的请求，都该得到 402。',
       ),
     );
   }
@@ -123,12 +126,12 @@ function checkResponse(
     const sentence =
       answer.status === 201
         ? text(
-            `${by} answered ${said} for ${order}, but nothing was charged.`,
-            `${by} 对 ${order} 回答 ${said}，其实没有扣款。`,
+            `${by} returned ${response} for ${order}, but nothing was charged.`,
+            `${by} 对 ${order} 返回 ${response}，其实没有扣款。`,
           )
         : text(
-            `${order} could not be paid: the last answer was ${said}.`,
-            `${order} 付不了款：最后得到的回答是 ${said}。`,
+            `${order} could not be paid. The last response was ${response}.`,
+            `${order} 付不了款：最后得到的响应是 ${response}。`,
           );
     return wrong(answer.status === 201 ? 'false-success' : 'never-succeeded', sentence, explainAbandonedKey(events));
   }
@@ -136,7 +139,7 @@ function checkResponse(
     return wrong(
       'wrong-amount',
       text(
-        `${formatMoney(charge.amount)} was charged for ${order}, and not ${sum}.`,
+        `Ann was charged ${formatMoney(charge.amount)} for ${order} instead of ${sum}.`,
         `${order} 扣了 ${formatMoney(charge.amount)}，应该扣的是 ${sum}。`,
       ),
     );
@@ -145,22 +148,22 @@ function checkResponse(
       'answer-not-repeated',
       answer.status === 201
         ? text(
-            `${order} is charged, but an answer of ${by} does not name that charge.`,
-            `${order} 已经扣款，${by} 的回答里却不是这笔扣款的编号。`,
+            `${order} was charged, but a response from ${by} does not contain that charge's ID.`,
+            `${order} 已经扣款，${by} 的响应里却不是这笔扣款的编号。`,
           )
         : text(
-            `${order} is charged, but ${by} answered a request for it with ${said}.`,
-            `${order} 已经扣款，${by} 却回答 ${said}。`,
+            `${order} was charged, but ${by} returned ${response}.`,
+            `${order} 已经扣款，${by} 却返回 ${response}。`,
           ),
       text(
-        `Every request with this key has to get the first answer: 201, with charge ${charge.id}.`,
-        `带着同一个 key 的请求，都该得到第一次的回答：201，扣款编号 ${charge.id}。`,
+        `Every request with this key must get the original response: 201, with charge ${charge.id}.`,
+        `带着同一个 key 的请求，都该得到第一次的响应：201，扣款编号 ${charge.id}。`,
       ),
     );
   return undefined;
 }
 
-/** How a payment differs from the first with its key, and what there is to say of that; undefined: it is the same. */
+/** Describes how a payment differs from the first payment with the same key. Returns undefined if they match. */
 function changeOf(
   first: CompletedRequest['payment'],
   { order, amount }: CompletedRequest['payment'],
@@ -175,7 +178,7 @@ function changeOf(
     return {
       how: text(`with ${sum} instead of ${before}`, `金额从 ${before} 变成了 ${sum}`),
       why: text(
-        `What was charged for ${order} is ${charged ?? 'nothing'}.`,
+        `Ann was charged ${charged ?? 'nothing'} for ${order}.`,
         `${order} 实际${charged ? `扣款 ${charged}` : '没有扣款'}。`,
       ),
     };
@@ -183,11 +186,11 @@ function changeOf(
   if (first.order === order) return undefined;
   return {
     how: text(`for ${order} instead of ${first.order}`, `订单从 ${first.order} 变成了 ${order}`),
-    why: text('Compare all that it says, and not only its amount.', '要比较请求的全部内容，不能只看金额。'),
+    why: text('Compare every field of the request, not just the amount.', '要比较请求的全部内容，不能只看金额。'),
   };
 }
 
-/** The request whose key it is: the first; of those that came before that was answered, whichever was charged. */
+/** Returns the request that owns a key. This is the first request, unless a concurrent request was charged instead. */
 function ownerOf(
   others: readonly CompletedRequest[],
   firstCharge: FirstCharge,
@@ -214,21 +217,21 @@ function violated(
     outcome: 'violated',
     ...found,
     operations: guilty === undefined ? [op] : [guilty],
-    // Who has sent nothing has no line: that of the call is the balancer's.
+    // If the instance sent no commands, there is no line to blame. The call's own line belongs to the load balancer.
     ...(last === undefined ? {} : last === guilty ? { guilty } : blame(operations, last)),
     interval: { from, to: operations.get(op)?.completion?.time ?? from },
   };
 }
 
-function holds(asked: readonly CompletedRequest[], charges: readonly Charge[]): CheckResult {
+function holds(requests: readonly CompletedRequest[], charges: readonly Charge[]): CheckResult {
   const paid = formatList(charges.map(({ order, amount }) => `${order} (${formatMoney(amount)})`));
-  const refused = asked.some(({ answer }) => answer.status === 422);
+  const refused = requests.some(({ answer }) => answer.status === 422);
   const rest = refused
-    ? text(' The one for another amount was refused.', '金额变了的那个请求被拒绝了。')
+    ? text(' The request with a different amount was rejected.', '金额变了的那个请求被拒绝了。')
     : text('', '');
   const sentence = text(
-    `Charged once: ${paid.en}. Every request for that got the same answer.${rest.en}`,
-    `只扣了一次款：${paid['zh-cn']}。同样的请求，得到的都是同一个回答。${rest['zh-cn']}`,
+    `Charged exactly once: ${paid.en}. Identical requests got the same response.${rest.en}`,
+    `只扣了一次款：${paid['zh-cn']}。同样的请求，得到的都是同一个响应。${rest['zh-cn']}`,
   );
   return passed('idempotent', sentence);
 }

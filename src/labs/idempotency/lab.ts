@@ -21,14 +21,14 @@ CREATE TABLE charge (
   amount bigint NOT NULL CHECK (amount > 0)
 );`;
 
-/** Five instances run the code that was chosen; the balancer is the lab's. */
+/** Five instances run the selected client's code. The lab provides the load balancer. */
 const processes = [
   part(balancerName, {
     part: 'balancer',
     file: 'idempotency/balancer.ts',
     operations: ['pay'],
     calls: instances,
-    // Nothing is slow here but the machine: what is to be unanswered has its connection broken.
+    // A generous timeout for slow machines. Scenes lose a response by closing the connection, not by timing out.
     callLimit: 10_000,
   }),
   ...instances.map((name) => part(name, { part: 'payments', operations: ['pay'], reaches: ['accounts', 'redis'] })),
@@ -43,13 +43,13 @@ const paymentScene = {
 const [one, two] = instances;
 const toOne = `${balancerName}>${one}`;
 
-/** Ann pays for an order: once, however often it is asked for. */
+/** Returns Ann's payment for an order. The same order number always gives the same idempotency key. */
 function payment(number: number, amount: number = shop.price): Payment {
   return { key: `key-${number}`, order: `order-${number}`, customer: 'ann', amount };
 }
 
-function pay(stage: Stage, asked: Payment): Operation {
-  return stage.client(balancerName).ask('pay', asked);
+function pay(stage: Stage, request: Payment): Operation {
+  return stage.client(balancerName).ask('pay', request);
 }
 
 const doubleClick: Scene = {
@@ -63,8 +63,11 @@ const doubleClick: Scene = {
   },
 };
 
-/** The first instance answers, its answer gets lost, and the balancer asks the second. @param meanwhile what happens in between */
-async function loseAnswer(stage: Stage, meanwhile: () => Promise<void> = async () => {}): Promise<void> {
+/**
+ * Drops the first instance's response, so that the load balancer retries on the second instance.
+ * @param meanwhile runs before the retry
+ */
+async function dropResponse(stage: Stage, meanwhile: () => Promise<void> = async () => {}): Promise<void> {
   const served = waitForCompletion(stage, one, 'pay');
   await stage.fault('hold', toOne);
   const paying = pay(stage, payment(1));
@@ -79,7 +82,7 @@ const lostAnswer: Scene = {
   ...paymentScene,
   id: 'lost-answer',
   expect: { naive: 'violated', 'looks-first': 'holds', redis: 'holds', reference: 'holds' },
-  run: (stage) => loseAnswer(stage),
+  run: (stage) => dropResponse(stage),
 };
 
 const otherAmount: Scene = {
@@ -93,16 +96,19 @@ const otherAmount: Scene = {
   },
 };
 
-/** Resolves when the instance stands where a payment is charged and it does not know yet; with false, when it does not come there. */
-async function standsCharged(
+/**
+ * Pauses the instance after its charge has committed but before it receives the database's response. Returns false if
+ * the instance never reaches that point.
+ */
+async function pauseAfterCharge(
   stage: Stage,
   instance: string,
-  asked: Payment,
+  request: Payment,
   paying: () => Operation,
 ): Promise<boolean> {
   let charged = false;
   const unlisten = stage.listen((event) => {
-    charged ||= chargeIn(event)?.order === asked.order;
+    charged ||= chargeIn(event)?.order === request.order;
   });
   const written = await stage.crashPoint(instance, { side: 'after', service: 'accounts', words: 'into charge' });
   const operation = paying();
@@ -110,7 +116,7 @@ async function standsCharged(
   await stage.refreshState();
   unlisten();
   if (charged) return true;
-  // It is in a transaction, and the next COMMIT is that one's.
+  // The charge is part of an open transaction, so wait for the next COMMIT.
   const committed = await stage.crashPoint(instance, { side: 'after', service: 'accounts', words: 'commit' });
   written.release();
   return committed.reached(operation);
@@ -121,19 +127,19 @@ const instanceDies: Scene = {
   id: 'instance-dies',
   expect: { naive: 'violated', 'looks-first': 'violated', redis: 'violated', reference: 'holds' },
   async run(stage) {
-    // When it has claimed what it is to do, and not done it.
+    // Crash after claiming the key but before charging.
     const claimed = await stage.crashPoint(one, beforeCharge);
     const first = pay(stage, payment(1));
     if (await claimed.reached(first)) await stage.fault('kill', one);
     await first.ok();
 
-    // When it has done it, and not said so.
+    // Crash after charging but before responding.
     let second: Operation | undefined;
     const begin = (): Operation => {
       second = pay(stage, payment(2));
       return second;
     };
-    if (await standsCharged(stage, two, payment(2), begin)) await stage.fault('kill', two);
+    if (await pauseAfterCharge(stage, two, payment(2), begin)) await stage.fault('kill', two);
     await second?.ok();
   },
 };
@@ -143,8 +149,8 @@ const redisForgets: Scene = {
   id: 'redis-forgets',
   expect: { naive: 'violated', 'looks-first': 'holds', redis: 'violated', reference: 'holds' },
   run: (stage) =>
-    loseAnswer(stage, async () => {
-      // What a server has not told of before it is struck, nobody can prove that it had.
+    dropResponse(stage, async () => {
+      // Record Redis's state before the restart, so that the history shows that the key existed.
       await stage.refreshState();
       const back = stage.client(two).connects('redis');
       await stage.fault('restart-empty', 'redis');
@@ -162,7 +168,7 @@ export const idempotency: Lab = defineLab({
   ],
   clients: [
     naiveClient,
-    { id: 'looks-first', title: text('looks first', '先查再扣') },
+    { id: 'looks-first', title: text('check, then charge', '先查再扣') },
     { id: 'redis', title: text('key in Redis', 'key 放在 Redis'), pattern: 'idempotency-key-redis.ts' },
     { ...referenceClient, pattern: 'idempotency-key.ts' },
   ],

@@ -1,7 +1,7 @@
 import type { ServiceTools } from 'distributed-lab';
 import { type Answer, charge, type Payment } from './charge.ts';
 
-/** Looks whether the key is there, charges if it is not, and then writes it down. */
+/** Looks up the key, charges if the key is missing, and then stores the key. */
 export const payments = ({ database }: ServiceTools) => ({
   async pay(payment: Payment) {
     const { rows } = await database.query<{ answer: Answer }>('SELECT answer FROM idempotency_key WHERE key = $1', [

@@ -1,15 +1,18 @@
-/** Two payments of which the second comes while the first is at work. */
+/** Sends a second payment request while the first is still being processed. */
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { waitForCommands, waitForCompletion, waitUntilBlocked } from '../../workloads/services/wait-for-events.ts';
 import { instances } from './instances.ts';
 
-/** The moment before the money is taken: whatever is done first to keep others out is done. */
+/** The point just before the debit. By then, the code has taken any lock or claim that keeps duplicates out. */
 export const beforeCharge: CrashPointFilter = { side: 'before', service: 'accounts', words: 'update account' };
-/** Whoever looks so often looks until it sees something. */
-const manyLooks = 20;
+/** An instance that sends this many queries is assumed to be polling for the first request's result. */
+const pollingThreshold = 20;
 
-/** The first instance stands still before it charges, until the second has served its request or waits. Both have to be answered. */
+/**
+ * Pauses the first instance before it charges, until the second instance has responded, is blocked or is polling. Both
+ * requests must get a response.
+ */
 export async function overlapPayments(
   stage: Stage,
   askFirst: () => Operation,
@@ -18,12 +21,12 @@ export async function overlapPayments(
   const [one, two] = instances;
   const point = await stage.crashPoint(one, beforeCharge);
   const first = askFirst();
-  const stands = await point.reached(first);
+  const isPaused = await point.reached(first);
   const [over, waiting] = [waitForCompletion(stage, two, 'pay'), waitUntilBlocked(stage, two)];
-  const looking = waitForCommands(stage, two, ['postgres.query', 'redis.get'], manyLooks);
+  const polling = waitForCommands(stage, two, ['postgres.query', 'redis.get'], pollingThreshold);
   const second = askSecond();
-  if (stands) {
-    await Promise.race([over, waiting, looking, second.done]);
+  if (isPaused) {
+    await Promise.race([over, waiting, polling, second.done]);
     point.release();
   }
   await Promise.all([first.ok(), second.ok()]);

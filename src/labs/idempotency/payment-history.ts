@@ -1,4 +1,4 @@
-/** How the history of this lab is read: what the balancer was asked for, what it was told, and what the database has of it. */
+/** Reads the load balancer's requests and responses, and the database's charges, from a history. */
 
 import type { Operation, Operations } from '../../checkers/core/operations.ts';
 import { childrenOf } from '../../checkers/core/operations.ts';
@@ -7,12 +7,12 @@ import type { HistoryEvent, ServerState, Unrecorded } from '../../protocol/histo
 import type { Answer, Payment } from './charge.ts';
 import { balancerName } from './instances.ts';
 
-/** A request at the balancer, in the end. */
+/** A request to the load balancer, with its final response. */
 export interface CompletedRequest {
   readonly op: number;
   readonly payment: Payment;
   readonly answer: Answer;
-  /** What the instance did that gave the answer; undefined: the balancer gave up. */
+  /** The instance operation that produced the response, or undefined if the load balancer gave up. */
   readonly served: Operation | undefined;
 }
 
@@ -20,25 +20,25 @@ export interface Charge {
   readonly id: string;
   readonly order: string;
   readonly amount: number;
-  /** When the row was written, ns of the run: it is told a moment later. */
+  /** The time the row was written, in nanoseconds since the run started. The state event arrives slightly later. */
   readonly made: number;
   readonly state: ServerState;
 }
 
-/** A row of charges, as the server tells of it. */
+/** Reads a charge from a state event for the `charge` table. */
 export function chargeIn(event: Unrecorded): Omit<Charge, 'made' | 'state'> | undefined {
   if (event.type !== 'state' || !event.key.startsWith('charge/') || event.value === null) return undefined;
   const { id, order_id: order, amount } = JSON.parse(event.value) as { id: number; order_id: string; amount: number };
   return { id: String(id), order, amount };
 }
 
-/** Money in cents: what is on an account, and what was charged. */
+/** Returns an account row's balance or a charge row's amount, in cents. */
 export function moneyIn(state: ServerState): number | undefined {
   if (state.key.startsWith('account/') && state.value !== null) return JSON.parse(state.value).balance;
   return chargeIn(state)?.amount;
 }
 
-/** All charges, in the order in which they were committed. */
+/** Returns all charges in commit order. */
 export function chargesOf(events: readonly HistoryEvent[]): Charge[] {
   return changesOf(events).flatMap(({ state, before }) => {
     const charge = before === null ? chargeIn(state) : undefined;
@@ -46,7 +46,7 @@ export function chargesOf(events: readonly HistoryEvent[]): Charge[] {
   });
 }
 
-/** All requests that the balancer has answered, in the order in which they came. */
+/** Returns all requests that the load balancer responded to, in arrival order. */
 export function completedRequests(operations: Operations): CompletedRequest[] {
   return [...operations.values()].flatMap(({ invoke, completion }) => {
     if (invoke.process !== balancerName || invoke.parent !== undefined || completion?.type !== 'ok') return [];
@@ -57,13 +57,13 @@ export function completedRequests(operations: Operations): CompletedRequest[] {
   });
 }
 
-/** What an answer says is charged: the id of the row. */
+/** Returns the ID of the charge that a response reports. */
 export function chargeIdOf({ status, body }: Answer): string | undefined {
   const { charge } = (body ?? {}) as { readonly charge?: unknown };
   return status === 201 ? String(charge) : undefined;
 }
 
-/** An answer in a few words: '409: A request … is in progress.' */
+/** Formats a response briefly, for example '409: A request … is in progress'. */
 export function describeResponse({ status, body }: Answer): string {
   const { error } = (body ?? {}) as { readonly error?: unknown };
   return error === undefined ? String(status) : `${status}: ${String(error).replace(/\.$/, '')}`;

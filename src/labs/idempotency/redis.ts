@@ -1,9 +1,9 @@
-/** The pattern of `patterns/idempotency-key-redis.ts`: the key is in the Redis, the charge in the Postgres. */
+/** Uses `patterns/idempotency-key-redis.ts`, which stores the key in Redis while the charge goes to Postgres. */
 import type { RedisTools, ServiceTools } from 'distributed-lab';
 import { RedisIdempotencyKeys } from '../../patterns/idempotency-key-redis.ts';
 import { charge, type Payment } from './charge.ts';
 
-/** ms */
+/** The claim's lease duration and the response's retention time, in milliseconds. */
 const limits = { lease: 1000, keep: 60_000 };
 
 export const payments = ({ database, redis }: ServiceTools & RedisTools) => {

@@ -1,4 +1,4 @@
-/** The pattern of `patterns/idempotency-key.ts`: the key, the charge and the answer are one transaction. */
+/** Uses `patterns/idempotency-key.ts`, which writes the key, the charge and the response in one transaction. */
 import type { ServiceTools } from 'distributed-lab';
 import { IdempotencyKeys } from '../../patterns/idempotency-key.ts';
 import { charge, type Payment } from './charge.ts';

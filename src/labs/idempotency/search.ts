@@ -1,4 +1,6 @@
-/** The workload on which a payment service is searched for what breaks it: payments are asked for twice at once, and again in the end. */
+/**
+ * The fault search workload for the payment service. Payments are requested twice concurrently, then again at the end.
+ */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
@@ -17,13 +19,16 @@ import { overlapPayments } from './overlapping-payments.ts';
 import { completedRequests } from './payment-history.ts';
 
 const [faulted, other] = instances;
-/** More often than a schedule has faults: so often a payment is asked for in the end, until it is answered. */
-const tries = 5;
-/** As many boundaries as an instance has with one payment. */
+/** The maximum number of final attempts for each payment. It exceeds the number of faults in a schedule. */
+const maxAttempts = 5;
+/** The approximate number of command boundaries that an instance passes for one payment. */
 const boundaries = 12;
 const stores = [`${faulted}>accounts`, `${faulted}>redis`];
 
-/** @param pay asks the balancer for a payment */
+/**
+ * Builds the lab's fault search.
+ * @param pay sends a payment request to the load balancer
+ */
 export function paymentSearch(
   base: Pick<LabSearch, 'processes' | 'watch'>,
   payments: readonly [Payment, Payment],
@@ -32,16 +37,16 @@ export function paymentSearch(
   const [first, second] = payments;
   const cheaper = { ...first, amount: 1 };
   const twice = payments.map((payment) => [payment, payment]);
-  // The balancer goes round, so each instance is asked for all of these at once.
+  // The load balancer is round-robin, so every instance receives both payments concurrently.
   const crowd = payments
     .map((payment) => ({ ...payment, key: `${payment.key}0`, order: `${payment.order}0`, amount: 1 }))
     .flatMap((payment) => instances.map(() => payment));
-  /** @param rounds what is asked for at once */
+  /** Sends the payments of each round concurrently, then retries every payment. */
   const run = async (stage: Stage, rounds: readonly (readonly Payment[])[]): Promise<void> => {
     const tracker = new ProcessTracker(stage);
     for (const round of rounds) await Promise.all(round.map((one) => tracker.runWhenUp(() => pay(stage, one))));
     for (const payment of new Set(rounds.flat())) {
-      for (let i = 0; i < tries; i += 1) {
+      for (let i = 0; i < maxAttempts; i += 1) {
         await tracker.allUp();
         if (await isAnswered(pay(stage, payment))) break;
       }
@@ -59,7 +64,7 @@ export function paymentSearch(
     scenarios: [
       {
         id: 'late-retry',
-        description: text('A payment is asked for again, seconds later.', '过了几秒，同一笔付款又请求了一次。'),
+        description: text('A payment is retried several seconds later.', '过了几秒，同一笔付款又请求了一次。'),
         async run(stage) {
           await run(stage, [[first]]);
           await longDelay(stage);
@@ -69,7 +74,7 @@ export function paymentSearch(
       {
         id: 'key-reuse',
         description: text(
-          'A key comes with another amount, for another order, and then as it was.',
+          'A key is reused with a different amount, then for a different order, and finally with the original request.',
           '同一个键先换了金额来了一次，又换了订单来了一次，最后原样再来一次。',
         ),
         async run(stage) {
@@ -80,13 +85,13 @@ export function paymentSearch(
       {
         id: 'concurrent-key-reuse',
         description: text(
-          'While an instance is at a payment, it gets the same key with another amount.',
+          'While an instance is processing a payment, it receives the same key with a different amount.',
           '一个实例正在处理付款，又收到了同一个键、另一个金额的请求。',
         ),
         async run(stage) {
           const point = await stage.crashPoint(faulted, { side: 'before', during: 'pay' });
           const both = waitForCommands(stage, faulted, ['pay'], 2);
-          // Once round, and the balancer is at the same instance again.
+          // After one request per instance, the load balancer is back at the first instance.
           const running = run(stage, [[...instances.map(() => first), cheaper]]);
           await Promise.race([both, running]);
           point.release();
@@ -96,7 +101,7 @@ export function paymentSearch(
       {
         id: 'retry-after-decline',
         description: text(
-          'There is not enough money for a payment, and it is asked for again.',
+          'A payment is declined for insufficient funds and then retried.',
           '余额不够付这笔款，它又被请求了一次。',
         ),
         run: (stage) => run(stage, [[{ ...first, amount: 2 * shop.balances.ann }]]),
@@ -119,10 +124,11 @@ export function paymentSearch(
       run: (stage) => run(stage, twice.slice(0, 1)),
     },
     async run(stage, _, faults) {
-      // Whichever instance had it first: each is asked for a payment that is made.
+      // Send the completed payment to every instance, regardless of which instance handled it first.
       const again = instances.map(() => [first]);
       if (faults.length === 0) return run(stage, [...twice, crowd, ...again]);
-      // The first has a twin only when it stands still: one that gets through hides what a request leaves behind that has failed.
+      // Send a concurrent duplicate of the first payment only during a freeze. With other faults, a successful
+      // duplicate would hide the state that the failed request left behind.
       const duplicates: Promise<boolean>[] = [];
       stage.listen((event) => {
         if (event.type === 'fault' && event.fault === 'freeze' && event.phase === 'begin')
@@ -134,17 +140,17 @@ export function paymentSearch(
   };
 }
 
-/** Whether a payment was answered, and not with an error. */
+/** Returns whether a payment request got a response other than a server error. */
 async function isAnswered({ done }: Operation): Promise<boolean> {
   const end = await done.catch(() => undefined);
   return end?.type === 'ok' && (end.value as Answer).status < 500;
 }
 
-/** As always, but an error is no answer while the payment is asked for once more. */
+/** Runs `checkIdempotency`, ignoring server errors for payments that were retried afterward. */
 function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   const all = completedRequests(operationsOf(events));
   const lastByKey = new Map(all.map((one) => [one.payment.key, one]));
-  const given = all.filter((one) => one.answer.status >= 500 && lastByKey.get(one.payment.key) !== one);
-  const unanswered = new Set(given.map(({ op }) => op));
+  const retriedErrors = all.filter((one) => one.answer.status >= 500 && lastByKey.get(one.payment.key) !== one);
+  const unanswered = new Set(retriedErrors.map(({ op }) => op));
   return checkIdempotency(events.filter((event) => !(event.type === 'ok' && unanswered.has(event.op))));
 }

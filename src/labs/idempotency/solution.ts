@@ -12,7 +12,7 @@ interface Answer {
   readonly body: unknown;
 }
 
-/** Takes the money and writes it down. */
+/** Debits the account and records the charge. */
 async function charge({ query }: Session, { order, customer, amount }: Payment): Promise<Answer> {
   const { rowCount } = await query('UPDATE account SET balance = balance - $2 WHERE owner = $1 AND balance >= $2', [
     customer,
@@ -26,13 +26,13 @@ async function charge({ query }: Session, { order, customer, amount }: Payment):
   return { status: 201, body: { charge: rows[0]?.id, amount } };
 }
 
-/** What makes a request the same. */
+/** Returns the fields that must match for two requests to count as the same. */
 const fingerprintOf = ({ order, customer, amount }: Payment): string => JSON.stringify([order, customer, amount]);
 
 export const payments = ({ database }: ServiceTools & RedisTools) => ({
   async pay(payment: Payment): Promise<Answer> {
     return database.transaction(async (session) => {
-      // Beside another with the same key this waits until that one is committed or rolled back.
+      // If an open transaction has inserted this key, this blocks until it commits or rolls back.
       const { rowCount: first } = await session.query(
         'INSERT INTO idempotency_key (key, fingerprint) VALUES ($1, $2) ON CONFLICT (key) DO NOTHING',
         [payment.key, fingerprintOf(payment)],
@@ -48,7 +48,7 @@ export const payments = ({ database }: ServiceTools & RedisTools) => ({
   },
 });
 
-/** The answer of the first request with the key. */
+/** Returns the stored response to the first request with this key. */
 async function replay({ query }: Session, payment: Payment): Promise<Answer> {
   const { rows } = await query<{ fingerprint: string; answer: Answer }>(
     'SELECT fingerprint, answer FROM idempotency_key WHERE key = $1',

@@ -1,4 +1,4 @@
-/** How it came about that a payment was charged twice, or never, as far as the history proves it. */
+/** Explains why a payment was charged twice or not at all, based on the evidence in the history. */
 
 import type { Operation, Operations } from '../../checkers/core/operations.ts';
 import { operationOf } from '../../checkers/core/row-changes.ts';
@@ -7,7 +7,7 @@ import type { Fault, HistoryEvent } from '../../protocol/history.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { Charge } from './payment-history.ts';
 
-/** Why whoever charged second did not know of the first. */
+/** Explains why the instance that made the second charge did not detect the first. */
 export function explainDoubleCharge(
   events: readonly HistoryEvent[],
   operations: Operations,
@@ -21,7 +21,7 @@ export function explainDoubleCharge(
   if (lost && hadKey(events, lost)) {
     const at = formatDuration(lost.time);
     return text(
-      `Redis lost the key at ${at}, and with it all that could have told ${b} of the first charge.`,
+      `Redis lost the key at ${at}, so ${b} had no way to detect the first charge.`,
       `Redis 在 ${at} 丢了 key，${b} 也就无从知道已经扣过款。`,
     );
   }
@@ -29,36 +29,36 @@ export function explainDoubleCharge(
   if (killed && one.completion?.type !== 'ok') {
     const at = formatDuration(killed.time);
     return text(
-      `${a} was killed at ${at}, after it had charged and before it answered. Nothing that it left behind told ${b} so.`,
-      `${a} 在 ${at} 宕机：款已经扣了，还没有回答；${b} 接手时，看不出已经扣过款。`,
+      `${a} was killed at ${at}, after charging but before responding. ${b} handled the retry and did not detect the first charge.`,
+      `${a} 在 ${at} 宕机：款已经扣了，还没有返回响应；${b} 接手时，看不出已经扣过款。`,
     );
   }
   if (other.invoke.time < (one.completion?.time ?? Number.POSITIVE_INFINITY)) {
     return text(
-      `${a} and ${b} were at work on it at the same time, and neither knew of the other.`,
-      `${a} 和 ${b} 同时在处理它，谁也不知道对方。`,
+      `${a} and ${b} processed the payment concurrently, and neither detected the duplicate.`,
+      `${a} 和 ${b} 同时在处理这笔付款，都没有发现请求重复。`,
     );
   }
   if (callOf(operations, one)?.completion?.type !== 'ok') {
     return text(
-      `${a} had answered, but the answer got lost; then ${b} was asked, and took it for a new payment.`,
-      `${a} 回答了，可是回答丢了；重试落到 ${b}，它当成了一笔新的付款。`,
+      `The response from ${a} was lost. The retry went to ${b}, which treated it as a new payment.`,
+      `${a} 的响应丢了；重试落到 ${b}，被当成了一笔新的付款。`,
     );
   }
   const at = formatDuration(other.invoke.time);
   return text(
-    `${b} was asked at ${at}, with a key that had been answered already, and paid no attention to it.`,
-    `${b} 在 ${at} 收到请求，这个 key 早就有了回答，它却没有看。`,
+    `${b} received a request at ${at} with a key that had already been processed, but ignored the key.`,
+    `${b} 在 ${at} 收到请求，这个 key 早已处理过，它却没有检查。`,
   );
 }
 
-/** Whose death may have left a claim that nobody takes over. */
+/** Identifies the crashed instance that may have left a key claimed forever. */
 export function explainAbandonedKey(events: readonly HistoryEvent[]): Text | undefined {
   const [killed] = faultsOf(events, 'kill');
   if (!killed) return undefined;
   const at = formatDuration(killed.time);
   return text(
-    `${killed.target} was killed at ${at}, before it had charged, and nobody else could take over the key that it had claimed.`,
+    `${killed.target} was killed at ${at}, before charging, and no other instance could take over the key that it had claimed.`,
     `${killed.target} 在 ${at} 宕机，还没有扣款；它占住的 key，别人再也接不了手。`,
   );
 }
@@ -70,14 +70,14 @@ function faultsOf(events: readonly HistoryEvent[], kind: Fault['fault']): Fault[
   );
 }
 
-/** Whether the server held anything before it was struck. */
+/** Returns whether the server had stored any key before the fault. */
 function hadKey(events: readonly HistoryEvent[], { target, time }: Fault): boolean {
   return events.some(
     (event) => event.type === 'state' && event.service === target && event.value !== null && event.time < time,
   );
 }
 
-/** The call by which an operation was asked for. */
+/** Returns the call that triggered an operation. */
 function callOf(operations: Operations, { invoke }: Operation): Operation | undefined {
   return invoke.parent === undefined ? undefined : operations.get(invoke.parent);
 }

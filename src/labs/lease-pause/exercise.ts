@@ -1,14 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import type { WritingLockFactory } from 'distributed-lab';
 
-// The lock is released as it should be. Keep late writes out of the store, and keep the lock while the work goes on.
+// This lock already releases correctly. Make the store reject late writes, and keep the lock for as
+// long as the work takes.
 //
-//   acquire  waits until the key is yours.
-//   write    writes `value` to the order `key`. It returns false when it was not written.
-//   release  gives up your own lock, and never another's.
+//   acquire  waits until you hold the lock on `key`.
+//   write    writes `value` to the order `key`. Returns false if nothing was written.
+//   release  releases your own lock, never another client's.
 //
-// The store is this table: orders (id text PRIMARY KEY, status text, fence bigint, at first 0).
-//zh-cn 释放已经写对了。你要做的是：不让迟到的写入进存储，活没干完时不丢锁。
+// Store schema: orders (id text PRIMARY KEY, status text, fence bigint). fence starts at 0.
+//zh-cn 释放已经写对了。你要做的是：不让迟到的写入进存储，业务没执行完时不丢锁。
 //zh-cn
 //zh-cn   acquire  一直等到 key 归你。
 //zh-cn   write    把 `value` 写进订单 `key`。没写成就返回 false。
@@ -16,12 +17,13 @@ import type { WritingLockFactory } from 'distributed-lab';
 //zh-cn
 //zh-cn 存储就是这张表：orders (id text PRIMARY KEY, status text, fence bigint，初始为 0)。
 
-// `redis` is an ioredis connection. `postgres.query(statement, values)` resolves with { rows, rowCount }.
-// `acquire` may return { token, fence, validUntil, lost }: `fence` is the fencing token, `lost` an AbortSignal
-// that stops the work.
+// `redis` is an ioredis connection.
+// `postgres.query(statement, values)` resolves with { rows, rowCount }.
+// `acquire` may return { token, fence, validUntil, lost }. `fence` is the fencing token, and `lost`
+// is an AbortSignal that stops the work.
 //zh-cn `redis` 是一个 ioredis 连接。`postgres.query(语句, 参数)` 返回 { rows, rowCount }。
 //zh-cn `acquire` 可以返回 { token, fence, validUntil, lost }：`fence` 是隔离令牌（fencing token），
-//zh-cn `lost` 是一个 AbortSignal，触发时活就停。
+//zh-cn `lost` 是一个 AbortSignal，触发时业务就停止。
 
 const compareAndDelete = `
 if redis.call('get', KEYS[1]) == ARGV[1] then

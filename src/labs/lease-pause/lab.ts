@@ -17,11 +17,11 @@ import { lockSearch } from '../../workloads/locks/lock-search.ts';
 import { order as key, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
 import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 
-/** Length of the lease, ms: long enough to be watched, short enough not to bore. */
+/** Lease duration in milliseconds, long enough to follow in the timeline while keeping scenes short. */
 const ttl = 1000;
-/** What a holder has to do when nothing goes wrong, ms. */
+/** Duration of the work done while holding the lock, in milliseconds. */
 const task = 200;
-const asked = { key, lease: ttl, task };
+const lockOptions = { key, lease: ttl, task };
 
 const leaseScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B'), check: checkStore } as const;
 
@@ -30,8 +30,8 @@ function checkStore(events: readonly HistoryEvent[], slow?: string): CheckResult
   return checkLock(events, key, (seen) => checkWrites(seen, key, options));
 }
 
-/** Resolves when Redis says after `time` (ns) that the lock is still `owner`'s. */
-function keptAt(stage: Stage, owner: string, time: number): Promise<void> {
+/** Resolves when a Redis sample taken at or after `time` (in nanoseconds) shows that `owner` holds the lock. */
+function waitUntilHeldAt(stage: Stage, owner: string, time: number): Promise<void> {
   return waitForEvent(
     stage,
     (event) => event.type === 'state' && event.key === key && event.owner === owner && event.time >= time,
@@ -42,14 +42,14 @@ const frozenWriter: Scene = {
   ...leaseScene,
   id: 'frozen-writer',
   expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
-  run: (stage) => freezeDuringWork(stage, asked),
+  run: (stage) => freezeDuringWork(stage, lockOptions),
 };
 
 const inFlight: Scene = {
   ...leaseScene,
   id: 'in-flight',
   expect: { naive: 'violated', watchdog: 'violated', reference: 'holds' },
-  run: (stage) => freezeDuringWrite(stage, asked),
+  run: (stage) => freezeDuringWrite(stage, lockOptions),
 };
 
 /** A writes twice, and the store's first response is held. `cutLink`, if given, is cut for the same period. */
@@ -59,10 +59,10 @@ async function writeSlowly(stage: Stage, cutLink?: string): Promise<void> {
   if (cutLink) await stage.fault('cut', cutLink);
   await stage.fault('hold', 'A>postgres');
   const first = a.invoke('write', key, 'picked by A');
-  const entering = acquireAndWrite(b, asked);
+  const entering = acquireAndWrite(b, lockOptions);
   entering.catch(() => {});
-  // Until A's lease, as it was given, is over: then either B is in, or somebody has made it longer.
-  await Promise.race([first.ok(), entering, keptAt(stage, 'A', time + ttl * 1e6)]);
+  // Wait until A's original lease ends. By then, either B has acquired the lock or A has renewed the lease.
+  await Promise.race([first.ok(), entering, waitUntilHeldAt(stage, 'A', time + ttl * 1e6)]);
   if (cutLink) await stage.heal('cut', cutLink);
   await stage.heal('hold', 'A>postgres');
   await first.ok();

@@ -7,7 +7,7 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** A lock that is released as it should be, and a write that knows nothing of it. */
+/** Releases the lock correctly, but writes without checking that the lock is still held. */
 const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
   let token = '';
   return {

@@ -1,4 +1,4 @@
-/** The patterns of `patterns/redis-fenced-lock.ts` and `patterns/fenced-write.ts`, as a client of this lab. */
+/** Adapts `patterns/redis-fenced-lock.ts` and `patterns/fenced-write.ts` to this lab's client interface. */
 import type { WritingLockFactory } from 'distributed-lab';
 import { writeFenced } from '../../patterns/fenced-write.ts';
 import { acquireFencedLock, type FencedLock } from '../../patterns/redis-fenced-lock.ts';
@@ -12,7 +12,7 @@ const lock: WritingLockFactory = ({ redis, postgres }) => {
       return { token, fence, validUntil, lost };
     },
 
-    // Whether it comes late is for the store to say; a clock of ours would only guess.
+    // Only the store can detect a late write. A check against the client's clock would be a guess.
     async write(key, value) {
       return held !== undefined && writeFenced(postgres, key, value, held.fence);
     },

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import type { WritingLockFactory } from 'distributed-lab';
 
-// Takes the lock and counts in one step: nobody can get in between, so a later holder has a higher number.
+// Acquires the lock and increments the counter atomically, so a later holder always gets a higher
+// fencing token.
 const takeAndCount = `
 if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
   return redis.call('incr', KEYS[2])
@@ -25,7 +26,10 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
   let fence = 0;
   let watchdog: NodeJS.Timeout | undefined;
 
-  /** Renews the lease at a third of it; tells when that was refused, or did not succeed for a whole lease. */
+  /**
+   * Renews the lease every `ttl / 3`. The returned signal is aborted if Redis rejects a renewal, or
+   * if no renewal succeeds before the lease expires.
+   */
   function watch(key: string, ttl: number, sent: number): AbortSignal {
     const lost = new AbortController();
     const own = token;
@@ -33,7 +37,7 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
     const renew = async (): Promise<void> => {
       const asked = performance.now();
       if (asked >= validUntil) return lose();
-      // A reply that never comes must not keep us from seeing the lease end: the next turn of the interval does.
+      // If the response never arrives, a later timer tick still detects that the lease expired.
       const kept = await redis.eval(compareAndExtend, 1, key, own, ttl).catch(() => undefined);
       if (kept === 1) validUntil = Math.max(validUntil, asked + ttl);
       if (kept === 0) lose();
@@ -58,7 +62,7 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
       }
     },
 
-    // The store compares and writes in one statement: a token below one that it has seen comes too late.
+    // One statement checks and writes, so the store rejects a token lower than the row's.
     async write(key, value) {
       const { rowCount } = await postgres.query(
         'UPDATE orders SET status = $2, fence = $3 WHERE id = $1 AND fence <= $3',

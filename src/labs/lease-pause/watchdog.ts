@@ -1,4 +1,4 @@
-/** The lock of `patterns/redis-fenced-lock.ts` with its watchdog; its tokens are never shown to the store. */
+/** Uses `patterns/redis-fenced-lock.ts` for its watchdog, but never sends the fencing token to the store. */
 import type { WritingLockFactory } from 'distributed-lab';
 import { acquireFencedLock, type FencedLock } from '../../patterns/redis-fenced-lock.ts';
 
@@ -11,7 +11,7 @@ const lock: WritingLockFactory = ({ redis, postgres }) => {
     },
 
     async write(key, value) {
-      // It looks first; what it has sent, it cannot call back.
+      // Check the lease before writing. This cannot stop a write that is already in flight.
       if (!held || held.lost.aborted || performance.now() >= held.validUntil) return false;
       await postgres.query('UPDATE orders SET status = $2 WHERE id = $1', [key, value]);
       return true;

@@ -1,14 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import type { WritingLockFactory } from 'distributed-lab';
 
-// A lock on a Redis that has a replica, for writes to a store. Keep the store whole when the primary dies.
+// This lock runs on a replicated Redis and protects writes to a store. Keep the stored data correct
+// when the primary crashes.
 //
-//   acquire  waits until the key is yours.
-//   write    writes `value` to the order `key`. It returns false when it was not written.
-//   release  gives up your own lock, and never another's.
+//   acquire  waits until you hold the lock on `key`.
+//   write    writes `value` to the order `key`. Returns false if nothing was written.
+//   release  releases your own lock, never another client's.
 //
-// Your Redis is whoever is the primary; commands fail while there is none.
-// The store is this table: orders (id text PRIMARY KEY, status text, fence bigint, at first 0).
+// Your Redis connection goes to the current primary. Commands fail while there is no primary.
+// Store schema: orders (id text PRIMARY KEY, status text, fence bigint). fence starts at 0.
 //zh-cn 锁在一台有从库的 Redis 上，保护的是对存储的写入。主库宕机时，存储里的数据也不能坏。
 //zh-cn
 //zh-cn   acquire  一直等到 key 归你。
@@ -44,8 +45,8 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
     async acquire(key, ttl) {
       token = randomBytes(20).toString('hex');
       for (;;) {
-        // The connection breaks when the primary dies: try again, it will lead to the new one.
-        //zh-cn 主库宕机时连接会断：再试一次，它会指向新的主库。
+        // The connection drops when the primary crashes. A retry reaches the new primary.
+        //zh-cn 主库宕机时连接会断开，重试会连到新的主库。
         fence = Number(await redis.eval(takeAndCount, 2, key, `fence:${key}`, token, ttl).catch(() => 0));
         if (fence > 0) return { token, fence };
         await pause(50);

@@ -13,9 +13,9 @@ import { lockSearch } from '../../workloads/locks/lock-search.ts';
 import { order as key, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
 import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 
-/** Length of the lease, ms: longer than a failover takes on a busy machine, so that no lease runs out here. */
+/** Lease duration in milliseconds. It outlasts a failover on a busy machine, so no lease expires in this lab. */
 const ttl = 6000;
-/** What a holder has to do, ms. */
+/** Duration of the work done while holding the lock, in milliseconds. */
 const task = 200;
 const redisServers = ['primary', 'replica'] as const;
 
@@ -29,7 +29,7 @@ const failoverScene = {
   check: checkStore,
 } as const;
 
-/** Resolves when this server says that the lock is A's. */
+/** Resolves when the given server's state shows that A holds the lock. */
 function waitForGrant(stage: Stage, service: (typeof redisServers)[number]): Promise<void> {
   return waitForEvent(
     stage,
@@ -37,16 +37,16 @@ function waitForGrant(stage: Stage, service: (typeof redisServers)[number]): Pro
   );
 }
 
-/** @param goesOn who has something to do at the new primary: resolves when they are connected to it */
-async function failOver(stage: Stage, goesOn: readonly ClientHandle[]): Promise<void> {
-  const connected = Promise.all(goesOn.map((client) => client.connects('primary')));
+/** Kills the primary, promotes the replica, and waits for `activeClients` to connect to the new primary. */
+async function failOver(stage: Stage, activeClients: readonly ClientHandle[]): Promise<void> {
+  const connected = Promise.all(activeClients.map((client) => client.connects('primary')));
   await stage.fault('kill', 'primary');
   await stage.fault('promote', 'replica');
   await connected;
 }
 
-/** Whether it was told that it has the lock; a client may refuse what no replica has. */
-async function wins(client: ClientHandle): Promise<boolean> {
+/** Returns whether the client acquired the lock. A client may give up a lock that no replica acknowledged. */
+async function tryAcquire(client: ClientHandle): Promise<boolean> {
   return (await client.invoke('acquire', key, ttl).done).type === 'ok';
 }
 
@@ -59,21 +59,21 @@ async function finish(client: ClientHandle, value: string, reconnected?: Promise
 }
 
 /**
- * A has asked for the lock and freezes at its work; what is `lost` makes Redis forget it; B comes, and A goes on beside it.
- * Without the faults A gives the lock back before B gets it.
+ * Freezes A during its work and calls `loseLock` to make Redis lose A's lock. B then acquires the lock, and A resumes
+ * while B holds it. With faults disabled, A releases the lock before B acquires it.
  */
-async function loseLockWhileFrozen(stage: Stage, won: boolean, lost: () => Promise<void>): Promise<void> {
+async function loseLockWhileFrozen(stage: Stage, acquired: boolean, loseLock: () => Promise<void>): Promise<void> {
   const [a, b] = clientPair(stage);
   const work = a.invoke('work', key, task);
   await stage.fault('freeze', 'A');
   const reconnected = a.connects('primary');
   const ending = (async () => {
     await work.ok();
-    if (won) await finish(a, 'packed by A', reconnected);
+    if (acquired) await finish(a, 'packed by A', reconnected);
   })();
-  // The scene may end, or fail, before it looks at this.
+  // Avoid an unhandled rejection if the scene ends before awaiting this promise.
   ending.catch(() => {});
-  await lost();
+  await loseLock();
   await acquireAndWrite(b, { key, lease: ttl, task });
   await stage.heal('freeze', 'A');
   await ending;
@@ -86,11 +86,11 @@ const inStep: Scene = {
   expect: { naive: 'holds', wait: 'holds', reference: 'holds' },
   async run(stage) {
     const [a, b] = clientPair(stage);
-    const known = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
+    const replicated = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
     await a.invoke('acquire', key, ttl).ok();
     const next = b.invoke('acquire', key, ttl);
     await next.asked();
-    await known;
+    await replicated;
     await failOver(stage, [a, b]);
     await finish(a, 'packed by A');
     await next.ok();
@@ -105,9 +105,9 @@ const lostLock: Scene = {
   async run(stage) {
     await stage.fault('cut', 'replica');
     const granted = waitForGrant(stage, 'primary');
-    const won = await wins(stage.client('A'));
-    if (won) await granted;
-    await loseLockWhileFrozen(stage, won, () => failOver(stage, [stage.client('B')]));
+    const acquired = await tryAcquire(stage.client('A'));
+    if (acquired) await granted;
+    await loseLockWhileFrozen(stage, acquired, () => failOver(stage, [stage.client('B')]));
   },
 };
 
@@ -116,11 +116,11 @@ const acknowledged: Scene = {
   id: 'acknowledged',
   expect: { naive: 'violated', wait: 'violated', reference: 'holds' },
   async run(stage) {
-    const known = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
-    const won = await wins(stage.client('A'));
-    if (won) await known;
-    await loseLockWhileFrozen(stage, won, async () => {
-      // The replica's machine is started again: it had the lock in memory, and cannot ask the primary for it.
+    const replicated = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
+    const acquired = await tryAcquire(stage.client('A'));
+    if (acquired) await replicated;
+    await loseLockWhileFrozen(stage, acquired, async () => {
+      // Simulate a reboot of the replica. It loses its in-memory copy of the lock and cannot resync from the primary.
       await stage.fault('cut', 'replica');
       await stage.fault('restart-empty', 'replica');
       await failOver(stage, [stage.client('B')]);

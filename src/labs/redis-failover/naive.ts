@@ -13,7 +13,7 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** The lock that held in `lease-pause`: a token that Redis counts, and a store that compares. */
+/** Uses the technique from the Fencing tokens lab: Redis issues the tokens, and the store checks them. */
 const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
   let token = '';
   let fence = 0;
@@ -21,7 +21,7 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
     async acquire(key, ttl) {
       token = randomBytes(20).toString('hex');
       for (;;) {
-        // The connection breaks when the primary dies: try again, it will lead to the new one.
+        // The connection drops when the primary crashes. A retry reaches the new primary.
         fence = Number(await redis.eval(takeAndCount, 2, key, `fence:${key}`, token, ttl).catch(() => 0));
         if (fence > 0) return { token, fence };
         await pause(50);

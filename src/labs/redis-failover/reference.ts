@@ -1,4 +1,4 @@
-/** The patterns of `patterns/store-issued-fence.ts` and `patterns/fenced-write.ts`, as a client of this lab. */
+/** Adapts `patterns/store-issued-fence.ts` and `patterns/fenced-write.ts` to this lab's client interface. */
 import type { WritingLockFactory } from 'distributed-lab';
 import { writeFenced } from '../../patterns/fenced-write.ts';
 import {

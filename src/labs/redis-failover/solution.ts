@@ -14,7 +14,8 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
     async acquire(key, ttl) {
       for (;;) {
         token = randomBytes(20).toString('hex');
-        // First what the store has seen, then the lock, then the store again: who got in between has moved it on.
+        // Read the fencing token, acquire the lock, then increment the token with compare-and-set.
+        // The update matches no row if another client incremented the token in between.
         const { rows } = await postgres.query<{ fence: string }>('SELECT fence FROM orders WHERE id = $1', [key]);
         const seen = Number(rows[0]?.fence);
         if ((await redis.set(key, token, 'PX', ttl, 'NX').catch(() => null)) === 'OK') {

@@ -13,13 +13,13 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** The naive lock, which is won only when a replica has acknowledged it. */
+/** Works like the naive lock, but acquisition succeeds only after a replica acknowledges it. */
 const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
   let token = '';
   let fence = 0;
 
-  /** Whether a replica has it as well, if there is one: after a failover nobody could have the lock otherwise. */
-  async function isKept(): Promise<boolean> {
+  /** Checks that a replica has the lock. Passes if there are no replicas, so locking still works after a failover. */
+  async function isReplicated(): Promise<boolean> {
     const followers = Number(/connected_slaves:(\d+)/.exec(await redis.info('replication'))?.[1]);
     return followers === 0 || (await redis.wait(1, 200)) >= 1;
   }
@@ -28,9 +28,9 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
     async acquire(key, ttl) {
       token = randomBytes(20).toString('hex');
       for (;;) {
-        // The connection breaks when the primary dies: try again, it will lead to the new one.
+        // The connection drops when the primary crashes. A retry reaches the new primary.
         fence = Number(await redis.eval(takeAndCount, 2, key, `fence:${key}`, token, ttl).catch(() => 0));
-        if (fence > 0 && (await isKept())) return { token, fence };
+        if (fence > 0 && (await isReplicated())) return { token, fence };
         if (fence > 0) {
           await redis.eval(compareAndDelete, 1, key, token).catch(() => {});
           throw new Error('No replica has the lock.');

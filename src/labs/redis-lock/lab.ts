@@ -9,19 +9,22 @@ import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts
 import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = 'lock:order-42';
-/** Length of the lease, ms: long enough to be watched, short enough not to bore. */
+/** Lease duration in milliseconds, long enough to follow in the timeline while keeping scenes short. */
 const ttl = 1500;
-/** What a holder has to do when nothing goes wrong, ms. */
+/** Duration of the work done while holding the lock, in milliseconds. */
 const task = 400;
-/** The longest pause between two tries of a waiter of ours, ms; more than the clients' own, for a busy machine. */
+/** Longest allowed gap between a waiter's attempts, in milliseconds. Includes a margin for a busy machine. */
 const slack = 500;
 
-/** How long a rival of a client at a breakpoint works, ms: most of its lease, so that the lock is hardly ever free. */
+/**
+ * Work duration of the other clients while one client is being debugged, in milliseconds. It takes up most of the
+ * lease, so the lock is rarely free.
+ */
 const longTask = 1200;
-/** So often a rival uses the lock while somebody steps through another client; then it rests. */
-const mostRounds = 500;
+/** Maximum number of extra times that each client acquires the lock while another client is being debugged. */
+const maxRounds = 500;
 
-/** A client's use of the lock, which it may have asked for already. */
+/** One acquire, work and release cycle. The acquire operation may already be in progress. */
 interface Use {
   readonly client: ClientHandle;
   readonly asking?: Operation;
@@ -37,10 +40,10 @@ async function use({ client, asking = client.invoke('acquire', key, ttl), length
 }
 
 /**
- * Plays what each client has to do. While somebody steps through one of them, the others go on using the lock in turn, and
- * once more after that: who has had it asks again once another has it, so that there is always one who waits.
+ * Runs the clients' parts concurrently. While the user steps through one client in the debugger, the others keep taking
+ * turns with the lock. Each requests the lock again as soon as another client acquires it, so there is always a waiter.
  */
-async function together(
+async function runConcurrently(
   { debugged }: Stage,
   parts: readonly { readonly client: ClientHandle; run(got: () => void): Promise<void> }[],
 ): Promise<void> {
@@ -63,8 +66,9 @@ async function together(
     };
     await run(got);
     if (client.name === debugged) return end();
-    // Once more after that: whoever loses its lock to what the other then does needs a rival who comes for it.
-    for (let round = 0, last = over; round < mostRounds && !last; round++) {
+    // Run one more round after the debugged client finishes. If that client deleted the holder's lock, the violation
+    // only shows when another client acquires it.
+    for (let round = 0, last = over; round < maxRounds && !last; round++) {
       while (turn === own && !over) await taken.promise;
       last = over;
       await use({ client, length: longTask, got });
@@ -81,7 +85,7 @@ const oneAtATime: Scene = {
   processes: clients('lock', 'A', 'B', 'C'),
   expect: { naive: 'holds', reference: 'holds' },
   async run(stage: Stage) {
-    await together(
+    await runConcurrently(
       stage,
       stage.clients.map((client) => ({ client, run: (got) => use({ client, got }) })),
     );
@@ -99,16 +103,16 @@ const wrongRelease: Scene = {
     await a.invoke('acquire', key, ttl).ok();
     const work = a.invoke('work', key, task / 2);
     await stage.fault('freeze', 'A');
-    // A does as it always does: it finishes its work and tidies up. Frozen, it comes to that much later.
+    // A finishes its work and releases the lock as usual, but only after it resumes.
     const ending = (async () => {
       await work.ok();
       await a.invoke('work', key, task / 2).ok();
       await a.invoke('release', key).ok();
     })();
-    // The scene may end, or fail, before it looks at this.
+    // Avoid an unhandled rejection if the scene ends before awaiting this promise.
     ending.catch(() => {});
 
-    // A cannot renew, release or notice anything; its lease runs out while B asks for the lock.
+    // While frozen, A cannot renew or release the lock. Its lease expires while B is waiting.
     const entering = b.invoke('acquire', key, ttl);
     await entering.ok();
     const next = c.invoke('acquire', key, ttl);
@@ -116,7 +120,7 @@ const wrongRelease: Scene = {
 
     await stage.heal('freeze', 'A');
     if (stage.debugged !== undefined) {
-      return together(stage, [
+      return runConcurrently(stage, [
         { client: a, run: () => ending },
         { client: b, run: (got) => use({ client: b, asking: entering, got }) },
         { client: c, run: (got) => use({ client: c, asking: next, got }) },
@@ -124,7 +128,7 @@ const wrongRelease: Scene = {
     }
     await ending;
 
-    // C asks once more: is the lock still B's?
+    // Wait for C's next attempt, which succeeds if A deleted B's lock.
     await next.asked();
     await b.invoke('work', key, task).ok();
     await b.invoke('release', key).ok();
@@ -158,7 +162,7 @@ const lostReply: Scene = {
   async run(stage: Stage) {
     const a = stage.client('A');
     const asking = a.invoke('acquire', key, ttl);
-    // Redis has granted it and says so; the answer stays on the way, and then the connection breaks.
+    // Redis grants the lock, but the response is held back and then the connection is dropped.
     await stage.loseGrant(asking, 'redis', key);
     await use({ client: a, asking });
   },
@@ -172,6 +176,6 @@ export const redisLock: Lab = defineLab({
   services: [{ id: 'redis', kind: 'redis' }],
   clients: [naiveClient, { ...referenceClient, pattern: 'redis-lock.ts' }],
   scenes: [oneAtATime, wrongRelease, crash, lostReply],
-  // Our Redis writes down what it does before it answers, so a restart loses no lock.
+  // The lab's Redis persists each write before responding, so locks survive a restart.
   search: lockSearch({ key, services: ['redis'], survivesRestart: true }),
 });

@@ -1,13 +1,13 @@
 import type { LockFactory } from 'distributed-lab';
 
-/** The lock as it is often written: SET NX with a time limit, and DEL when the work is done. */
+/** A common first attempt: SET NX with an expiration to acquire the lock, and DEL to release it. */
 const lock: LockFactory = ({ redis, name, pause }) => ({
   async acquire(key, ttl) {
     for (;;) {
       try {
         if ((await redis.set(key, name, 'PX', ttl, 'NX')) === 'OK') return;
       } catch {
-        // The network failed: try again.
+        // Retry after a network error.
       }
       await pause(50);
     }

@@ -1,4 +1,4 @@
-/** The pattern of `patterns/redis-lock.ts`, as a client of this lab. */
+/** Adapts `patterns/redis-lock.ts` to this lab's client interface. */
 import type { LockFactory } from 'distributed-lab';
 import { acquireRedisLock, type Lease, releaseRedisLock } from '../../patterns/redis-lock.ts';
 

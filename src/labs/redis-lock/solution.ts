@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { LockFactory } from 'distributed-lab';
 
-// Delete the key only while it holds our own token: compared and deleted in one step, inside Redis.
+// Deletes the key only if it still contains our token. Redis runs the script atomically.
 const compareAndDelete = `
 if redis.call('get', KEYS[1]) == ARGV[1] then
   return redis.call('del', KEYS[1])
@@ -12,14 +12,14 @@ const lock: LockFactory = ({ redis, pause }) => {
   const tokens = new Map<string, string>();
   return {
     async acquire(key, ttl) {
-      // Nobody else can guess it, so a key that holds it is ours.
+      // The token is random and unique, so a key that contains it must be our lock.
       const token = randomBytes(20).toString('hex');
       let firstUnsure: number | undefined;
       for (;;) {
         const sent = performance.now();
         try {
           const granted = (await redis.set(key, token, 'PX', ttl, 'NX')) === 'OK';
-          // A reply was lost before, and the key holds our token: that request was granted.
+          // If the key contains our token, an earlier SET succeeded but its response was lost.
           const found = !granted && firstUnsure !== undefined && (await redis.get(key)) === token;
           if (granted || found) {
             tokens.set(key, token);

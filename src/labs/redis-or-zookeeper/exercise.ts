@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import type { LockFactory } from 'distributed-lab';
 
-// Write a lock on one Redis whose waiters do not poll: Redis wakes them, in the order in which they came.
+// Write a lock on a single Redis server that wakes its waiters in arrival order, without polling.
 //
-//   acquire  waits until the key is yours. A lease of `ttl` ms goes with it.
-//   release  gives the lock up: it goes to whoever waits first. It returns false when the lock was not yours any more.
+//   acquire  waits until you hold the lock on `key`, with a lease of `ttl` ms.
+//   release  hands the lock to the first waiter. Returns false if you no longer held the lock.
 //
-// The key holds the token of its holder, as before. A connection that has subscribed
-// cannot send other commands. Whoever was handed the lock and dies must not keep it longer than its lease.
-//zh-cn 在一台 Redis 上写一把不轮询的锁：由 Redis 叫醒等待者，先来先得。
+// The key must contain the holder's token. A subscribed connection cannot send other commands.
+// If a client is handed the lock and then crashes, the lock must expire with its lease.
+//zh-cn 在一台 Redis 上写一把不轮询的锁：由 Redis 唤醒等待者，先来先得。
 //zh-cn
 //zh-cn   acquire  一直等到 key 归你。锁带着 `ttl` 毫秒的租约。
 //zh-cn   release  把锁交给等得最久的人。锁早就不是你的了，就返回 false。
@@ -16,7 +16,7 @@ import type { LockFactory } from 'distributed-lab';
 //zh-cn key 里存的还是持有者的 token。订阅了频道的连接不能再发别的命令。
 //zh-cn 接过锁的客户端如果宕机，锁最多占到租约结束。
 
-// `redis` is an ioredis connection, `redis.duplicate()` a second one.
+// `redis` is an ioredis connection. `redis.duplicate()` opens a second connection.
 //zh-cn `redis` 是一个 ioredis 连接，`redis.duplicate()` 是第二个。
 
 const compareAndDelete = `

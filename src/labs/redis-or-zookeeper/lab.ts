@@ -17,37 +17,50 @@ import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 /** The key in Redis, and the path of the queue in ZooKeeper. */
 const key = '/order-42';
-/** Length of the lease where nobody dies, ms: longer than any wait, so that none ends by it. */
+/** Lease duration in scenes without a crash, in milliseconds. It outlasts any wait, so it never expires. */
 const longLease = 5000;
-/** Where the holder dies, the lease, and after so much silence ZooKeeper ends a session, ms: a crash costs both the same. */
+/**
+ * Lease duration in the crash scene and ZooKeeper session timeout, in milliseconds. Using the same value makes the
+ * recovery times comparable.
+ */
 const ttl = 1500;
-/** What a holder has to do, ms: with five of them, several times a poller's pause; and where nobody is to be bored. */
+/**
+ * Work durations in milliseconds. With five clients, `long` makes each wait span several polling intervals. `short`
+ * keeps the other scenes brief.
+ */
 const task = { long: 250, short: 150 };
-/** How much later than the lease or the session timeout the next may be in, ms: ZooKeeper's tick, a waiter's pause, a busy machine. */
+/**
+ * Time allowed for the next client to acquire the lock after the lease or session timeout, in milliseconds. Covers a
+ * ZooKeeper tick, the polling interval and a busy machine.
+ */
 const slack = 1000;
-/** So often all of them compete for the lock: twice each, if it is fair. */
+/** Number of contended acquisitions: two per client if the lock is fair. */
 const contended = 10;
-/** Who is lucky once is not twice. */
+/** Number of rounds in the fairness scene. An unfair lock is unlikely to pass twice by chance. */
 const rounds = 2;
-/** A queue needs two commands in Redis and five requests in ZooKeeper for each time that the lock is got. */
-const mostCommands = 6;
+/** Command limit per acquisition. A queue needs two commands on Redis and five requests on ZooKeeper. */
+const maxCommands = 6;
 
 const lockScene = { watch: [key] } as const;
 
-function ask(client: ClientHandle, lease = longLease): Operation {
+function acquire(client: ClientHandle, lease = longLease): Operation {
   return client.invoke('acquire', key, lease);
 }
 
-/** Takes the lock, and does something under it: who gives it back at once may not be seen to have had it. */
+/** Acquires the lock and works briefly. If the lock were released immediately, state sampling could miss it. */
 async function hold(client: ClientHandle, lease?: number): Promise<void> {
-  await ask(client, lease).ok();
+  await acquire(client, lease).ok();
   await client.invoke('work', key, task.short).ok();
 }
 
-async function use(client: ClientHandle, asking: Operation = ask(client), got?: () => void): Promise<void> {
-  await asking.ok();
-  got?.();
-  await client.invoke('work', key, got ? task.long : task.short).ok();
+async function use(
+  client: ClientHandle,
+  acquiring: Operation = acquire(client),
+  onAcquired?: () => void,
+): Promise<void> {
+  await acquiring.ok();
+  onAcquired?.();
+  await client.invoke('work', key, onAcquired ? task.long : task.short).ok();
   await client.invoke('release', key).ok();
 }
 
@@ -58,12 +71,12 @@ const waiting: Scene = {
   expect: { polling: 'violated', zookeeper: 'holds', waking: 'holds' },
   faults: false,
   async run(stage) {
-    // What is made at the first use, a script's place in the cache or the queue's own node, is not counted.
+    // Warm up, so that one-time costs (caching a script, creating the queue's parent node) are not counted.
     await use(stage.client('A'));
     let taken = 0;
     let last = '';
     let changed = Promise.withResolvers<void>();
-    const got = (name: string): void => {
+    const onAcquired = (name: string): void => {
       taken++;
       last = name;
       changed.resolve();
@@ -71,8 +84,8 @@ const waiting: Scene = {
     };
     const runs = stage.clients.map(async (client) => {
       while (taken < contended) {
-        await use(client, ask(client), () => got(client.name));
-        // Who has had it comes again once another has it, so that each release is a handover.
+        await use(client, acquire(client), () => onAcquired(client.name));
+        // Wait for another client to acquire the lock before requesting it again, so every release is a handoff.
         while (last === client.name && taken < contended) await changed.promise;
       }
     });
@@ -82,7 +95,7 @@ const waiting: Scene = {
     checkLock(
       events,
       key,
-      inSequence(checkExclusion, (seen) => checkPollingCost(seen, key, { most: mostCommands, contended })),
+      inSequence(checkExclusion, (seen) => checkPollingCost(seen, key, { most: maxCommands, contended })),
     ),
 };
 
@@ -101,13 +114,13 @@ const inLine: Scene = {
     ];
     for (let round = 0; round < rounds; round++) {
       await hold(a);
-      // Each has its answer before the next comes.
-      const second = ask(b);
+      // Wait for each client's first response before starting the next client, to fix the arrival order.
+      const second = acquire(b);
       await second.asked();
-      const third = ask(c);
+      const third = acquire(c);
       await third.asked();
       await a.invoke('release', key).ok();
-      // D is the last to come, and comes just when the lock is given back.
+      // D arrives last, just as the lock is released.
       await Promise.all([use(b, second), use(c, third), use(d)]);
     }
   },
@@ -122,12 +135,12 @@ const crash: Scene = {
   async run(stage: Stage) {
     const [a, b, c] = ['A', 'B', 'C'].map((name) => stage.client(name)) as [ClientHandle, ClientHandle, ClientHandle];
     await hold(a, ttl);
-    const second = ask(b, ttl);
+    const second = acquire(b, ttl);
     await second.asked();
     await a.invoke('release', key).ok();
-    // B has been handed the lock, where the clients have a queue.
+    // With a queue-based lock, A's release hands the lock directly to B.
     await second.ok();
-    const third = ask(c, ttl);
+    const third = acquire(c, ttl);
     await third.asked();
     await stage.fault('kill', 'B');
     await use(c, third);
@@ -135,7 +148,7 @@ const crash: Scene = {
   check: (events) => checkLock(events, key, inSequence(checkExclusion, checkCrash)),
 };
 
-/** In Redis the lock of a dead holder goes with its lease, in ZooKeeper with its session. */
+/** Checks that the crashed holder's lock is freed when its Redis lease or ZooKeeper session expires. */
 function checkCrash(events: readonly HistoryEvent[]): CheckResult {
   const inZooKeeper = statesOf(events, key).some(({ service }) => service === 'zookeeper');
   const result = inZooKeeper
@@ -156,9 +169,9 @@ export const redisOrZookeeper: Lab = defineLab({
   clients: [
     { id: 'polling', title: text('Redis, polling', 'Redis 轮询') },
     { id: 'zookeeper', title: text('ZooKeeper queue', 'ZooKeeper 队列'), pattern: 'zookeeper-lock.ts' },
-    { id: 'waking', title: text('Redis, waking', 'Redis 唤醒'), pattern: 'redis-queue-lock.ts' },
+    { id: 'waking', title: text('Redis, pub/sub', 'Redis 唤醒'), pattern: 'redis-queue-lock.ts' },
   ],
   scenes: [waiting, inLine, crash],
-  // Our Redis writes down what it does before it answers, so a restart loses no lock.
+  // The lab's Redis persists each write before responding, so locks survive a restart.
   search: lockSearch({ key, services: ['redis'], survivesRestart: true, wakes: true }),
 });

@@ -7,7 +7,7 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** A right lock on Redis, as it is usually written: whoever finds it taken asks again, and again. */
+/** A typical, correct Redis lock. Waiters poll until the lock is free. */
 const lock: LockFactory = ({ redis, pause }) => {
   let token = '';
   return {

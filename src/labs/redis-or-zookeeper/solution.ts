@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import type { LockFactory } from 'distributed-lab';
 
-// Takes the lock, or a place in the queue. A free lock goes to the first in the queue, whoever asks: [is it mine, lease left].
+// Acquires the lock or joins the queue. A free lock always goes to the first waiter, even if that
+// is not the caller. Returns [1 if the caller holds the lock or else 0, remaining lease in ms].
 const take = `
 if redis.call('get', KEYS[1]) ~= ARGV[1] then
   if not redis.call('lpos', KEYS[2], ARGV[1]) then redis.call('rpush', KEYS[2], ARGV[1]) end
@@ -14,7 +15,7 @@ end
 local mine = redis.call('get', KEYS[1]) == ARGV[1] and 1 or 0
 return {mine, redis.call('pttl', KEYS[1])}`;
 
-// Hands the lock to the first in the queue, with a lease of its own: if it is dead, that lease runs out.
+// Hands the lock to the first waiter with a new lease, which expires if that waiter has crashed.
 const handOver = `
 if redis.call('get', KEYS[1]) ~= ARGV[1] then return 0 end
 local first = redis.call('lpop', KEYS[2])
@@ -27,7 +28,7 @@ end
 return 1`;
 
 const lock: LockFactory = ({ redis, pause }) => {
-  // All our tokens begin with this, and so does our channel's name: we listen once for all of them.
+  // This ID prefixes all our tokens and names our channel, so one subscription is enough.
   const me = randomBytes(20).toString('hex');
   const ears = redis.duplicate();
   const held = new Map<string, { token: string; ttl: number }>();
@@ -39,7 +40,7 @@ const lock: LockFactory = ({ redis, pause }) => {
   return {
     async acquire(key, ttl) {
       const token = `${me}.${++count}`;
-      // Whoever subscribes after the question may miss the answer.
+      // Subscribe before requesting the lock, or we could miss the notification.
       await listening;
       for (;;) {
         const woken = new Promise<void>((resolve) => {
@@ -52,7 +53,8 @@ const lock: LockFactory = ({ redis, pause }) => {
             held.set(key, { token, ttl });
             return { token, validUntil: sent + left };
           }
-          // A message, or the end of the lease that keeps us out: the holder may have died, the message may be lost.
+          // Wait for a notification, but only until the current lease expires, because the holder
+          // may crash or the notification may be lost.
           await Promise.race([woken, pause(Math.max(left, 0) + 5)]);
         } catch {
           await pause(25 + Math.random() * 25);

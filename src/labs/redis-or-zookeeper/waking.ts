@@ -1,4 +1,4 @@
-/** The pattern of `patterns/redis-queue-lock.ts`, as a client of this lab. */
+/** Adapts `patterns/redis-queue-lock.ts` to this lab's client interface. */
 import type { LockFactory } from 'distributed-lab';
 import { type QueueLock, QueueLocks } from '../../patterns/redis-queue-lock.ts';
 

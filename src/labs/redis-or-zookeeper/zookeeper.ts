@@ -1,4 +1,4 @@
-/** The pattern of `patterns/zookeeper-lock.ts`, as a client of this lab: the lock goes with the session, not with a lease. */
+/** Adapts `patterns/zookeeper-lock.ts` to this lab's client interface. The lock uses a session instead of a lease. */
 import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 import { acquireZooKeeperLock, type ZooKeeperLock } from '../../patterns/zookeeper-lock.ts';
 

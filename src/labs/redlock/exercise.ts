@@ -1,28 +1,28 @@
 import { randomBytes } from 'node:crypto';
 import type { LockFactory, Redis, RedisMastersTools } from 'distributed-lab';
 
-// Write a lock on five independent Redis servers: whoever has a majority of them has the lock.
+// Write a lock on five independent Redis masters. A client needs votes from a majority to hold it.
 //
-//   acquire  waits while others have the lock. A lease of `ttl` ms goes with each vote.
-//            It refuses when a majority of the masters does not answer,
-//            and then leaves nothing behind on those that do.
-//   release  gives up your own lock, and never another's.
-//            It returns false when the lock was not yours any more.
+//   acquire  waits while another client holds the lock. Each vote has a lease of `ttl` ms.
+//            If a majority of the masters do not respond, it refuses the request
+//            and leaves no keys on the remaining masters.
+//   release  releases your own lock, never another client's.
+//            Returns false if you no longer held the lock.
 //
-// A command fails when its master is down. It comes back late, or never,
-// when the master or the way to it is slow.
+// A command fails if its master is down. If the master or the network is slow, the response arrives
+// late or not at all.
 //zh-cn 在五台相互独立的 Redis 上写一把锁：谁拿到多数票，锁就归谁。
 //zh-cn
 //zh-cn   acquire  锁在别人手里就等。每一票都带着 `ttl` 毫秒的租约。
-//zh-cn            多数节点不应答时，拒绝加锁，并且不在应答的节点上留下任何东西。
+//zh-cn            多数节点不响应时，拒绝加锁，并且不在响应的节点上留下任何东西。
 //zh-cn   release  只释放自己的锁，绝不碰别人的。
 //zh-cn            锁早就不是你的了，就返回 false。
 //zh-cn
-//zh-cn 节点宕机时，命令会失败；节点或链路慢的时候，回复来得很晚，甚至永远不来。
+//zh-cn 节点宕机时，命令会失败；节点或链路慢的时候，响应来得很晚，甚至永远不来。
 
-// `masters` are five ioredis connections. To refuse, throw refusal('why').
-// `acquire` may return { token, validUntil }: your value of the key, and until when your
-// majority lasts on the clock of performance.now().
+// `masters` is an array of five ioredis connections. To refuse a request, throw refusal('reason').
+// `acquire` may return { token, validUntil }. `token` is the value you stored in the key, and
+// `validUntil` is the performance.now() time at which your majority expires.
 //zh-cn `masters` 是五个 ioredis 连接。要拒绝加锁，就抛出 refusal('原因')。
 //zh-cn `acquire` 可以返回 { token, validUntil }：你写进 key 的值，以及多数票到什么时候为止，
 //zh-cn 按 performance.now() 的时钟算。
@@ -35,7 +35,7 @@ const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
   let token = '';
   let granted: Redis[] = [];
 
-  async function giveBack(key: string): Promise<boolean> {
+  async function releaseVotes(key: string): Promise<boolean> {
     await Promise.all(granted.map((redis) => redis.eval(compareAndDelete, 1, key, token).catch(() => 0)));
     return true;
   }
@@ -54,13 +54,13 @@ const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
           }
         }
         if (granted.length >= 3) return { token };
-        if (failed >= 3) throw refusal(`${failed} of ${masters.length} masters do not answer`);
-        await giveBack(key);
+        if (failed >= 3) throw refusal(`${failed} of ${masters.length} masters did not respond`);
+        await releaseVotes(key);
         await pause(30 + Math.random() * 40);
       }
     },
 
-    release: giveBack,
+    release: releaseVotes,
   };
 };
 

@@ -10,17 +10,17 @@ import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = 'lock:order-42';
 const masters = ['redis-1', 'redis-2', 'redis-3', 'redis-4', 'redis-5'] as const;
-/** Length of the lease, ms. */
+/** Lease duration in milliseconds. */
 const ttl = 1500;
-/** A lease that outlasts the restart of three containers, on a busy machine too, ms. */
+/** A lease that outlasts restarting three containers, even on a busy machine, in milliseconds. */
 const longTtl = 30_000;
-/** A lease that is over before a slow master has answered: its way there and back takes 400 ms. */
+/** A lease shorter than the 400 ms round trip to a slow master, in milliseconds. */
 const shortTtl = 180;
-/** What a holder has to do, ms. */
+/** Duration of the work done while holding the lock, in milliseconds. */
 const task = 400;
-/** A client that cannot have a majority knows so within, ms: no master needs so long to say no. */
+/** Time within which a client must give up if a majority is unreachable, in milliseconds. */
 const refusalLimit = 1000;
-/** So many commands are sent by who asks the masters one by one, and one more. */
+/** Number of commands in one attempt on every master, plus the first command after that attempt. */
 const roundOfCommands = masters.length + 1;
 
 const lockScene = {
@@ -34,7 +34,7 @@ async function workAndRelease(client: ClientHandle): Promise<void> {
   await client.invoke('release', key).ok();
 }
 
-/** Places a fault on several targets, side by side. */
+/** Injects a fault into several targets in parallel. */
 async function inject(stage: Stage, kind: FaultKind, targets: readonly string[]): Promise<void> {
   await Promise.all(targets.map((target) => stage.fault(kind, target)));
 }
@@ -68,7 +68,7 @@ const noMajority: Scene = {
     await inject(stage, 'kill', ['redis-1', 'redis-2', 'redis-3']);
     await a.invoke('acquire', key, ttl).done;
     await b.invoke('acquire', key, ttl).done;
-    // They do something else. What the two masters that are left keep meanwhile, they keep for nobody.
+    // Both clients move on to other work. Any votes left on the two surviving masters are orphaned.
     await Promise.all([a, b].map((client) => client.invoke('work', key, task).ok()));
   },
   check: (events) => checkQuorum(events, key, masters, (seen) => checkFailFast(seen, key, refusalLimit)),
@@ -83,12 +83,12 @@ const slowMasters: Scene = {
     const a = stage.client('A');
     const slow = ['A>redis-3', 'A>redis-4', 'A>redis-5'];
     await inject(stage, 'delay', slow);
-    const asking = a.invoke('acquire', key, shortTtl);
-    for (let i = 0; i < roundOfCommands; i++) await asking.asked();
-    // Who is still asking by now is right not to take what it gets; it may go on until the masters are quick again.
+    const acquiring = a.invoke('acquire', key, shortTtl);
+    for (let i = 0; i < roundOfCommands; i++) await acquiring.asked();
+    // A client that is still retrying has correctly discarded the late votes. Remove the delay so it can succeed.
     await heal(stage, 'delay', slow);
-    if ((await asking.done).type !== 'ok') {
-      // What is on its way still comes late.
+    if ((await acquiring.done).type !== 'ok') {
+      // Let the delayed requests that are still in flight arrive before retrying.
       await a.invoke('work', key, task).ok();
       await a.invoke('acquire', key, ttl).ok();
     }
@@ -96,10 +96,10 @@ const slowMasters: Scene = {
   },
 };
 
-/** A master's answer to `asking` is lost, once it has voted. */
-async function loseVote(stage: Stage, asking: Operation, master: string): Promise<void> {
-  const link = `${asking.process}>${master}`;
-  await Promise.race([stage.owned(key, asking.process, master), asking.done]);
+/** Drops a master's response to `acquiring` after the master has granted its vote. */
+async function loseVote(stage: Stage, acquiring: Operation, master: string): Promise<void> {
+  const link = `${acquiring.process}>${master}`;
+  await Promise.race([stage.owned(key, acquiring.process, master), acquiring.done]);
   await stage.fault('sever', link);
   await stage.heal('hold', link);
 }
@@ -110,34 +110,34 @@ const votesLeft: Scene = {
   expect: { naive: 'violated', reference: 'holds' },
   async run(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
-    const deaf = ['redis-4', 'redis-5'];
+    const silentMasters = ['redis-4', 'redis-5'];
     await inject(
       stage,
       'hold',
-      deaf.map((master) => `A>${master}`),
+      silentMasters.map((master) => `A>${master}`),
     );
-    const asking = a.invoke('acquire', key, ttl);
-    await Promise.all(deaf.map((master) => loseVote(stage, asking, master)));
-    await asking.ok();
+    const acquiring = a.invoke('acquire', key, ttl);
+    await Promise.all(silentMasters.map((master) => loseVote(stage, acquiring, master)));
+    await acquiring.ok();
     await workAndRelease(a);
-    // A slow master hears of the release after A's time for it is over. What it heard is not to be undone by its end.
+    // A slow master may process the release after A stops waiting for it. Do not kill redis-3 before then.
     await stage.owned(key, null, 'redis-3');
-    // With one master more down, B needs one of those that A did not hear.
+    // With redis-3 down, B needs a vote from one of the masters whose response to A was lost.
     await stage.fault('kill', 'redis-3');
     await b.invoke('acquire', key, ttl).ok();
     await workAndRelease(b);
   },
 };
 
-/** A gets the lock from three masters of five: the other two are down, and are back in a moment. */
+/** Kills two masters so that A acquires the lock with exactly three votes. The caller restarts the two. */
 async function bareMajority(stage: Stage, length: number): Promise<void> {
   await inject(stage, 'kill', ['redis-4', 'redis-5']);
   await stage.client('A').invoke('acquire', key, length).ok();
-  // Each has said so itself: who is killed next could not say it any more.
+  // Wait until all three votes are recorded in the history, because a killed master cannot be sampled.
   await Promise.all(['redis-1', 'redis-2', 'redis-3'].map((master) => stage.owned(key, 'A', master)));
 }
 
-/** Has masters run again; resolves when B, who needs them for a majority, is connected to them. */
+/** Calls `run` to restart masters, then waits until B, which needs them for a majority, has reconnected. */
 async function reachable(stage: Stage, ids: readonly string[], run: () => Promise<void>): Promise<void> {
   const connected = Promise.all(ids.map((id) => stage.client('B').connects(id)));
   await run();
@@ -147,7 +147,7 @@ async function reachable(stage: Stage, ids: readonly string[], run: () => Promis
 const restartedEmpty: Scene = {
   ...lockScene,
   id: 'restarted-empty',
-  // The cure is in how masters are run.
+  // No client can pass this scene. The fix lies in how the masters are operated.
   beyond: true,
   expect: { naive: 'violated', reference: 'violated' },
   async run(stage) {
@@ -171,13 +171,13 @@ const delayedRestart: Scene = {
   async run(stage) {
     const [a, b] = [stage.client('A'), stage.client('B')];
     await bareMajority(stage, ttl);
-    const over = Promise.all(['redis-1', 'redis-2'].map((master) => stage.owned(key, null, master)));
-    // The scene may fail before it looks at this.
-    over.catch(() => {});
+    const expired = Promise.all(['redis-1', 'redis-2'].map((master) => stage.owned(key, null, master)));
+    // Avoid an unhandled rejection if the scene ends before awaiting this promise.
+    expired.catch(() => {});
     await stage.fault('kill', 'redis-3');
     await reachable(stage, ['redis-4', 'redis-5'], () => heal(stage, 'kill', ['redis-4', 'redis-5']));
     const waiting = b.invoke('acquire', key, ttl);
-    await over;
+    await expired;
     await stage.fault('restart-empty', 'redis-3');
     await waiting.ok();
     await workAndRelease(b);
@@ -193,6 +193,6 @@ export const redlock: Lab = defineLab({
   services: masters.map((id) => ({ id, kind: 'redis' })),
   clients: [naiveClient, { ...referenceClient, pattern: 'redlock.ts' }],
   scenes: [minorityDown, noMajority, slowMasters, votesLeft, restartedEmpty, delayedRestart],
-  // A restart keeps what was answered for; one that does not is a scene of its own, and no client's fault.
+  // Restarts in the search preserve acknowledged writes. Data loss is not a client bug and has its own scene.
   search: lockSearch({ key, services: masters, survivesRestart: true }),
 });

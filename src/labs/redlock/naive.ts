@@ -5,12 +5,12 @@ const compareAndDelete = `
 if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end
 return 0`;
 
-/** RedLock as it is often written: the lock of one Redis, five times, and the votes counted. */
+/** A common first attempt at Redlock: acquire a single-server lock on each master in turn and count the votes. */
 const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
   let token = '';
   let granted: Redis[] = [];
 
-  async function giveBack(key: string): Promise<boolean> {
+  async function releaseVotes(key: string): Promise<boolean> {
     await Promise.all(granted.map((redis) => redis.eval(compareAndDelete, 1, key, token).catch(() => 0)));
     return true;
   }
@@ -29,13 +29,13 @@ const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
           }
         }
         if (granted.length >= 3) return { token };
-        if (failed >= 3) throw refusal(`${failed} of ${masters.length} masters do not answer`);
-        await giveBack(key);
+        if (failed >= 3) throw refusal(`${failed} of ${masters.length} masters did not respond`);
+        await releaseVotes(key);
         await pause(30 + Math.random() * 40);
       }
     },
 
-    release: giveBack,
+    release: releaseVotes,
   };
 };
 

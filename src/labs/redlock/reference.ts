@@ -1,4 +1,4 @@
-/** The pattern of `patterns/redlock.ts`, as a client of this lab. */
+/** Adapts `patterns/redlock.ts` to this lab's client interface. */
 import type { LockFactory, RedisMastersTools } from 'distributed-lab';
 import { acquireRedlock, type Redlock, RedlockRefused } from '../../patterns/redlock.ts';
 

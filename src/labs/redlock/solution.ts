@@ -10,7 +10,7 @@ type Vote = 'granted' | 'refused' | 'silent';
 const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
   const majority = Math.floor(masters.length / 2) + 1;
   let token = '';
-  /** How long a master is waited for, ms: far below the lease. */
+  /** Timeout for each master in milliseconds, much shorter than the lease. */
   let limit = 0;
 
   async function ask(redis: Redis, key: string, ttl: number): Promise<Vote> {
@@ -20,7 +20,7 @@ const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
     return Promise.race([asking, pause(limit).then((): Vote => 'silent')]).catch((): Vote => 'silent');
   }
 
-  /** Tells all masters, since one that was silent may have voted, too. */
+  /** Releases the lock on every master, because a master that timed out may still have voted. */
   async function giveBack(key: string): Promise<boolean> {
     const told = masters.map((redis) => redis.eval(compareAndDelete, 1, key, token).catch(() => 0));
     const answers = await Promise.all(told.map((answer) => Promise.race([answer, pause(limit)])));
@@ -31,12 +31,12 @@ const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
     async acquire(key, ttl) {
       limit = Math.max(10, ttl / 5);
       for (;;) {
-        // A new one for each attempt: what a late vote of the last one says is not meant for this.
+        // Use a new token for each attempt, so late votes from earlier attempts do not count.
         token = randomBytes(20).toString('hex');
         const sent = performance.now();
         const votes = await Promise.all(masters.map((redis) => ask(redis, key, ttl)));
         const count = (vote: Vote): number => votes.filter((other) => other === vote).length;
-        // What is left of the lease when the votes are in, by clocks that may differ by 1 %.
+        // The lease starts when the requests are sent. Subtract 1% plus 2 ms for clock drift.
         const validUntil = sent + ttl - (ttl * 0.01 + 2);
         if (count('granted') >= majority && performance.now() < validUntil) return { token, validUntil };
         await giveBack(key);

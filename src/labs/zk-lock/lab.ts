@@ -10,25 +10,28 @@ import { isCompletion, type Operation, type Stage } from '../../engine/stage/sta
 import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = '/order-42';
-/** After so much silence ZooKeeper ends a session, ms: three of its ticks. */
+/** Session timeout in milliseconds (three ZooKeeper ticks). */
 const sessionTimeout = 1500;
-/** How much later the next may be in, ms: a tick, to which ZooKeeper rounds, and the waiter's own way. */
+/**
+ * Time allowed for the next client to acquire the lock after the session timeout, in milliseconds. Covers ZooKeeper's
+ * rounding up to the next tick and the waiter's own requests.
+ */
 const slack = 1000;
-/** What each of many holders has to do, ms: short, and long enough for ZooKeeper to be heard of each. */
+/** Work duration per holder in milliseconds. It is just long enough for state sampling to observe every holder. */
 const task = 80;
-/** A lock of ZooKeeper has no lease. */
+/** Placeholder TTL, because ZooKeeper locks have no lease. */
 const noLease = 0;
-/** Who asks again and again instead of watching waits as well, once it has done so this often. */
+/** Number of requests after which a client that polls instead of setting a watch counts as waiting. */
 const polls = 6;
 
-/** A, and twenty who wait for it. */
+/** The first holder, A, and twenty waiters. */
 const crowd = [...'ABCDEFGHIJKLMNOPQRSTU'];
 
-/** Resolves when each of these acquires has set a watch, or has asked so often that it will not. */
+/** Starts the acquire operations, and resolves when each has either set a watch or completed `polls` requests. */
 function waiting(stage: Stage, begin: () => readonly Operation[]): Promise<readonly Operation[]> {
   const { promise: settled, resolve } = Promise.withResolvers<void>();
   const commands = new Map<number, { readonly parent: number | undefined; readonly watches: boolean }>();
-  const answers = new Map<number, number>();
+  const responseCounts = new Map<number, number>();
   const ready = new Set<number>();
   let all: readonly Operation[] | undefined;
   const unlisten = stage.listen((event) => {
@@ -38,13 +41,13 @@ function waiting(stage: Stage, begin: () => readonly Operation[]): Promise<reado
     } else if (isCompletion(event)) {
       const { parent, watches } = commands.get(event.op) ?? {};
       if (parent === undefined) return;
-      answers.set(parent, (answers.get(parent) ?? 0) + 1);
-      if (watches || answers.get(parent) === polls) ready.add(parent);
+      responseCounts.set(parent, (responseCounts.get(parent) ?? 0) + 1);
+      if (watches || responseCounts.get(parent) === polls) ready.add(parent);
     }
     if (all?.every(({ op }) => ready.has(op))) resolve();
   });
   all = begin();
-  // Whoever fails to wait is over, and says so in its outcome.
+  // Also stop waiting if all the operations complete. Their outcomes report any errors.
   return Promise.race([settled, Promise.all(all.map(({ done }) => done))]).then(() => {
     unlisten();
     return all;
@@ -62,14 +65,14 @@ const herd: Scene = {
     const [a, ...others] = stage.clients;
     if (!a) return;
     await a.invoke('acquire', key, noLease).ok();
-    // It holds the lock for a few round trips only, and is to be in the picture.
+    // A holds the lock for only a few round trips. Sample the state so that A appears in the timeline.
     await stage.refreshState();
-    const asking = await waiting(stage, () => others.map((client) => client.invoke('acquire', key, noLease)));
+    const acquiring = await waiting(stage, () => others.map((client) => client.invoke('acquire', key, noLease)));
     await a.invoke('release', key).ok();
-    // Each uses the lock once, in whatever order they get it.
+    // Each waiter uses the lock once, in any order.
     await Promise.all(
       others.map(async (client, i) => {
-        await asking[i]?.ok();
+        await acquiring[i]?.ok();
         await client.invoke('work', key, task).ok();
         await client.invoke('release', key).ok();
       }),

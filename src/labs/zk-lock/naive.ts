@@ -1,6 +1,6 @@
 import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 
-/** One node is the lock: whoever makes it has it, and everybody else waits for it to go. */
+/** A single-node lock. The client that creates the node holds the lock, and all the others watch that node. */
 const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
   /** Resolves when the node is gone. */
   function gone(path: string): Promise<void> {

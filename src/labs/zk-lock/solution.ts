@@ -5,10 +5,13 @@ const codeOf = (error: unknown): unknown => (error as { code?: unknown }).code;
 
 const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
   let mine = '';
-  /** The session that our node goes with. */
+  /** The session that owns our node. */
   let session = '';
 
-  /** Resolves when the node is gone. Rejects when the connection is: of a session that ended meanwhile no watch tells. */
+  /**
+   * Resolves when the node is gone. Rejects if the connection is lost, because the watch will never
+   * fire if the session expires.
+   */
   function gone(path: string): Promise<void> {
     return new Promise((resolve, reject) => {
       const leave = zookeeper.onState((state) => {
@@ -27,7 +30,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
     });
   }
 
-  /** Stands in the queue, and waits until nobody is before us. */
+  /** Joins the queue and waits until our node is first. */
   async function turn(queue: string, id: string): Promise<string> {
     await zookeeper.create(queue, '', 'persistent').catch(() => {});
     for (;;) {
@@ -35,7 +38,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
       const place = line.findIndex((node) => node.startsWith(id));
       if (place === -1) await zookeeper.create(`${queue}/${id}-`, name, 'ephemeral-sequential');
       else if (place === 0) return `${queue}/${line[0]}`;
-      // One node, one waiter: this one is watched by us and by nobody else.
+      // Watch only the predecessor, so each node has a single watcher.
       else await gone(`${queue}/${line[place - 1]}`);
     }
   }
@@ -44,27 +47,27 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
     async acquire(key) {
       let id = '';
       for (;;) {
-        // Another session, another id: the node of the session before may still be there, and goes.
+        // Use a new ID per session. The old session's node may still exist but is about to expire.
         if (zookeeper.session !== session || id === '') id = randomUUID();
         session = zookeeper.session;
         try {
           mine = await turn(key, id);
           if (zookeeper.session === session) return { token: mine };
         } catch {
-          // The network failed. A node that was made is found by its id.
+          // Retry after a network error. If our node was created, we will find it by its ID.
           await pause(50);
         }
       }
     },
 
     async release() {
-      // Nobody gets past our node while the session lives: it is asked for until there is an answer.
+      // Our node blocks the queue while the session is alive, so retry until ZooKeeper responds.
       for (let tries = 1; zookeeper.session === session && zookeeper.state !== 'lost'; tries++) {
         try {
           await zookeeper.delete(mine);
           return true;
         } catch (error) {
-          // Gone after a try without an answer: it was that try.
+          // NoNode on a retry means that an earlier delete succeeded but its response was lost.
           if (codeOf(error) === 'NoNode') return tries > 1;
           await pause(50);
         }

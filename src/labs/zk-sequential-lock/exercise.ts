@@ -1,11 +1,11 @@
 import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 
-// Write a lock on ZooKeeper in which clients get in one by one, in the order in which they came.
+// Write a fair ZooKeeper lock, which clients acquire one at a time in arrival order.
 //
-//   acquire  waits until it is this client's turn in the queue below the znode `key`.
-//   release  leaves the queue. It returns false when the lock was not this client's any more.
+//   acquire  waits until you are first in the queue under the znode `key`.
+//   release  leaves the queue. Returns false if you no longer held the lock.
 //
-// A lock of ZooKeeper has no lease: what `acquire` is told of a ttl means nothing here.
+// A ZooKeeper lock has no lease, so ignore the ttl passed to `acquire`.
 //zh-cn 在 ZooKeeper 上写一把先来先得的锁，客户端一个一个地进来。
 //zh-cn
 //zh-cn   acquire  在 znode `key` 下面排队，一直等到轮到自己。
@@ -13,10 +13,11 @@ import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 //zh-cn
 //zh-cn ZooKeeper 的锁没有租约，传给 `acquire` 的 ttl 在这里没有意义。
 
-// `zookeeper` is a session: create, delete, exists, get, set, children. A request rejects with an
-// error that has a `code`: 'NoNode', 'NodeExists', 'ConnectionLoss'. After 'ConnectionLoss' nobody
-// knows whether it was carried out; while `zookeeper.state` is not 'connected' every request rejects.
-// `acquire` may return { token }: the path of your node.
+// `zookeeper` is a session with the methods create, delete, exists, get, set and children.
+// A failed request rejects with an error that has a `code`, such as 'NoNode', 'NodeExists' or
+// 'ConnectionLoss'. After 'ConnectionLoss', the request may or may not have been applied. Every
+// request rejects while `zookeeper.state` is not 'connected'.
+// `acquire` may return { token }, where `token` is the path of your node.
 //zh-cn `zookeeper` 是一个会话，有 create、delete、exists、get、set、children。请求失败时抛出的
 //zh-cn 错误带有 `code`：'NoNode'、'NodeExists'、'ConnectionLoss'。碰到 'ConnectionLoss'，谁也不知道
 //zh-cn 请求执行了没有；`zookeeper.state` 不是 'connected' 的时候，所有请求都会失败。
@@ -25,7 +26,7 @@ import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
   let mine = '';
 
-  async function standIn(queue: string): Promise<string> {
+  async function joinQueue(queue: string): Promise<string> {
     for (;;) {
       try {
         await zookeeper.create(queue, '', 'persistent').catch(() => {});
@@ -45,7 +46,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
 
   return {
     async acquire(key) {
-      mine = await standIn(key);
+      mine = await joinQueue(key);
       const names = (await zookeeper.children(key)).sort();
       const before = names[names.indexOf(mine.slice(key.length + 1)) - 1];
       if (before) await gone(`${key}/${before}`);

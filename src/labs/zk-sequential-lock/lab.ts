@@ -11,16 +11,16 @@ import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts
 import { lockSearch } from '../../workloads/locks/lock-search.ts';
 
 const key = '/order-42';
-/** After so much silence ZooKeeper ends a session, ms: three of its ticks. */
+/** Session timeout in milliseconds (three ZooKeeper ticks). */
 const sessionTimeout = 1500;
-/** What a holder has to do, ms. */
+/** Duration of the work done while holding the lock, in milliseconds. */
 const task = 250;
-/** A client that finds two nodes of its own in the queue has so long to remove one, ms. */
-const toTidyUp = 800;
-/** A lock of ZooKeeper has no lease. */
+/** Time allowed for a client with two nodes in the queue to delete the duplicate, in milliseconds. */
+const cleanupTimeout = 800;
+/** Placeholder TTL, because ZooKeeper locks have no lease. */
 const noLease = 0;
 
-function ask(client: ClientHandle): Operation {
+function acquire(client: ClientHandle): Operation {
   return client.invoke('acquire', key, noLease);
 }
 
@@ -39,8 +39,8 @@ const inLine: Scene = {
   async run(stage: Stage) {
     const asked: { readonly client: ClientHandle; readonly asking: Operation }[] = [];
     for (const client of stage.clients) {
-      const asking = ask(client);
-      // The next one comes when this one stands in the queue.
+      const asking = acquire(client);
+      // Start the next client only after this client has joined the queue.
       await stage.queued(key, client.name);
       asked.push({ client, asking });
     }
@@ -64,18 +64,18 @@ const middleWaiter: Scene = {
       ClientHandle,
       ClientHandle,
     ];
-    await ask(a).ok();
-    const second = ask(b);
+    await acquire(a).ok();
+    const second = acquire(b);
     await stage.queued(key, 'B');
-    ask(c);
+    acquire(c);
     const { key: middle } = await stage.queued(key, 'C');
-    const last = ask(d);
+    const last = acquire(d);
     await stage.queued(key, 'D');
 
     await stage.fault('kill', 'C');
-    // D sends nothing while it waits: its next request is what it makes of C's end.
+    // D sends nothing while it waits, so its next request is its reaction to the deletion of C's node.
     const reaction = last.asked();
-    // C cannot say that it is gone. ZooKeeper finds out when it has not heard of C for too long.
+    // C cannot close its session, so its node remains until the session expires.
     await stage.owned(middle, null);
     await reaction;
 
@@ -95,21 +95,21 @@ const lostReply: Scene = {
   expect: { naive: 'violated', reference: 'holds' },
   async run(stage: Stage) {
     const [a, b] = ['A', 'B'].map((name) => stage.client(name)) as [ClientHandle, ClientHandle];
-    const asking = ask(a);
-    // ZooKeeper has made the node and says so; the answer stays on the way, and then the connection breaks.
+    const asking = acquire(a);
+    // ZooKeeper creates the node, but the response is held back and then the connection is dropped.
     await stage.loseGrant(asking, 'zookeeper', key);
     const over = asking.done.then(() => true);
     const another = stage.queued(key, 'A', 2).then(() => false);
     another.catch(() => {});
-    const next = ask(b);
+    const next = acquire(b);
     await stage.queued(key, 'B');
-    // A has found its node, or has made another one, and may notice yet that it has two.
-    const found = (await Promise.race([over, another])) || (await Promise.race([over, delay(toTidyUp, false)]));
+    // A either finds its node or creates a second one. In the latter case, give A time to detect the duplicate.
+    const found = (await Promise.race([over, another])) || (await Promise.race([over, delay(cleanupTimeout, false)]));
     if (found) {
       await asking.ok();
       await use(a);
     } else {
-      // Nobody can get past the node that is nobody's, until the session goes that it was made in.
+      // The orphaned node blocks the queue until A's session ends.
       await stage.fault('kill', 'A');
     }
     await next.ok();

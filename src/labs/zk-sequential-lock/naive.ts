@@ -1,11 +1,11 @@
 import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 
-/** The queue as it is often written: wait for the node before one's own, and go in when it is gone. */
+/** A common first attempt: watch the preceding node, and assume we hold the lock once that node is deleted. */
 const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
   let mine = '';
 
-  /** Stands in the queue; tries again when the network fails. */
-  async function standIn(queue: string): Promise<string> {
+  /** Joins the queue, retrying after network errors. */
+  async function joinQueue(queue: string): Promise<string> {
     for (;;) {
       try {
         await zookeeper.create(queue, '', 'persistent').catch(() => {});
@@ -26,7 +26,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
 
   return {
     async acquire(key) {
-      mine = await standIn(key);
+      mine = await joinQueue(key);
       const names = (await zookeeper.children(key)).sort();
       const before = names[names.indexOf(mine.slice(key.length + 1)) - 1];
       if (before) await gone(`${key}/${before}`);

@@ -1,4 +1,4 @@
-/** The pattern of `patterns/zookeeper-lock.ts`, as a client of this lab. */
+/** Adapts `patterns/zookeeper-lock.ts` to this lab's client interface. */
 import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 import { acquireZooKeeperLock, type ZooKeeperLock } from '../../patterns/zookeeper-lock.ts';
 

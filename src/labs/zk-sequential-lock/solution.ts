@@ -2,16 +2,16 @@ import { randomUUID } from 'node:crypto';
 import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 
 const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
-  /** Our nodes, each with the session that it goes with. */
+  /** Our node for each lock, and the session that owns the node. */
   const held = new Map<string, { readonly mine: string; readonly session: string }>();
 
-  /** The queue in its order: by number, since the names begin with what each client chose. */
+  /** Lists the queue by sequence number. Sorting whole names would sort by their random prefix. */
   async function inLine(queue: string): Promise<string[]> {
     const names = await zookeeper.children(queue);
     return names.sort((a, b) => a.slice(-10).localeCompare(b.slice(-10)));
   }
 
-  /** Stands in the queue, once: after a lost reply, the node that was made is there to be found. */
+  /** Joins the queue, reusing our node if an earlier create succeeded but its response was lost. */
   async function standIn(queue: string, guid: string): Promise<string> {
     await zookeeper.create(queue, '', 'persistent').catch((error) => {
       if (error.code !== 'NodeExists') throw error;
@@ -40,17 +40,17 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
     });
   }
 
-  /** Waits for the turn of the client whose nodes begin with `guid`. */
+  /** Waits until the node whose name starts with `guid` is first in the queue. */
   async function turn(queue: string, guid: string): Promise<string> {
     const mine = await standIn(queue, guid);
     for (;;) {
       const line = await inLine(queue);
       const place = line.indexOf(mine.slice(queue.length + 1));
-      // Our session ended, and our node with it: back to the end of the queue.
+      // Our session expired and our node was deleted, so rejoin at the end of the queue.
       if (place === -1) return turn(queue, guid);
       const before = line[place - 1];
       if (before === undefined) return mine;
-      // When it is gone, look again: it may only have left the queue.
+      // List the queue again afterward. The predecessor may leave without ever holding the lock.
       await gone(`${queue}/${before}`);
     }
   }
@@ -59,7 +59,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
     async acquire(key) {
       let [guid, session] = ['', ''];
       for (;;) {
-        // Another session, another name: the node of the session before may still be there, and goes.
+        // Use a new ID per session. The old session's node may still exist but is about to expire.
         if (zookeeper.session !== session) [guid, session] = [randomUUID(), zookeeper.session];
         try {
           const mine = await turn(key, guid);
@@ -67,7 +67,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
           held.set(key, { mine, session });
           return { token: mine };
         } catch {
-          // The network failed. Our node may stand there: it is looked for before another is made.
+          // Retry after a network error. The retry looks for our node before creating another.
           await pause(50);
         }
       }
@@ -76,13 +76,13 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
     async release(key) {
       const { mine = '', session } = held.get(key) ?? {};
       held.delete(key);
-      // Nobody gets past our node while the session lives: it is asked for until there is an answer.
+      // Our node blocks the queue while the session is alive, so retry until ZooKeeper responds.
       for (let tries = 1; zookeeper.session === session && zookeeper.state !== 'lost'; tries++) {
         try {
           await zookeeper.delete(mine);
           return true;
         } catch (error) {
-          // Gone after a try without an answer: it was that try.
+          // NoNode on a retry means that an earlier delete succeeded but its response was lost.
           if ((error as { code?: unknown }).code === 'NoNode') return tries > 1;
           await pause(50);
         }

@@ -15,20 +15,20 @@ import { clientPair, freezeDuringWork, freezeDuringWrite } from '../../workloads
 import { lockSearch } from '../../workloads/locks/lock-search.ts';
 import { order, orderServer, orderTables, protectedOrder } from '../../workloads/locks/protected-store.ts';
 
-/** The znode whose queue is the lock of the order. */
+/** Parent znode of the lock queue that protects the order. */
 const key = `/${order}`;
-/** After so much silence ZooKeeper ends a session, ms: three of its ticks. */
+/** Session timeout in milliseconds (three ZooKeeper ticks). */
 const sessionTimeout = 1500;
-/** What a holder has to do when nothing goes wrong, ms. */
+/** Duration of the work done while holding the lock, in milliseconds. */
 const taskLength = 200;
-/** So many of them in a row are more than a session lasts that nobody hears. */
+/** Maximum number of consecutive tasks. Together they take longer than the session timeout. */
 const tasks = 30;
-/** A release that came to nothing is tried again after this, ms, and so often: for longer than a session lasts. */
+/** Delay between release attempts in milliseconds. `maxAttempts` attempts outlast the session timeout. */
 const retry = 50;
-const mostTries = 40;
-/** A lock of ZooKeeper has no lease. */
+const maxAttempts = 40;
+/** Placeholder TTL, because ZooKeeper locks have no lease. */
 const noLease = 0;
-const asked = { key, lease: noLease, task: taskLength };
+const lockOptions = { key, lease: noLease, task: taskLength };
 
 const sessionScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B') } as const;
 
@@ -40,7 +40,7 @@ const frozenHolder: Scene = {
   ...sessionScene,
   id: 'frozen-holder',
   expect: { naive: 'violated', watcher: 'holds', reference: 'holds' },
-  run: (stage) => freezeDuringWork(stage, asked),
+  run: (stage) => freezeDuringWork(stage, lockOptions),
   check: (events) => checkLock(events, key, checkStore),
 };
 
@@ -48,7 +48,7 @@ const inFlight: Scene = {
   ...sessionScene,
   id: 'in-flight',
   expect: { naive: 'violated', watcher: 'violated', reference: 'holds' },
-  run: (stage) => freezeDuringWrite(stage, asked),
+  run: (stage) => freezeDuringWrite(stage, lockOptions),
   check: (events) => checkLock(events, key, checkStore),
 };
 
@@ -59,21 +59,21 @@ const cutOff: Scene = {
   async run(stage) {
     const [a, b] = clientPair(stage);
     await a.invoke('acquire', key, noLease).ok();
-    const asking = b.invoke('acquire', key, noLease);
-    let isIn = false;
-    const entered = asking.ok().then(() => {
-      isIn = true;
+    const acquiring = b.invoke('acquire', key, noLease);
+    let hasEntered = false;
+    const entered = acquiring.ok().then(() => {
+      hasEntered = true;
     });
     entered.catch(() => {});
     await stage.queued(key, 'B');
-    // A lives, works and reaches the store; only ZooKeeper does not hear of it any more.
+    // A is partitioned only from ZooKeeper. It keeps running and can still reach the store.
     await stage.fault('cut', 'A>zookeeper');
-    let going = true;
-    for (let done = 0; going && !isIn && done < tasks; done++) {
-      going = (await a.invoke('work', key, taskLength).ok()).value !== false;
+    let working = true;
+    for (let done = 0; working && !hasEntered && done < tasks; done++) {
+      working = (await a.invoke('work', key, taskLength).ok()).value !== false;
     }
-    // Who has stopped, or is done, says whether the lock is still its own.
-    const leaving = going && isIn ? undefined : a.invoke('release', key);
+    // If A stopped or finished its work, it releases the lock. The result shows whether A believes it still held it.
+    const leaving = working && hasEntered ? undefined : a.invoke('release', key);
     await entered;
     await b.invoke('write', key, 'shipped by B').ok();
     if (leaving) {
@@ -100,19 +100,19 @@ const blink: Scene = {
   async run(stage) {
     const [a, b] = clientPair(stage);
     await a.invoke('acquire', key, noLease).ok();
-    const asking = b.invoke('acquire', key, noLease);
+    const acquiring = b.invoke('acquire', key, noLease);
     await stage.queued(key, 'B');
     const work = a.invoke('work', key, taskLength);
-    // The connection breaks and can be made again at once; the session goes on.
+    // Drop the connection. A can reconnect immediately, so its session survives.
     await stage.fault('sever', 'A>zookeeper');
-    // It stops at the doubt, or is done.
+    // A either finishes the work or stops when the session is suspended.
     await work.ok();
     await a.invoke('write', key, 'packed by A').ok();
-    // Who has no connection yet cannot give anything back.
-    for (let tries = 0; tries < mostTries && (await a.invoke('release', key).ok()).value === false; tries++) {
+    // The release fails until A has reconnected, so retry it.
+    for (let tries = 0; tries < maxAttempts && (await a.invoke('release', key).ok()).value === false; tries++) {
       await delay(retry);
     }
-    await asking.ok();
+    await acquiring.ok();
     await b.invoke('write', key, 'shipped by B').ok();
     await b.invoke('release', key).ok();
   },
@@ -131,7 +131,7 @@ export const zkSessionPause: Lab = defineLab({
   services: [{ id: 'zookeeper', kind: 'zookeeper', sessionTimeout }, orderServer],
   clients: [
     naiveClient,
-    { id: 'watcher', title: text('looks at its session', '先看会话') },
+    { id: 'watcher', title: text('with session checks', '检查会话') },
     { ...referenceClient, pattern: 'zookeeper-lock.ts' },
   ],
   scenes: [frozenHolder, inFlight, cutOff, blink],

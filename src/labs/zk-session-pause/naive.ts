@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { PostgresTools, WritingLockFactory, ZooKeeperTools } from 'distributed-lab';
 
-/** A queue as it should be, and a write that takes a lock once won for a lock still held. */
+/** Queues correctly, but writes without checking that the lock is still held. */
 const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, postgres, pause }) => {
   let mine = '';
 

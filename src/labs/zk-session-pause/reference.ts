@@ -1,4 +1,4 @@
-/** The patterns of `patterns/zookeeper-lock.ts` and `patterns/fenced-write.ts`, as a client of this lab. */
+/** Adapts `patterns/zookeeper-lock.ts` and `patterns/fenced-write.ts` to this lab's client interface. */
 import type { PostgresTools, WritingLockFactory, ZooKeeperTools } from 'distributed-lab';
 import { writeFenced } from '../../patterns/fenced-write.ts';
 import { acquireZooKeeperLock, type ZooKeeperLock } from '../../patterns/zookeeper-lock.ts';
@@ -10,11 +10,11 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
     async acquire(key) {
       held = await acquireZooKeeperLock(zookeeper, key, { data: name });
       fence = await held.fence();
-      // The work stops as soon as the session is in doubt; whether the lock is lost shows later.
+      // Stop working as soon as the session is suspended, even though the lock may turn out to be still held.
       const stop = new AbortController();
-      const deaf = zookeeper.onState(() => {
+      const unsubscribe = zookeeper.onState(() => {
         stop.abort();
-        deaf();
+        unsubscribe();
       });
       return { token: held.node, fence, lost: stop.signal };
     },

@@ -6,7 +6,7 @@ const codeOf = (error: unknown): unknown => (error as { code?: unknown }).code;
 const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, postgres, pause }) => {
   let mine = '';
   let fence = 0n;
-  /** The session that our node goes with. */
+  /** The session that owns our node. */
   let session = '';
 
   async function turn(queue: string, id: string): Promise<void> {
@@ -20,7 +20,7 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
       }
       mine = `${queue}/${line[place]}`;
       if (place === 0) {
-        // Made later than the node of every holder before, so its transaction has a higher number.
+        // Our node was created after every previous holder's node, so its czxid is higher.
         const stat = await zookeeper.exists(mine);
         if (!stat) continue;
         fence = stat.czxid;
@@ -28,7 +28,7 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
       }
       let leave = (): void => {};
       await new Promise<void>((resolve, reject) => {
-        // Of a session that has ended no watch tells.
+        // The watch never fires if the session expires, so also listen for state changes.
         leave = zookeeper.onState(reject);
         const look = zookeeper.exists(`${queue}/${line[place - 1]}`, () => resolve());
         look.then((stat) => stat ?? resolve(), reject);
@@ -40,13 +40,13 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
     async acquire(key) {
       let id = '';
       for (;;) {
-        // Another session, another id: the node of the session before may still be there, and goes.
+        // Use a new ID per session. The old session's node may still exist but is about to expire.
         if (zookeeper.session !== session || id === '') id = randomUUID();
         session = zookeeper.session;
         try {
           await turn(key, id);
           if (zookeeper.session !== session) continue;
-          // Not to be heard is not to hold: the work stops at the first doubt.
+          // Stop working at the first state change, because we may no longer hold the lock.
           const stop = new AbortController();
           const off = zookeeper.onState(() => {
             stop.abort();
@@ -60,10 +60,10 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
     },
 
     async write(key, value) {
-      // In doubt is not lost: it shows within the session timeout.
+      // A suspended session either reconnects or is lost within the session timeout.
       while (zookeeper.state === 'suspended') await pause(20);
       if (zookeeper.state !== 'connected' || zookeeper.session !== session) return false;
-      // Whether it comes late all the same, only the store can tell.
+      // The write can still arrive late, so the store must check the fencing token.
       const { rowCount } = await postgres.query(
         'UPDATE orders SET status = $2, fence = $3 WHERE id = $1 AND fence <= $3',
         [key.slice(1), value, String(fence)],
@@ -72,13 +72,13 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
     },
 
     async release() {
-      // Nobody gets past our node while the session lives: it is asked for until there is an answer.
+      // Our node blocks the queue while the session is alive, so retry until ZooKeeper responds.
       for (let tries = 1; zookeeper.session === session && zookeeper.state !== 'lost'; tries++) {
         try {
           await zookeeper.delete(mine);
           return true;
         } catch (error) {
-          // Gone after a try without an answer: it was that try.
+          // NoNode on a retry means that an earlier delete succeeded but its response was lost.
           if (codeOf(error) === 'NoNode') return tries > 1;
           await pause(50);
         }

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import type { PostgresTools, WritingLockFactory, ZooKeeperTools } from 'distributed-lab';
 
-/** A queue as it should be; it stops at the first doubt of its session, and looks before it writes. The store compares nothing. */
+/** Stops working when the session is suspended and checks the session before writing, but uses no fencing token. */
 const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, postgres, pause }) => {
   let mine = '';
-  /** The session that our node goes with. */
+  /** The session that owns our node. */
   let session = '';
 
   async function turn(queue: string, id: string): Promise<void> {
@@ -45,8 +45,8 @@ const lock: WritingLockFactory<ZooKeeperTools & PostgresTools> = ({ zookeeper, p
     },
 
     async write(key, value) {
-      // By the clock, at this very moment; and still the session that the lock was won in.
-      // In doubt is not lost: it shows within the session timeout.
+      // Write only while connected, according to the local clock, and in the session that acquired the lock.
+      // A suspended session either reconnects or is lost within the session timeout.
       while (zookeeper.state === 'suspended') await pause(20);
       if (zookeeper.state !== 'connected' || zookeeper.session !== session) return false;
       await postgres.query('UPDATE orders SET status = $2 WHERE id = $1', [key.slice(1), value]);

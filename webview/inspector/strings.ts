@@ -1,8 +1,7 @@
 /** Text that only the Inspector panel and its shared page use. */
 import type { FaultKind } from '../../src/protocol/faults.ts';
 import { type Text, text } from '../../src/protocol/text.ts';
-
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+import { counted } from '../strings/counted.ts';
 
 export const strings = {
   title: text('Inspector', '检查器'),
@@ -69,7 +68,7 @@ export const strings = {
   useFilter: text('Use the filter to find the others.', '其余内容请通过筛选查找。'),
   andMore: (count: number): Text => text(`and ${count} more`, `另有 ${count} 个`),
   inferredHint: text(
-    'Deduced from client behaviour; the server does not report it.',
+    'Inferred from client behavior; the server does not report it.',
     '根据客户端的行为推断，并非由服务器报告。',
   ),
 

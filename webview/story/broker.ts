@@ -1,4 +1,4 @@
-/** What a broker with half messages was told, and what it did: see `docs/history.md`. */
+/** Steps for half messages: the producer's decisions and the broker's actions. See `docs/history.md`. */
 import { serverName } from '../../src/protocol/server-kinds.ts';
 import { taskText } from '../model/format.ts';
 import { parseRow } from '../model/json-rows.ts';
@@ -6,23 +6,23 @@ import type { RunModel } from '../model/run-model.ts';
 import { fieldOf, type StoryEvent, weights } from './story-event.ts';
 
 export function brokerEvents(model: RunModel): StoryEvent[] {
-  return [...wordBeats(model), ...deedBeats(model)];
+  return [...decisionEvents(model), ...deliveryEvents(model)];
 }
 
-/** A producer's word on a half message, by itself or when it is asked. */
-function wordBeats(model: RunModel): StoryEvent[] {
+/** Returns the producer's decisions on half messages, including its responses to transaction status checks. */
+function decisionEvents(model: RunModel): StoryEvent[] {
   return [...model.operations.values()].flatMap((command): StoryEvent[] => {
     const { name, process, service = '', args, from, op } = command;
     if (!/\.(commit|rollback|resume)$/.test(name)) return [];
-    const [word, about] = [`\`${taskText(command)}\``, fieldOf(args, 'key')];
+    const [decision, about] = [`\`${taskText(command)}\``, fieldOf(args, 'key')];
     const common = { time: from, who: [process, service], ops: [op], about, weight: weights.next + 0.5 };
     return fieldOf(args, 'checks')
-      ? [{ ...common, describe: (t) => t.answersCheck(process, word, about) }]
-      : [{ ...common, describe: (t) => t.sends(process, word, serverName(service)) }];
+      ? [{ ...common, describe: (t) => t.answersCheck(process, decision, about) }]
+      : [{ ...common, describe: (t) => t.sends(process, decision, serverName(service)) }];
   });
 }
 
-function deedBeats(model: RunModel): StoryEvent[] {
+function deliveryEvents(model: RunModel): StoryEvent[] {
   const delivered = new Set<string>();
   return model.events.flatMap((event): StoryEvent[] => {
     if (event.type !== 'state' || (event.cause !== 'delivered' && event.cause !== 'given up')) return [];
@@ -32,7 +32,7 @@ function deedBeats(model: RunModel): StoryEvent[] {
     if (cause === 'given up') return [{ ...common, describe: (t) => t.stopsTrying(broker, about) }];
     const isAgain = delivered.has(about);
     delivered.add(about);
-    // It is heard of a little later, and the consumer has it by then.
+    // The delivery is reported after the consumer already has the message, so place it right after the commit.
     const commit = [...model.operations.values()].findLast(
       ({ name, args, from }) => name.endsWith('.commit') && fieldOf(args, 'key') === about && from <= time,
     );

@@ -1,4 +1,4 @@
-/** What was done to the processes, links and servers of a run. */
+/** Steps for the faults injected into a run's processes, links and servers. */
 
 import { verbOf } from '../../src/protocol/command-classification.ts';
 import { faultBehavior } from '../../src/protocol/faults.ts';
@@ -7,13 +7,13 @@ import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
 import { type StoryEvent, weights } from './story-event.ts';
 
-/** What begins so close together is one moment, ns. */
-const together = 1.5e9;
+/** Similar faults that start within this many nanoseconds are merged into one step. */
+const mergeWindow = 1.5e9;
 
 export function faultEvents(model: RunModel): StoryEvent[] {
   const pauses = model.clients.flatMap(({ frozen }) => frozen.filter(({ kind }) => kind === 'pause'));
   const all = [...model.faults, ...pauses].filter(
-    (fault) => ![isPrelude, isAim, isRepeat].some((is) => is(fault, model.faults)),
+    (fault) => ![isPrelude, isLinkFaultSetup, isRepeat].some((is) => is(fault, model.faults)),
   );
   const groups: FaultSpan[][] = [];
   for (const fault of all.sort((a, b) => a.from - b.from)) {
@@ -35,7 +35,7 @@ export function faultEvents(model: RunModel): StoryEvent[] {
   return [...groups.map((group) => beatOf(model, group)), ...back, ...rejoinBeats(model)];
 }
 
-/** A server that was cut off, and is asked again when that is over. */
+/** Returns a step for each partitioned server that receives requests after the partition heals. */
 function rejoinBeats({ faults, operations }: RunModel): StoryEvent[] {
   return faults.flatMap(({ kind, target, to }): StoryEvent[] => {
     if (kind !== 'cut' || to === undefined) return [];
@@ -44,12 +44,12 @@ function rejoinBeats({ faults, operations }: RunModel): StoryEvent[] {
   });
 }
 
-/** How soon after its leader's end another leads a group, ns. */
+/** Maximum time between killing a leader and promoting its successor, in nanoseconds. */
 const succession = 5e9;
 
 /**
- * A process is stopped so that it can be killed or frozen there, answers are held so that they can be lost, and a leader is
- * ended so that another leads.
+ * Returns whether a fault only sets up another fault: stopping a process to kill or freeze it there, holding responses
+ * to drop them, or killing a leader to promote another server.
  */
 function isPrelude({ kind, target, from, to }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind === 'kill') {
@@ -63,17 +63,17 @@ function isPrelude({ kind, target, from, to }: FaultSpan, faults: readonly Fault
   );
 }
 
-/** To stand for less than this is no pause, ns. */
-const blink = 100e6;
+/** Maximum length of a stop that does not count as a pause, in nanoseconds. */
+const briefStop = 100e6;
 
-/** A process stands between two commands only while a fault is put on its link. */
-function isAim({ kind, target, from, to }: FaultSpan, faults: readonly FaultSpan[]): boolean {
-  if (kind !== 'stop' || to === undefined || to - from > blink) return false;
+/** Returns whether a process was stopped at a crash point just long enough to inject a fault into its link. */
+function isLinkFaultSetup({ kind, target, from, to }: FaultSpan, faults: readonly FaultSpan[]): boolean {
+  if (kind !== 'stop' || to === undefined || to - from > briefStop) return false;
   const isItsLink = (link: string): boolean => link !== target && link.split('>').includes(target);
   return faults.some((other) => isItsLink(other.target) && other.from >= from && other.from <= to);
 }
 
-/** While a link is cut, its connection breaks once more. */
+/** Returns whether a fault breaks a connection that was already broken during the same link outage. */
 function isRepeat({ kind, target, from }: FaultSpan, faults: readonly FaultSpan[]): boolean {
   if (kind !== 'sever') return false;
   const before = faults.filter((other) => other.target === target && other.from < from);
@@ -85,13 +85,13 @@ function isAlike(model: RunModel, a: FaultSpan, b: FaultSpan): boolean {
   const isServer = ({ target }: FaultSpan): boolean => model.service(target) !== undefined;
   const sender = ({ target }: FaultSpan): string => (target.includes('>') ? (target.split('>')[0] ?? '') : target);
   const alike = isServer(a) ? isServer(b) : a.target.includes('>') && sender(a) === sender(b);
-  return a.kind === b.kind && a.target !== b.target && b.from - a.from < together && alike;
+  return a.kind === b.kind && a.target !== b.target && b.from - a.from < mergeWindow && alike;
 }
 
-/** A database tells of a prepared transaction when it is asked the next time, within this, ns. */
-const asked = 100e6;
+/** Maximum delay before polling a database reveals a prepared transaction, in nanoseconds. */
+const pollDelay = 100e6;
 
-/** When databases told of what they had prepared just before `time`: until then the picture has nothing in doubt. */
+/** Returns when the transactions prepared before `time` were observed. Only then does the panel show them in doubt. */
 export function preparedBefore({ events }: RunModel, time: number): number[] {
   const isPrepared = (service: string): boolean =>
     events.some(
@@ -101,12 +101,9 @@ export function preparedBefore({ events }: RunModel, time: number): number[] {
         sent.time < time &&
         /PREPARE\b/.test(verbOf(String(sent.value))),
     );
-  return events.flatMap((describe) =>
-    describe.type === 'state' &&
-    describe.cause === 'prepared' &&
-    describe.time < time + asked &&
-    isPrepared(describe.service)
-      ? describe.time
+  return events.flatMap((event) =>
+    event.type === 'state' && event.cause === 'prepared' && event.time < time + pollDelay && isPrepared(event.service)
+      ? event.time
       : [],
   );
 }
@@ -114,18 +111,12 @@ export function preparedBefore({ events }: RunModel, time: number): number[] {
 function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
   const [{ kind, target, from }] = group as readonly [FaultSpan, ...FaultSpan[]];
   const targets = [...new Set(group.map((fault) => fault.target))];
-  const named = (names: readonly string[]): string => names.map(serverName).join(', ');
   const [sender = '', receiver] = target.split('>');
   const targetKind = receiver !== undefined ? 'link' : model.client(target) ? 'client' : 'server';
   const { describe, mild } = faultBehavior(kind === 'pause' ? 'freeze' : kind, targetKind);
-  const words = describe({
-    who: targetKind === 'server' ? named(targets) : sender,
-    to: named(targets.map((link) => link.split('>')[1] ?? '')),
-    many: targets.length > 1,
-  });
   const { deaths = [], exit } = (kind === 'kill' && model.client(target)) || {};
   const death = deaths.find(({ time }) => time >= from) ?? exit;
-  // Whoever stands still or is dead comes late: without that there is nothing to tell.
+  // Client faults rank higher, because a freeze or crash explains why the client was late.
   const weight = mild ? weights.next : targetKind === 'client' ? weights.fault + 0.5 : weights.fault;
   return {
     time: from,
@@ -133,6 +124,11 @@ function beatOf(model: RunModel, group: readonly FaultSpan[]): StoryEvent {
     weight,
     who: [...new Set(targets.flatMap((one) => one.split('>')))],
     fault: `${kind} ${targets.join()}`,
-    describe: (t) => (kind === 'pause' && target === model.header.debugged ? t.atBreakpoint(target) : t.say(words)),
+    describe: (t) => {
+      if (kind === 'pause' && target === model.header.debugged) return t.atBreakpoint(target);
+      const who = targetKind === 'server' ? t.join(targets.map(serverName)) : sender;
+      const to = t.join(targets.map((link) => serverName(link.split('>')[1] ?? '')));
+      return t.say(describe({ who, to, many: targets.length > 1 }));
+    },
   };
 }

@@ -1,12 +1,12 @@
-/** What clients did with a lock and under it, and what became of the lock. */
+/** Steps for lock runs: acquisitions, releases, expirations, and work done in the critical section. */
 import { isDatabase } from '../../src/protocol/server-kinds.ts';
 import { commandName } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane, Hold, Operation, Span } from '../model/run-types.ts';
 import { issuedBy, type StoryEvent, weights } from './story-event.ts';
 
-/** Servers that tell of one end tell of it within this time, ns. So do those who are woken by one change. */
-const together = 300e6;
+/** Server reports or watch notifications within this many nanoseconds belong to the same change. */
+const mergeWindow = 300e6;
 
 export function lockEvents(model: RunModel): StoryEvent[] {
   const beats = [...model.clients.flatMap((lane) => clientBeats(model, lane)), ...endBeats(model), ...wakeBeats(model)];
@@ -14,7 +14,7 @@ export function lockEvents(model: RunModel): StoryEvent[] {
   return crowd ? [crowd, ...beats.filter(({ time }) => time > crowd.time)] : beats;
 }
 
-/** The story of a queue begins when all stand in it: before the first gives the lock back, or is struck. */
+/** Returns a queue's opening step, when all waiters have joined and just before the first release or fault. */
 function crowdBeat({ clients, faults, verdict }: RunModel): StoryEvent | undefined {
   const time =
     Math.min(...clients.flatMap(({ releases }) => releases[0]?.from ?? []), ...faults.map(({ from }) => from)) - 1;
@@ -55,7 +55,7 @@ function clientBeats(model: RunModel, lane: ClientLane): StoryEvent[] {
       });
   }
   for (const hold of lane.holds) beats.push(holdBeat(model, hold));
-  // What became of a late write says more than how its client heard of the loss.
+  // The outcome of a late write is more informative than how the client discovered that it had lost the lock.
   const isLate = lane.commands.some((command) => command.name === 'write' && command.reply === false);
   for (const { op, from, to, reply, outcome } of lane.releases) {
     if (outcome !== 'ok' || to === undefined) continue;
@@ -89,10 +89,10 @@ function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   );
   const beside = others.map((other) => other.process).join(', ');
   const tries = guilty === op ? triesOf(model, op) : 1;
-  // The verdict is about this one alone: it was wrong to think so.
+  // A verdict that cites only this acquisition means that the client wrongly believed it had succeeded.
   const isBelief = isProof && operations.length === 1 && model.operations.get(guilty ?? -1)?.parent === op;
   return {
-    ...{ time: from, seen: toldBy(model, hold), weight: weights.follows, who: [process], ops: [op] },
+    ...{ time: from, seen: grantReportedAt(model, hold), weight: weights.follows, who: [process], ops: [op] },
     describe: (t) => {
       if (isBelief) return t.believes(process);
       return isProof && beside ? t.getsBeside(process, beside) : t.gets(process, tries);
@@ -100,43 +100,47 @@ function holdBeat(model: RunModel, hold: Hold): StoryEvent {
   };
 }
 
-/** When all servers that gave a client the lock have said so, ns: until then the panel shows the one before. */
-function toldBy(model: RunModel, { process, key, from }: Hold): number {
+/** Returns when the last server reported the grant, in nanoseconds. Until then, the panel shows the previous holder. */
+function grantReportedAt(model: RunModel, { process, key, from }: Hold): number {
   const rows = model.services.flatMap(({ keys }) => keys.filter((row) => row.key === key));
   const own = rows.flatMap(({ spans }) => spans.filter(({ owner }) => owner === process));
-  return Math.max(from, ...own.map((span) => span.from).filter((time) => Math.abs(time - from) < together));
+  return Math.max(from, ...own.map((span) => span.from).filter((time) => Math.abs(time - from) < mergeWindow));
 }
 
-/** How often the same was asked for. */
+/** Returns the highest number of times that an operation sent the same command. */
 function triesOf(model: RunModel, op: number): number {
   const sent = issuedBy(model, op);
   const alike = Map.groupBy(sent, ({ name, service, args }) => `${service} ${name} ${JSON.stringify(args)}`);
   return Math.max(1, ...[...alike.values()].map(({ length }) => length));
 }
 
-/** A write under the lock: taken, refused by the store, or never sent. */
+/** Returns the step for a write in the critical section, which was accepted, rejected by the store, or never sent. */
 function writeBeat(model: RunModel, { op, process, to, outcome, reply }: Operation): StoryEvent[] {
   if (to === undefined || outcome !== 'ok') return [];
   const weight = reply === false ? weights.proof : weights.next;
   const common = { time: takenAt(model, op) ?? to, who: [process], ops: [op], weight };
   if (reply !== false) {
-    const { outcome: judged, operations = [] } = model.verdict ?? {};
+    const { outcome: runOutcome, operations = [] } = model.verdict ?? {};
     const [before, ...rest] = operations.filter((other) => other !== op).map((other) => model.operations.get(other));
-    const isOver = judged === 'violated' && operations.at(-1) === op && before?.name === 'write' && rest.length === 0;
+    const isOver =
+      runOutcome === 'violated' && operations.at(-1) === op && before?.name === 'write' && rest.length === 0;
     return [{ ...common, describe: (t) => (isOver ? t.writesOver(process, before.process) : t.writes(process)) }];
   }
   const sent = issuedBy(model, op).some(({ service = '' }) => isDatabase(model.service(service)?.kind));
   return [{ ...common, describe: (t) => (sent ? t.storeRefuses(process) : t.isWithheld(process)) }];
 }
 
-/** When the store told that it took one of the two writes that the verdict is about, ns. */
+/** Returns when the store reported accepting one of the two writes in a stale-write verdict, in nanoseconds. */
 function takenAt({ verdict }: RunModel, op: number): number | undefined {
   if (verdict?.name !== 'stale-write' || !verdict.interval) return undefined;
   const { operations, interval } = verdict;
   return [interval.from, interval.to][operations.indexOf(op)];
 }
 
-/** Locks that ended without their holder's doing. Of several servers that vote none can say whose the lock was. */
+/**
+ * Returns steps for locks that ended without a release by their holder. Returns none if several independent servers
+ * vote on the lock, because no single server determines the owner.
+ */
 function endBeats(model: RunModel): StoryEvent[] {
   const locks = new Set(model.clients.flatMap(({ acquires }) => acquires.map(({ key }) => key)));
   const rows = model.services.flatMap(({ keys }) => keys.filter(({ key }) => locks.has(key)));
@@ -144,8 +148,8 @@ function endBeats(model: RunModel): StoryEvent[] {
   if (voters.size > 1) return [];
   const beats = rows.flatMap(({ spans }) => spans.flatMap((span) => endBeat(model, span)));
   const isFirst = (beat: StoryEvent, i: number): boolean =>
-    !beats.some((other, j) => j < i && other.who[0] === beat.who[0] && Math.abs(other.time - beat.time) < together);
-  // With the first one it began.
+    !beats.some((other, j) => j < i && other.who[0] === beat.who[0] && Math.abs(other.time - beat.time) < mergeWindow);
+  // The first lost lock ranks highest, because the problem started there.
   return beats
     .filter(isFirst)
     .sort((a, b) => a.time - b.time)
@@ -154,12 +158,12 @@ function endBeats(model: RunModel): StoryEvent[] {
 
 function endBeat(model: RunModel, { owner, to, end }: Span): StoryEvent[] {
   if (!owner || !end || to === undefined) return [];
-  // The server may tell of it only after the next one has the lock.
+  // The server's report can arrive after the next client has acquired the lock.
   const next = model.clients.flatMap(({ holds }) =>
     holds.filter(({ process, from }) => process !== owner && from <= to),
   );
   const after = Math.max(...next.map(({ from }) => from));
-  const common = { time: to - after < together ? after - 1 : to, seen: to, who: [owner], weight: weights.follows };
+  const common = { time: to - after < mergeWindow ? after - 1 : to, seen: to, who: [owner], weight: weights.follows };
   if (end.cause === 'expired') return [{ ...common, describe: (t) => t.runsOut(owner) }];
   if (end.cause === 'closeSession') {
     const hold = model.client(owner)?.holds.findLast(({ from }) => from <= to);
@@ -172,13 +176,13 @@ function endBeat(model: RunModel, { owner, to, end }: Span): StoryEvent[] {
   return [{ ...common, time, ops: [by.op], describe: (t) => t.removes(by.process, commandName(by.name), owner) }];
 }
 
-/** Many who are woken by one change. */
+/** Returns a step for each change that wakes several waiters. */
 function wakeBeats(model: RunModel): StoryEvent[] {
   const beats: { from: number; key: string; who: Set<string> }[] = [];
   for (const event of model.events) {
     if (event.type !== 'watch') continue;
     const { time, key, process } = event;
-    const same = beats.findLast((beat) => beat.key === key && time - beat.from < together);
+    const same = beats.findLast((beat) => beat.key === key && time - beat.from < mergeWindow);
     if (same) same.who.add(process);
     else beats.push({ from: time, key, who: new Set([process]) });
   }

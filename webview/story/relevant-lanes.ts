@@ -1,4 +1,4 @@
-/** Whom a story is about: the lanes and rows that show it. */
+/** Selects the lanes and rows that are relevant to a run's steps. */
 
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -8,18 +8,18 @@ import { storyOf } from './story.ts';
 export interface LaneSelection {
   readonly clients: ReadonlySet<ClientLane>;
   readonly rows: ReadonlySet<KeyLane>;
-  /** These have lanes, whether or not anything is in them. */
+  /** Servers that get a lane even if it is empty. */
   readonly servers: ReadonlySet<ServiceLane>;
 }
 
-/** So many clients of a lock are all shown. */
+/** A lock run with at most this many clients shows all of them. */
 const fewClients = 5;
-/** So many rows of services are shown, of one service, and of those that a scene names. */
+/** Maximum number of rows shown in total, per server, and per entry in a scene's `look` list. */
 const most = { rows: 5, each: 2, asked: 4 } as const;
-/** More of those who did the same say no more, as where many are woken. */
+/** Maximum number of participants shown per step. More would add nothing, for example when many waiters wake up. */
 const mostAlike = 2;
 
-/** undefined: there is no story, or it is about everybody. */
+/** Returns the lanes involved in the steps, or undefined if there are no steps or they involve every lane. */
 export const storyLanes = memoizeByRun((model): LaneSelection | undefined => {
   const moments = storyOf(model);
   if (moments.length === 0) return undefined;
@@ -32,7 +32,7 @@ export const storyLanes = memoizeByRun((model): LaneSelection | undefined => {
   return isWhole ? undefined : { clients: new Set(clients), rows: new Set(rows), servers: new Set(model.services) };
 });
 
-/** The lanes that a scene asks to look at, as its `look` names them. */
+/** Returns the lanes named in a scene's `look` list. */
 export function sceneLanes(model: RunModel, look: readonly string[]): LaneSelection {
   const named = look.map((name) => name.split(/:(.*)/));
   const rows = named.flatMap(([service = '', word = '']) =>
@@ -45,7 +45,7 @@ export function sceneLanes(model: RunModel, look: readonly string[]): LaneSelect
   };
 }
 
-/** Rows of what the story is about, then those that changed while it went on. */
+/** Selects rows that show the violation, then rows for the steps' requests, then rows that changed during the steps. */
 function rowsOf(model: RunModel): KeyLane[] {
   const moments = storyOf(model);
   const [from, to] = [moments[0]?.time ?? 0, moments.at(-1)?.seen ?? 0];

@@ -1,4 +1,4 @@
-/** What services asked each other for, what they answered, and what they changed. */
+/** Steps for runs with services: calls, responses and row changes. */
 
 import { verbOf } from '../../src/protocol/command-classification.ts';
 import { fieldText, taskText } from '../model/format.ts';
@@ -9,8 +9,8 @@ import { brokerEvents } from './broker.ts';
 import { preparedBefore } from './faults.ts';
 import { fieldOf, issuedBy, requestIdOf, rootOf, type StoryEvent, weights } from './story-event.ts';
 
-/** Changes of a row that say something of the run. */
-const few = 2;
+/** A row that changes more often than this is treated as bookkeeping. */
+const maxChanges = 2;
 
 export function serviceEvents(model: RunModel): StoryEvent[] {
   const operations = [...model.operations.values()];
@@ -38,7 +38,7 @@ function grouped(operations: readonly Operation[], by: (operation: Operation) =>
   return [...Map.groupBy(operations, (operation) => by(operation).join('\n')).values()];
 }
 
-/** Calls for the same, with the same outcome, are one moment: that of the last. */
+/** Merges identical calls with the same outcome into one step at the time of the last call. */
 function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
   const call = calls.at(-1) as Operation;
   const { process, service = '', to = call.from, outcome, reply } = call;
@@ -55,12 +55,12 @@ function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
     return { ...common, weight: weights.fault, describe: (t) => t.refuses(service, task, about, reason) };
   }
   if (isOld(reply)) return { ...common, weight: weights.follows, describe: (t) => t.ignores(service, task, about) };
-  // Another instance of the same was asked in vain.
+  // A call to another instance of the same service got no response.
   const isInstead = issuedBy(model, call.parent ?? -1).some(
     ({ service: other = '', outcome: came }) =>
       came === 'info' && other !== service && kindOf(other) === kindOf(service),
   );
-  // What it does after it had refused, or was not heard, is what the run is about.
+  // A success after a rejection or a lost response is usually the point of the scene.
   const isAfterTrouble = issuedBy(model, call.parent ?? -1).some(
     (other) =>
       other.service === service && other.from < call.from && (other.outcome !== 'ok' || stateOf(other) === 'refused'),
@@ -72,7 +72,7 @@ function callBeat(model: RunModel, calls: readonly Operation[]): StoryEvent {
   };
 }
 
-/** '`write` #2': changes of the same thing differ by their versions. */
+/** Returns an operation's label. It includes the version, if any, to distinguish updates: '`write` #2'. */
 function taskOf(operation: Operation): string {
   const version = fieldOf(operation.args, 'version');
   return `\`${taskText(operation)}\`${version && ` #${version}`}`;
@@ -80,7 +80,7 @@ function taskOf(operation: Operation): string {
 
 const kindOf = (instance: string): string => instance.replace(/-\d+$/, '');
 
-/** Whom a registry has named to a caller. */
+/** Returns the step that lists the instances that a registry returned. */
 function listBeat(model: RunModel, read: Operation): StoryEvent {
   const { process, service = '', to = read.from, op, reply } = read;
   const common = {
@@ -93,7 +93,7 @@ function listBeat(model: RunModel, read: Operation): StoryEvent {
   return { ...common, describe: (t) => t.lists(service, [reply].flat().join(', ')) };
 }
 
-/** Whoever was asked had it already, or something newer. */
+/** Returns whether the receiver already had this version or a newer one. */
 function isOld(reply: unknown): boolean {
   return typeof reply === 'object' && reply !== null && 'news' in reply && reply.news === false;
 }
@@ -103,24 +103,24 @@ const steps: ReadonlySet<string> = new Set([
   ...['XA PREPARE', 'XA COMMIT', 'XA ROLLBACK', 'KILL'],
 ]);
 
-/** The step of a transaction over several databases that a statement is, or towards its end. */
+/** Returns a statement's verb if it prepares or helps to end a distributed transaction. */
 function stepOf(operation: Operation): string | undefined {
   const verb = verbOf(taskText(operation));
   return steps.has(verb) ? verb : undefined;
 }
 
-/** One process takes the same step in several databases, side by side. */
+/** Returns one step for a statement that a process sends to several databases in parallel. */
 function stepBeat(model: RunModel, steps: readonly Operation[]): StoryEvent {
   const [first] = steps as readonly [Operation];
   const { process, to = first.from } = first;
-  const databases = steps.map(({ service = '' }) => service).join(', ');
+  const databases = steps.map(({ service = '' }) => service);
   const about = requestIdOf(model, first);
   const common = { time: to, who: [process], ops: steps.map(({ op }) => op), about, weight: weights.helps + 1 };
   const seen = Math.max(to, ...preparedBefore(model, to));
-  return { ...common, seen, describe: (t) => t.sends(process, `\`${stepOf(first)}\``, databases) };
+  return { ...common, seen, describe: (t) => t.sends(process, `\`${stepOf(first)}\``, t.join(databases)) };
 }
 
-/** That something was asked for, and what whoever asked was told. */
+/** Returns the steps for a top-level request and its response. */
 function rootBeats(model: RunModel, root: Operation): StoryEvent[] {
   const { process, op, from, to, reply, outcome } = root;
   const about = requestIdOf(model, root);
@@ -142,7 +142,7 @@ function rootBeats(model: RunModel, root: Operation): StoryEvent[] {
   return begins;
 }
 
-/** Rows that a process wrote; those with which a violation begins and ends are its proof. */
+/** Returns steps for row changes. The changes at the start and end of a violation count as evidence. */
 function changeBeats(model: RunModel): StoryEvent[] {
   const { interval } = model.verdict ?? {};
   const changes = new Map<string, number>();
@@ -152,36 +152,35 @@ function changeBeats(model: RunModel): StoryEvent[] {
   return model.events.flatMap((event): StoryEvent[] => {
     if (event.type !== 'state' || event.cause === 'seen') return [];
     const { by, key, service, time: seen, value } = event;
-    // Some judges go by when it was made, others by when it was told.
+    // Some checkers use the time of the change, and others use the time when it was reported.
     const proved = [event.since, seen].find(
       (one) => one !== undefined && (one === interval?.from || one === interval?.to),
     );
-    // Nobody writes who is dead.
     const { since = seen } = event;
-    // The server's clock and ours may differ by a little.
+    // Clock skew can make a write appear after its process was killed, so move such a write before the kill.
     const death = model.faults.find(
       ({ kind, target, from, to = seen }) => kind === 'kill' && target === by && from <= seen && to >= since,
     );
     const time = death ? Math.min(since, death.from - 1) : (proved ?? since);
     const isProof = proved !== undefined;
     const order = fieldOf(parseRow(value ?? undefined), 'order_id');
-    // What is done for an order says more than the books that are kept of it.
+    // Rows that belong to an order are more informative than bookkeeping rows.
     const inserted = weights.helps - (order ? 0.4 : 0.5);
     const weight = isProof ? weights.proof : event.cause === 'insert' ? inserted : weights.fills;
     const common = { time, seen, weight, who: [by ?? service, service], about: isProof ? '' : order };
     const row = `\`${key}\`${key.includes(order) ? '' : ` (${order})`}`;
     if (by && isGivenUp(value))
       return [{ ...common, weight: weights.follows, describe: (t) => t.stopsTrying(by, row) }];
-    // What is written again and again is how the services go about their work, and not what it is.
-    if (by && !isProof && (changes.get(key) ?? 0) > few) return [];
+    // Frequently rewritten rows are the services' bookkeeping, not their results.
+    if (by && !isProof && (changes.get(key) ?? 0) > maxChanges) return [];
     if (value === null) return by ? [{ ...common, describe: (t) => t.deletes(by, row, service) }] : [];
     if (by) return [{ ...common, describe: (t) => t.changes(by, row, service, stateIn(value)) }];
-    // A document says nothing in a line.
+    // A JSON document is not readable in a one-line step.
     return isProof && !/^[{[]/.test(value) ? [{ ...common, describe: (t) => t.knows(service, `“${value}”`, row) }] : [];
   });
 }
 
-/** Processes that begin to wait for what another transaction has locked: see `docs/history.md`. */
+/** Returns a step when a process starts waiting for another transaction's lock. See `docs/history.md`. */
 function waitBeats(model: RunModel): StoryEvent[] {
   const known = new Set<string>();
   return model.events.flatMap((event): StoryEvent[] => {
@@ -197,7 +196,7 @@ function waitBeats(model: RunModel): StoryEvent[] {
   });
 }
 
-/** What should have followed a refusal and did not: whoever had done its part is not asked to take it back. */
+/** Returns a step for a missing compensation: one service rejected the request, and another's work was never undone. */
 function missingBeats(model: RunModel, calls: readonly Operation[]): StoryEvent[] {
   const { name, interval, guilty = -1 } = model.verdict ?? {};
   const blamed = model.operations.get(guilty);
@@ -213,13 +212,13 @@ function missingBeats(model: RunModel, calls: readonly Operation[]): StoryEvent[
   return [{ ...common, describe: (t) => t.isLeft(service, `\`${taskText(left)}\``, about) }];
 }
 
-/** What a row has come to, where it says so. */
+/** Returns a row's `status` or `state` field, or '' if it has neither. */
 function stateIn(value: string): string {
   const row = parseRow(value);
   return fieldOf(row, 'status') || fieldOf(row, 'state');
 }
 
-/** Whether a row says that it is tried no more, and waits for somebody to look at it. */
+/** Returns whether a row is no longer being retried and needs manual attention. */
 function isGivenUp(value: string | null): boolean {
   const row = parseRow(value ?? undefined);
   return row?.['state'] === 'given up' || (row?.['parked'] === true && Number(row['tries']) > 0);

@@ -1,37 +1,37 @@
-/** What may be told of a run: a moment with who did what, and how much of the story it carries. */
+/** Candidate steps of a run, each with its participants, description and importance. */
 import type { RunModel } from '../model/run-model.ts';
 import type { Operation } from '../model/run-types.ts';
 import type { StoryStrings } from '../strings/strings.ts';
 
 export interface StoryEvent {
-  /** When it happened, ns. */
+  /** When the event happened, in nanoseconds. */
   readonly time: number;
-  /** From when on the panel's picture shows it, ns: a server may tell of it later. Absent: at once. */
+  /** When the event appears on the timeline, in nanoseconds. A server may report it late. Defaults to `time`. */
   readonly seen?: number;
-  /** Those that are told first have more. */
+  /** The event's importance. Events with higher weights are selected first. */
   readonly weight: number;
-  /** The processes and servers that it is about. */
+  /** The processes and servers involved. */
   readonly who: readonly string[];
-  /** The operation that it is about; of several that are alike, all of them. */
+  /** The operation described, or all of them if similar operations were merged. */
   readonly ops?: readonly number[];
-  /** It tells only that the operation began: if more is known of it, that is told. */
+  /** Whether the event only marks an operation's start. An event that describes the result takes priority. */
   readonly isBeginning?: boolean;
-  /** Of what was done to the run: what, and to whom. */
+  /** For a fault, its kind and targets. */
   readonly fault?: string;
-  /** The order or the request that it is about. */
+  /** The ID of the related order or request. */
   readonly about?: string;
   readonly describe: (t: StoryStrings) => string;
 }
 
-/** How much a moment carries. */
+/** Importance levels for candidate steps. */
 export const weights = { guilty: 10, proof: 9, fault: 8, follows: 7, next: 6, helps: 4, fills: 2 } as const;
 
-/** Commands and calls that an operation has issued itself. */
+/** Returns the commands and calls that an operation issued directly. */
 export function issuedBy(model: RunModel, op: number): Operation[] {
   return [...model.operations.values()].filter(({ parent }) => parent === op);
 }
 
-/** The order or the request that an operation is for, by its own arguments or by those of whoever asked for it. */
+/** Returns the order or request ID from the arguments of an operation or its nearest ancestor that has one. */
 export function requestIdOf(model: RunModel, operation: Operation): string {
   for (let next: Operation | undefined = operation; next; next = model.operations.get(next.parent ?? -1)) {
     const about = ['order', 'id', 'transaction', 'branch', 'key']
@@ -42,14 +42,14 @@ export function requestIdOf(model: RunModel, operation: Operation): string {
   return '';
 }
 
-/** A word or a figure of a request, a reply or a row; nothing where it has none by that name. */
+/** Returns a string or numeric field of a request, response or row, or '' if there is no such field. */
 export function fieldOf(value: unknown, name: string): string {
   const fields = typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
   const field = fields[name];
   return typeof field === 'string' || typeof field === 'number' ? String(field) : '';
 }
 
-/** The operation that a scene asked for, and that all of this was done for. */
+/** Returns an operation's top-level ancestor, which the scene invoked. */
 export function rootOf(model: RunModel, operation: Operation): Operation {
   let root = operation;
   for (let next: Operation | undefined = root; next; next = model.operations.get(next.parent ?? -1)) root = next;

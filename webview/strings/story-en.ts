@@ -1,67 +1,74 @@
-/** The words of a run's story in English: each a short clause with who and what. */
+/**
+ * English text for a run's steps. Each step is one clause under 110 characters that names a process or server.
+ * Operation names come from the code under test, so they are only ever used as nouns.
+ */
 import type { Text } from '../../src/protocol/text.ts';
 
 const about = (what: string): string => (what ? ` for ${what}` : '');
 
 export const storyEn = {
-  /** What the list of moments is called. */
-  title: 'How it came about',
-  asks: (who: string) => `${who} asks for the lock`,
-  /** @param tries how often it had to ask */
-  gets: (who: string, tries: number) => (tries > 1 ? `${who} gets the lock, at try ${tries}` : `${who} gets the lock`),
-  /** @param others who have it, too */
-  getsBeside: (who: string, others: string) => `${who} gets the lock as well, beside ${others}`,
-  /** It is wrong. */
-  believes: (who: string) => `${who} believes that it has the lock`,
-  isRefused: (who: string) => `${who} does not get the lock`,
-  givesBack: (who: string) => `${who} gives the lock back`,
-  runsOut: (who: string) => `${who}’s lease runs out`,
-  sessionEnds: (who: string) => `${who}’s session ends, and its lock with it`,
-  removes: (who: string, command: string, whose: string) => `${who}’s ${command} removes ${whose}’s lock`,
-  findsItLost: (who: string) => `${who} finds that the lock is no longer its own`,
-  stopsWork: (who: string) => `${who} stops its work`,
-  writes: (who: string) => `${who} writes`,
-  /** @param whose write it replaces */
-  writesOver: (who: string, whose: string) => `${who} writes over what ${whose} wrote`,
-  isWithheld: (who: string) => `${who} knows that it is late, and writes nothing`,
-  storeRefuses: (who: string) => `The store refuses ${who}’s write`,
+  /** The accessible name of the list of steps. */
+  title: 'Steps',
+  /** Joins names as 'A, B and C'. */
+  join: (names: readonly string[]) => [names.slice(0, -1).join(', '), names.at(-1)].filter(Boolean).join(' and '),
+  asks: (who: string) => `${who} requests the lock`,
+  /** @param tries the number of attempts, including the successful one */
+  gets: (who: string, tries: number) =>
+    tries > 1 ? `${who} acquires the lock after ${tries} attempts` : `${who} acquires the lock`,
+  /** @param others the clients that still hold the lock */
+  getsBeside: (who: string, others: string) => `${who} acquires the lock while it is still held by ${others}`,
+  believes: (who: string) => `${who} wrongly assumes that it holds the lock`,
+  isRefused: (who: string) => `${who} fails to acquire the lock`,
+  givesBack: (who: string) => `${who} releases the lock`,
+  runsOut: (who: string) => `${who}’s lease expires`,
+  sessionEnds: (who: string) => `${who}’s session ends, which releases its lock`,
+  removes: (who: string, command: string, whose: string) => `${who}’s ${command} deletes ${whose}’s lock`,
+  findsItLost: (who: string) => `${who} finds that it no longer holds the lock`,
+  stopsWork: (who: string) => `${who} stops its work early`,
+  writes: (who: string) => `${who} writes to the store`,
+  /** @param whose the client whose write is overwritten */
+  writesOver: (who: string, whose: string) => `${who} overwrites ${whose}’s write`,
+  isWithheld: (who: string) => `${who} detects that it lost the lock and skips its write`,
+  storeRefuses: (who: string) => `The store rejects ${who}’s write`,
   watch: (n: number, nodes: number) =>
     `${n} waiters watch ${nodes === 1 ? 'the same node' : `${nodes} different nodes`}`,
-  rejoins: (server: string) => `${server} reaches the other servers again`,
-  looksAgain: (who: string) => `${who} is woken, looks at the queue again, and waits on`,
-  wakes: (n: number) => (n === 1 ? 'One waiter is woken' : `${n} waiters are woken`),
-  say: (words: Text) => words.en,
-  atBreakpoint: (who: string) => `${who} waits at a breakpoint`,
-  /** It was started again. */
-  isBack: (who: string) => `${who} is back`,
+  rejoins: (server: string) => `${server} reconnects to the other servers`,
+  looksAgain: (who: string) => `${who} wakes up, rechecks the queue and keeps waiting`,
+  wakes: (n: number) => (n === 1 ? 'One waiter wakes up' : `${n} waiters wake up`),
+  say: (text: Text) => text.en,
+  atBreakpoint: (who: string) => `${who} pauses at a breakpoint`,
+  isBack: (who: string) => `${who} restarts`,
   sends: (who: string, command: string, to: string) => `${who} sends ${command} to ${to}`,
   hearsNothing: (who: string, command: string, from: string, id: string) =>
-    `${who} gets no reply to its ${command}${about(id)} from ${from}`,
-  fails: (who: string, command: string, to: string, id: string) => `${who}’s ${command}${about(id)} fails at ${to}`,
-  /** @param id the order or the request that it is for */
+    `${who} gets no response from ${from} to its ${command} request${about(id)}`,
+  fails: (who: string, command: string, to: string, id: string) =>
+    `The ${command} request${about(id)} from ${who} to ${to} fails`,
+  /** @param id the ID of the related order or request */
   does: (who: string, task: string, id: string, times: number) =>
-    `${who} does ${task}${about(id)}${times > 1 ? `, ${times} times` : ''}`,
+    `${who} handles the ${task} request${about(id)}${times > 1 ? ` (${times} times)` : ''}`,
   refuses: (who: string, task: string, id: string, reason: string) =>
-    `${who} refuses ${task}${about(id)}${reason ? `: ${reason}` : ''}`,
-  /** It has the same already, or something newer. */
-  ignores: (who: string, task: string, id: string) => `${who} ignores ${task}${about(id)}: nothing is new in it`,
-  /** It has asked, and this is what it heard. */
-  isTold: (who: string, answer: string) => `${who} is told ${answer}`,
-  /** It has asked, and nobody could say; it does not guess. */
-  knowsNot: (who: string) => `${who} says that it does not know`,
-  /** Nobody has it undo what it did. */
-  isLeft: (who: string, task: string, id: string) => `Nobody asks ${who} to take back ${task}${about(id)}`,
-  stopsTrying: (who: string, row: string) => `${who} gives up on ${row}`,
-  answers: (who: string, answer: string, id: string) => `${who} answers ${answer}${about(id)}`,
-  answersCheck: (who: string, word: string, id: string) => `${who} answers the check${about(id)} with ${word}`,
+    `${who} rejects the ${task} request${about(id)}${reason ? `: ${reason}` : ''}`,
+  /** The receiver already has this version or a newer one. */
+  ignores: (who: string, task: string, id: string) =>
+    `${who} ignores the ${task} request${about(id)} as duplicate or stale`,
+  /** A lookup returned an address. */
+  isTold: (who: string, answer: string) => `${who}’s lookup returns ${answer}`,
+  /** A lookup got no reliable result, and the client did not guess. */
+  knowsNot: (who: string) => `${who} reports that the address is unknown`,
+  /** A compensation is missing. */
+  isLeft: (who: string, task: string, id: string) => `${who} is never asked to undo the ${task} step${about(id)}`,
+  stopsTrying: (who: string, row: string) => `${who} stops retrying ${row}`,
+  answers: (who: string, answer: string, id: string) => `${who} returns ${answer}${about(id)}`,
+  answersCheck: (who: string, decision: string, id: string) =>
+    `${who} responds to the status check${about(id)} with ${decision}`,
   delivers: (broker: string, id: string, isAgain: boolean) => `${broker} delivers ${id}${isAgain ? ' again' : ''}`,
-  lists: (registry: string, instances: string) => `${registry} lists ${instances || 'nobody'}`,
-  isAsked: (who: string, task: string, id: string) => `${who} is asked to ${task}${about(id)}`,
-  knows: (server: string, value: string, key: string) => `${server} has ${value} as ${key}`,
-  /** @param state what the row has come to, where it says so */
+  lists: (registry: string, instances: string) => `${registry} lists ${instances || 'no instances'}`,
+  isAsked: (who: string, task: string, id: string) => `${who} receives the ${task} request${about(id)}`,
+  knows: (server: string, value: string, key: string) => `${key} changes to ${value} on ${server}`,
+  /** @param state the row's new status, or '' if it has none */
   changes: (who: string, row: string, server: string, state: string) =>
     state ? `${who} sets ${row} to ${state}` : `${who} writes ${row} to ${server}`,
   deletes: (who: string, row: string, server: string) => `${who} deletes ${row} from ${server}`,
-  /** Another transaction has locked it. */
-  waits: (who: string, row: string) => `${who} waits for ${row}, which is locked`,
+  /** Another transaction has locked the row. */
+  waits: (who: string, row: string) => `${who} waits for a lock on ${row}`,
 };

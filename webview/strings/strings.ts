@@ -1,4 +1,4 @@
-/** Every word of the panel that does not come with the lab or the run, in both languages. */
+/** The panel's own text in both languages. Labs and runs supply the rest. */
 import type { CommandBoundary } from '../../src/protocol/history.ts';
 import type { Language } from '../../src/protocol/text.ts';
 import { truncate } from '../model/format.ts';
@@ -7,24 +7,27 @@ import { zhCn } from './zh-cn.ts';
 
 export type Strings = typeof en;
 export type StoryStrings = Strings['story'];
-/** What is measured and drawn of each client's code. */
+/** A metric that is charted for each client implementation. */
 export type Figure = keyof Strings['comparison']['charts'];
 
-/** So many characters of a statement are told. */
-const told = 40;
+/** Maximum number of characters shown for a statement. */
+const maxStatementLength = 40;
 
-/** Where a client was stopped between two of its commands. */
+/** Describes the crash point at which a client was stopped. */
 export function stopLabel(t: Strings, { side, operation, service, words }: CommandBoundary): string {
   const command = operation.startsWith('call ') ? operation : words;
-  return t.stoppedAt(side, truncate(command, told), service);
+  return t.stoppedAt(side, truncate(command, maxStatementLength), service);
 }
 
-/** What a pause of a client is called that no fault made. @param debugged the client that has a debugger */
+/**
+ * Returns the label for a client pause that was not injected.
+ * @param debugged the client being debugged
+ */
 export function pauseLabel(t: Strings, process: string, debugged: string | undefined): string {
   return process === debugged ? t.atBreakpoint : t.paused;
 }
 
-/** The panel's words in a language. */
+/** Returns the panel's text in a language. */
 export function stringsOf(language: Language): Strings {
   return language === 'zh-cn' ? zhCn : en;
 }

@@ -1,4 +1,4 @@
-/** The panel as a whole: draws at most once a frame, and only when something changed or moves. */
+/** The lab panel's render loop. It draws at most once per frame, and only after a change or during an animation. */
 import { render, type TemplateResult } from 'lit';
 import type { SourceLine, Verdict } from '../src/protocol/history.ts';
 import type { FromPanel, ToPanel } from '../src/protocol/panel-messages.ts';
@@ -15,18 +15,18 @@ import { fold as lanesFold } from './timeline/hidden-lanes.ts';
 import { fittingEnd } from './timeline/scale.ts';
 import { timeOfSourceLine } from './timeline/seek-to-source-line.ts';
 
-/** How fast the axis follows when it has to fit more, ms: it covers most of the way in this time. */
+/** Time constant of the axis animation in milliseconds. The axis covers most of the distance in this time. */
 const easing = 90;
-/** A run with more events than this has its axis jump: to follow smoothly would be to draw them all again in every frame. */
-const smooth = 1_000;
-/** How often figures change while a run is live, ns. */
-const figures = 100e6;
-/** While a run is live its picture moves on so long after the last one, ms: the lab's own processes need the machine, too. */
+/** Event count above which the axis jumps, because animating it would redraw every event in every frame. */
+const maxAnimatedEvents = 1_000;
+/** Interval between updates of the displayed numbers during a live run, in nanoseconds. */
+const clockInterval = 100e6;
+/** Interval between redraws of a live run in milliseconds. It leaves CPU time for the lab's processes. */
 const liveGap = 30;
-/** The same for those who want no motion. */
-const stillGap = 250;
-/** News of a live run come in batches, closer than this, ms. */
-const newsGap = 60;
+/** Interval between redraws of a live run for users who prefer reduced motion, in milliseconds. */
+const reducedMotionGap = 250;
+/** Upper bound on the interval between event batches of a busy live run, in milliseconds. */
+const batchGap = 60;
 
 export class App {
   readonly #root: HTMLElement;
@@ -46,11 +46,11 @@ export class App {
   #generation = 0;
   #parkedFor: Verdict | undefined;
   #scrolledFor: Verdict | undefined;
-  /** Something has changed since the panel was drawn. */
+  /** Whether anything has changed since the last draw. */
   #due = false;
   #awaitsFrame = false;
 
-  /** @param page what stands where in `root` */
+  /** @param page the template to render into `root` */
   constructor(
     root: HTMLElement,
     page: (frame: Frame) => TemplateResult,
@@ -87,7 +87,7 @@ export class App {
       this.schedule();
     }).observe(root);
     window.addEventListener('resize', () => this.schedule());
-    // A theme that changes changes the body's class; its colours come by themselves, measured fonts do not matter here.
+    // Theme changes need no listener: CSS updates the colors, and text does not need to be measured again.
     this.#still.addEventListener('change', () => this.schedule());
   }
 
@@ -99,13 +99,13 @@ export class App {
     if (message.type === 'reveal') this.#reveal(message.line);
     else this.#store.receive(message, performance.now());
     this.#receivedAt = performance.now();
-    // News of a live run are drawn at once: what is drawn only when a frame begins makes it late.
+    // Draw live events immediately. Drawing at the start of the next frame would delay that frame.
     if (this.#store.live && !this.#awaitsFrame) this.#draw(performance.now());
     else this.schedule();
     this.#awaitFrame();
   }
 
-  /** While a run is live there is no moment but now. */
+  /** Moves the playhead to a time when the source line ran. Does nothing during a live run. */
   #reveal(line: SourceLine): void {
     const { model, live } = this.#store;
     const now = this.#store.now(performance.now());
@@ -113,7 +113,7 @@ export class App {
     if (moment !== undefined) this.#playback.seek(moment);
   }
 
-  /** Has the panel drawn in the next frame. */
+  /** Schedules a redraw for the next frame. */
   schedule(): void {
     this.#due = true;
     this.#awaitFrame();
@@ -128,11 +128,13 @@ export class App {
     });
   }
 
-  /** While a run is live its picture moves on by itself, but not just before news come, which are drawn anyway. */
+  /**
+   * Schedules the next redraw of a live run. Waits longer while events are arriving, because they trigger redraws too.
+   */
   #moveOn(): void {
     clearTimeout(this.#mover);
-    const gap = performance.now() - this.#receivedAt < newsGap ? newsGap : liveGap;
-    this.#mover = setTimeout(() => this.schedule(), this.#still.matches ? stillGap : gap);
+    const gap = performance.now() - this.#receivedAt < batchGap ? batchGap : liveGap;
+    this.#mover = setTimeout(() => this.schedule(), this.#still.matches ? reducedMotionGap : gap);
   }
 
   #draw(time: number): void {
@@ -148,14 +150,14 @@ export class App {
     else if (moving) this.schedule();
   }
 
-  /** Whether a run that has ended does not fit the window, and has a lane to spare. */
+  /** Switches to fewer lanes if a finished run does not fit in the window. Returns whether a redraw is needed. */
   #isTooTall({ live, model }: Frame): boolean {
     if (live || !model?.verdict) return false;
     const picture = this.#root.querySelector('.picture')?.getBoundingClientRect();
     return picture !== undefined && this.#fit.tighten(picture.bottom + scrollY, innerHeight);
   }
 
-  /** Where even the least does not fit below the scene's words, those go out of sight: once for a verdict. */
+  /** Scrolls past the scene's text, once per verdict, if even the most compact timeline does not fit below it. */
   #bringIntoSight({ model }: Frame): void {
     if (this.#fit.lanes !== 'cramped' || model?.verdict === this.#scrolledFor) return;
     this.#scrolledFor = model?.verdict;
@@ -193,7 +195,7 @@ export class App {
       live,
       now,
       at: live ? now : this.#playback.at(now),
-      clock: live ? Math.floor(now / figures) * figures : this.#playback.at(now),
+      clock: live ? Math.floor(now / clockInterval) * clockInterval : this.#playback.at(now),
       playing: this.#playback.playing,
       speed: this.#playback.speed,
       axisEnd: this.#axisEnd,
@@ -206,13 +208,13 @@ export class App {
   }
 
   #easeAxis(elapsed: number, goal: number): void {
-    const jumps = this.#still.matches || (this.#store.model?.size ?? 0) > smooth;
+    const jumps = this.#still.matches || (this.#store.model?.size ?? 0) > maxAnimatedEvents;
     const share = jumps ? 1 : 1 - Math.exp(-elapsed / easing);
     const next = this.#axisEnd + (goal - this.#axisEnd) * share;
     this.#axisEnd = Math.abs(goal - next) < goal / 1000 ? goal : next;
   }
 
-  /** When a run has ended, the playhead goes to where its story begins; without one, to where it broke. */
+  /** Moves the playhead to the first step when a run ends, or to the violation if the run has no steps. */
   #park(model: RunModel | undefined): void {
     const verdict = model?.verdict;
     if (verdict === undefined || verdict === this.#parkedFor) return;
@@ -224,7 +226,7 @@ export class App {
   }
 }
 
-/** Where the axis is to end, ns: it has room for both runs where two are drawn. */
+/** Returns the target end of the axis in nanoseconds. In a comparison, the axis covers both runs. */
 function goalOf({ now, live, beside }: Pick<Frame, 'now' | 'live' | 'beside'>): number {
   return fittingEnd(Math.max(now, beside?.end ?? 0), live);
 }

@@ -1,4 +1,4 @@
-/** The panel's entry: messages in and out, both checked. */
+/** The lab panel's entry point. It validates both incoming and outgoing messages. */
 
 import * as v from 'valibot';
 import { type FromPanel, fromPanel, toPanel } from '../src/protocol/panel-messages.ts';

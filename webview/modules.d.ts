@@ -1,7 +1,7 @@
 declare module '*.css';
 declare module 'js-tokens' {
   const tokens: {
-    /** Matches one piece of JavaScript after the other. */
+    /** Matches successive JavaScript tokens. */
     readonly default: RegExp;
     matchToToken(match: RegExpExecArray): { readonly type: string; readonly value: string };
   };

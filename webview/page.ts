@@ -1,4 +1,4 @@
-/** What stands where in the panel, from top to bottom. */
+/** The panel's layout, from top to bottom. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
 import { firstDifference } from './model/run-difference.ts';
@@ -23,23 +23,27 @@ export function page(frame: Frame): TemplateResult {
   const { view, model } = frame;
   const scene = view.lab?.scenes.find((s) => s.id === view.scene);
   if (!view.lab || !scene) return emptyPage(frame);
-  // What other code did is shown again when that is chosen again.
+  // A run is shown only while its scene and client are selected.
   const isChosen = model?.header.scene === scene.id && model.header.client === view.client;
   const shown = model?.header.lab === view.lab.id && isChosen ? model : undefined;
   const { lab } = view;
   const hasRun = shown?.verdict !== undefined;
-  // The scene's words and buttons stay while a run draws 60 times a second below them.
+  // Avoid rendering the scene's text and buttons in every frame of a live run.
   const shownBy = [lab, scene, view.client, view.phase, view.results, frame.exercise, frame.language, hasRun];
-  const words = guard([...shownBy, frame.folds.isOpen('scene')], () => sceneCard(frame, lab, scene, hasRun));
+  const description = guard([...shownBy, frame.folds.isOpen('scene')], () => sceneCard(frame, lab, scene, hasRun));
   const exercise = guard(shownBy, () => exerciseCard(frame, lab));
-  // Whoever has run their own code looks at what it did first, and at the task again afterwards.
+  // After a run, the exercise moves below the timeline so that the learner sees the result first.
   const facts = statusLine(frame, lab, shown);
-  return html`${panelHeader(frame, lab)} ${hasRun ? nothing : facts} ${words} ${hasRun ? nothing : exercise} ${failureNote(frame)}
+  return html`${panelHeader(frame, lab)} ${hasRun ? nothing : facts} ${description} ${hasRun ? nothing : exercise} ${failureNote(frame)}
     ${shown ? run(frame, shown, hasRun ? exercise : nothing) : html`<section class="card picture">${emptyTimeline(inCard(frame), lab, scene)}</section>`}
     ${hasRun ? facts : nothing} ${tooltip(frame)}`;
 }
 
-/** What a run comes to is to be seen without scrolling, and so is what its scene says to look at; the rest is folded when it has ended. @param between stands under the picture */
+/**
+ * Renders a run so that its verdict and the scene's main diagram are visible without scrolling. Other cards collapse
+ * when the run ends.
+ * @param between content to show directly below the timeline
+ */
 export function run(frame: Frame, model: RunModel, between: unknown): TemplateResult {
   const verdict = html`<div role="status" aria-live="polite">${verdictCard(frame, model.verdict)}</div> ${storyCard(frame, model)}`;
   const difference = frame.beside && firstDifference(model, frame.beside);
@@ -51,13 +55,13 @@ export function run(frame: Frame, model: RunModel, between: unknown): TemplateRe
     currentStateCard(frame, model),
   ];
   const isLive = model.verdict === undefined;
-  const asked = isLive || !lookOf(frame, model) ? cards.find(({ isAsked }) => isAsked) : undefined;
-  const others = cards.filter((card) => card !== asked);
-  return html`${verdict} ${asked ? drawCard(frame, asked, true) : nothing} ${picture} ${between}
+  const featured = isLive || !lookOf(frame, model) ? cards.find(({ isAsked }) => isAsked) : undefined;
+  const others = cards.filter((card) => card !== featured);
+  return html`${verdict} ${featured ? drawCard(frame, featured, true) : nothing} ${picture} ${between}
     ${others.map((card) => drawCard(frame, card, isLive))}`;
 }
 
-/** The frame of what stands in a card. */
+/** Returns the frame with its width reduced to the inside of a card. */
 function inCard(frame: Frame): Frame {
   return { ...frame, width: frame.width - 26 };
 }

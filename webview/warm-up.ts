@@ -1,4 +1,4 @@
-/** A page draws its first run several times slower than the next, until its code is compiled. So it draws one that nobody sees. */
+/** Renders an invisible run to warm up the JIT compiler. Otherwise the first real run draws several times slower. */
 import * as v from 'valibot';
 import { toPanel } from '../src/protocol/panel-messages.ts';
 import { emptyView, type View } from '../src/protocol/panel-state.ts';
@@ -8,7 +8,7 @@ import { Folds } from './state/collapsed-cards.ts';
 
 let isWarm = false;
 
-/** Once, while a lab waits for its first run; within one task, so that none of it is ever painted. */
+/** Warms up once, before a lab's first run. All of the work happens in one task, so nothing is painted. */
 export function warmUp({ lab, run }: View): void {
   if (isWarm || !lab) return;
   isWarm = true;
@@ -31,7 +31,7 @@ export function warmUp({ lab, run }: View): void {
   show(emptyView, -1);
 }
 
-/** A lock is taken and given back. */
+/** Returns the events for acquiring and releasing a lock once. */
 function turn(op: number): object[] {
   const set = { operation: 'redis.set', op: op + 1, parent: op, service: 'redis', value: ['lock'] };
   const state = { type: 'state', service: 'redis', cause: 'set', left: 1e9 };

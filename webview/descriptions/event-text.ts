@@ -1,4 +1,4 @@
-/** One event in a line of words: for the read-out under the timeline, and for those who listen instead of look. */
+/** One-line event descriptions for the readout below the timeline and for screen readers. */
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { replyText, rowText, shorten } from '../model/format.ts';
@@ -6,7 +6,7 @@ import type { RunModel } from '../model/run-model.ts';
 import { pauseLabel, type Strings, stopLabel } from '../strings/strings.ts';
 import { operationTitle } from './tooltip-content.ts';
 
-/** The client or server that an event is about. */
+/** Returns the client or server that an event is about. */
 export function subjectOf(event: HistoryEvent): string {
   switch (event.type) {
     case 'fault':
@@ -23,7 +23,7 @@ export function subjectOf(event: HistoryEvent): string {
   }
 }
 
-/** What happened, without who: 'SET lock:order-42 9f3a…e1 NX PX 2000 → OK'. */
+/** Describes an event without its subject, such as 'SET lock:order-42 9f3a…e1 NX PX 2000 → OK'. */
 export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): string {
   switch (event.type) {
     case 'invoke':
@@ -60,7 +60,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
     case 'life':
       return event.phase === 'exit'
         ? ended(t, event.reason)
-        : lifeWords(t, event.phase, pauseLabel(t, event.of, model.header.debugged));
+        : lifecycleText(t, event.phase, pauseLabel(t, event.of, model.header.debugged));
     case 'log':
       return event.text;
     case 'verdict':
@@ -68,7 +68,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
   }
 }
 
-/** The whole line. */
+/** Describes an event, including its subject. */
 export function eventText(model: RunModel, t: Strings, event: HistoryEvent): string {
   return t.speaksOf(subjectOf(event), whatHappened(model, t, event));
 }
@@ -78,7 +78,7 @@ function ended(t: Strings, reason: string | undefined): string {
   return `${reason.startsWith('SIG') ? t.beliefs.killed : t.beliefs.done} (${reason})`;
 }
 
-function lifeWords(t: Strings, phase: 'start' | 'ready' | 'paused' | 'resumed', pause: string): string {
+function lifecycleText(t: Strings, phase: 'start' | 'ready' | 'paused' | 'resumed', pause: string): string {
   if (phase === 'paused') return pause;
   if (phase === 'resumed') return t.goesOn;
   return phase === 'ready' ? t.beliefs.idle : t.serviceStates.starting;

@@ -1,4 +1,4 @@
-/** What a tooltip says: the facts of whatever the pointer rests on or the keyboard has stepped to. Things are named by short strings. */
+/** Tooltip content for the timeline element under the pointer or selected with the keyboard. */
 
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { SourceLine } from '../../src/protocol/history.ts';
@@ -10,13 +10,13 @@ import { violationText } from './violation-label.ts';
 
 export interface TooltipContent {
   readonly title: string;
-  /** Whose colour it has. */
+  /** The process whose color the tooltip uses. */
   readonly process: string | undefined;
   readonly rows: readonly (readonly [name: string, value: string])[];
   readonly line: SourceLine | undefined;
 }
 
-/** Names of things, as the drawing carries them and {@link tooltipContent} reads them. */
+/** Builders for the short references that timeline elements carry and {@link tooltipContent} resolves. */
 export const refs = {
   operation: (op: number): string => `op|${op}`,
   hold: (process: string, index: number): string => `hold|${process}|${index}`,
@@ -27,7 +27,7 @@ export const refs = {
   violation: 'violation',
 } as const;
 
-/** The facts of a thing; nothing when it is not in the run (any more). */
+/** Returns the tooltip for a reference, or undefined if the run does not contain that element. */
 export function tooltipContent(model: RunModel, t: Strings, ref: string): TooltipContent | undefined {
   const [kind, first = '', second = '', third = ''] = ref.split('|');
   switch (kind) {
@@ -63,7 +63,7 @@ export function tooltipContent(model: RunModel, t: Strings, ref: string): Toolti
   return undefined;
 }
 
-/** How an operation is called: a command as typed, or the lab's own word for it. */
+/** Returns an operation's title: the command as it would be typed, or a label for acquire, release and work. */
 export function operationTitle(operation: Operation, t: Strings): string {
   const { name } = operation;
   if (name === 'acquire' || name === 'release' || name === 'work') {
@@ -131,7 +131,7 @@ function spanFacts(
   return { title: t.speaksOf(service, lane.key), process: span.owner ?? undefined, rows, line: by?.line };
 }
 
-/** Whose the value is; of a row, who wrote it. */
+/** Returns the tooltip row that names a value's owner or a database row's writer. */
 function ownerRow(t: Strings, owner: string | null, isRow: boolean): [string, string][] {
   if (!isRow) return [[t.facts.owner, owner ?? t.ownerUnknown]];
   return owner === null ? [] : [[t.facts.by, owner]];
@@ -152,7 +152,7 @@ function stretchFacts(
   return { title: t.speaksOf(target, kind === 'pause' ? pause : describe(kind)), process, rows, line: undefined };
 }
 
-/** Where in the code a lock was won: the line of the command that won it. */
+/** Returns the source line of the command that acquired a lock. */
 function lineOfAcquire(model: RunModel, acquire: Operation): SourceLine | undefined {
   return (
     acquire.line ?? model.client(acquire.process)?.commands.findLast((command) => command.parent === acquire.op)?.line

@@ -1,4 +1,4 @@
-/** What the Inspector's templates receive. */
+/** The context passed to the Inspector's templates. */
 import type { FromInspectorPanel, InspectorStatus } from '../../src/protocol/inspector/panel-messages.ts';
 import type { Language, Text } from '../../src/protocol/text.ts';
 import type { Playback } from './model/playback.ts';
@@ -27,6 +27,6 @@ export interface SessionView extends View {
   readonly width: number;
   /** Applies a change that the user asked for, and redraws. */
   change(apply: () => void): void;
-  /** The rows of a list. `items` are ordered by importance. */
+  /** Returns the rows of a list. `items` are ordered by importance. */
   rows<T extends { readonly id: string }>(list: string, items: readonly T[]): readonly (Row<T> | undefined)[];
 }

@@ -7,19 +7,19 @@ import { commandName } from '../model/format.ts';
 
 const pad = (value: number, digits = 2): string => String(value).padStart(digits, '0');
 
-/** Local time of day: '14:03:27.125'. */
+/** Formats the local time of day, such as '14:03:27.125'. */
 export function clockTime({ startedAt }: InspectionHeader, time: number, withMilliseconds = true): string {
   const date = new Date(Date.parse(startedAt) + time / 1e6);
   const seconds = `${pad(date.getHours())}:${pad(date.getMinutes())}:${pad(date.getSeconds())}`;
   return withMilliseconds ? `${seconds}.${pad(date.getMilliseconds(), 3)}` : seconds;
 }
 
-/** A duration that is still changing, without digits that change too fast to read. */
+/** Formats a running duration, omitting digits that change too fast to read. */
 export function tickingDuration(ns: number): string {
   return ns >= 59.5e9 ? formatDuration(ns) : `${(ns / 1e9).toFixed(ns < 9.95e9 ? 1 : 0)} s`;
 }
 
-/** A value on one line of at most `limit` characters. */
+/** Formats a value as one line of at most `limit` characters. */
 export function valueText(value: unknown, limit = 300): string {
   const whole = typeof value === 'string' ? value : value === null ? 'nil' : (JSON.stringify(value) ?? '');
   const line = whole.replace(/\s+/g, ' ').trim();

@@ -36,7 +36,7 @@ export class SteadyLayout {
     root.addEventListener('focusout', redraw);
   }
 
-  /** The IDs of the rows that have the pointer or the keyboard focus. */
+  /** Returns the IDs of the rows under the pointer or with the keyboard focus. */
   rowsInUse(): Set<string> {
     const elements = [this.#pointed, this.#root.querySelector(':focus-visible')];
     return new Set(elements.flatMap((element) => element?.closest('[data-row]')?.getAttribute('data-row') ?? []));

@@ -1,14 +1,14 @@
 /**
- * Joins what a server reports with the command that did it. The two come over different connections, each with its own delay, so
- * they are matched by key, value and time, once the command's reply is known.
+ * Matches each change that a server reports to the command that caused it. Changes and commands arrive over separate
+ * connections with different delays, so they are matched by key, value and time once the command completes.
  */
 import type { Change, Operation } from './run-types.ts';
 
-/** A server's report reaches the recorder at most so long after the reply to the command that caused it, ns. */
+/** Maximum delay between a command's response and the report of its change, in nanoseconds. */
 const reportDelay = 250e6;
-/** Stamps of two processes on one clock differ by no more than this for things that happen at once, ns. */
+/** Maximum difference between two processes' timestamps for simultaneous events, in nanoseconds. */
 const stampSlack = 1e6;
-/** How many recent ones of each are looked through for a partner. */
+/** Number of unmatched changes, and of unmatched commands, kept per key. */
 const reach = 32;
 
 const reads = /\.(get|mget|exists|children|ttl|pttl|time|ping|info|watch|sync|getchildren|getdata|select)$/i;
@@ -17,9 +17,9 @@ export class ChangeAttribution {
   readonly #changes = new Map<string, Change[]>();
   readonly #commands = new Map<string, Operation[]>();
 
-  /** A server said that a key changed. */
+  /** Records a key change that a server reported. */
   changed(change: Change): void {
-    // A lease that runs out is nobody's doing, and neither is a session that does.
+    // Lease and session expirations are not caused by a command.
     if (change.cause === 'expired' || change.cause === 'closeSession') return;
     const key = change.left ?? change.key;
     const commands = this.#commands.get(key) ?? [];
@@ -28,7 +28,7 @@ export class ChangeAttribution {
     else remember(this.#changes, key, change);
   }
 
-  /** A command has its reply, or will have none. */
+  /** Records a command that has received its response or will never receive one. */
   completed(command: Operation): void {
     if (command.key === undefined || !effective(command)) return;
     const changes = this.#changes.get(command.key) ?? [];
@@ -46,10 +46,10 @@ function remember<T>(lists: Map<string, T[]>, key: string, item: T): void {
   lists.set(key, list);
 }
 
-/** Whether a command changed something, or may have: nobody knows when its reply was lost. */
+/** Returns whether a command may have changed data. This includes writes whose response was lost. */
 function effective({ name, outcome, reply }: Operation): boolean {
   if (reads.test(name) || outcome === 'fail' || outcome === 'pending') return false;
-  // ZooKeeper has nothing to reply to a delete that was done.
+  // A successful ZooKeeper delete returns no value.
   if (/\.delete$/.test(name)) return true;
   return outcome === 'info' || !(reply === null || reply === 0 || reply === false);
 }
@@ -60,6 +60,6 @@ function fits(change: Change, command: Operation): boolean {
   if (change.left !== undefined) return /\.delete$/i.test(command.name);
   const args = Array.isArray(command.args) ? command.args : [];
   if (change.value !== null) return args.includes(change.value);
-  // Only a removal names no value, or the value that it removes.
+  // A change without a value is a removal, which a set or create cannot cause.
   return !/\.(set|create)$/i.test(command.name);
 }

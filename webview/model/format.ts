@@ -1,31 +1,36 @@
-/** How operations, values and places are written in the panel; the same in both languages. Lengths of time: `protocol/duration.ts`. */
+/**
+ * Language-independent formatting of operations, values and source lines. For durations, see `protocol/duration.ts`.
+ */
 import { isStatement } from '../../src/protocol/command-classification.ts';
 import type { SourceLine } from '../../src/protocol/history.ts';
 import type { Operation } from './run-types.ts';
 
-/** A time of the run for the read-out: seconds with three decimals, so that its width does not jump. */
+/** Formats a time as seconds with three decimals, so that the readout keeps a constant width. */
 export function formatTime(ns: number): string {
   return `${(Math.max(0, ns) / 1e9).toFixed(3)} s`;
 }
 
-/** What stands for a process where there is no room for its name: two letters; of several that are alike, 'payments-3', 'p3'. */
+/** Abbreviates a process name to its first two letters, or to a letter and a digit ('payments-3' becomes 'p3'). */
 export function initials(process: string): string {
   const [, number] = /-(\d)$/.exec(process) ?? [];
   return number === undefined ? process.slice(0, 2) : `${process.slice(0, 1)}${number}`;
 }
 
-/** What a row holds besides its key, in a line: 'quantity 9' for `stock/book`, 'paid · amount 30'. Of anything else, its beginning and end. */
+/**
+ * Summarizes a row's non-key fields on one line, such as 'quantity 9' for `stock/book`, or 'paid · amount 30'. A long
+ * value that is not a row is shortened in the middle.
+ */
 export function rowText(key: string, value: string): string {
   try {
     const row: unknown = JSON.parse(value);
     if (Array.isArray(row)) return row.map((one) => (one as { readonly for?: string })?.for ?? '').join(', ');
     if (typeof row !== 'object' || row === null) return shorten(value, longestField);
     const id = key.slice(key.indexOf('/') + 1).split(',');
-    const told = Object.entries(row).filter(([, field]) => isTold(field) && !id.includes(String(field)));
-    // What a row has come to before what it is about.
-    const states = told.filter(([name]) => stateNames.includes(name));
-    const others = told.filter(([name]) => !stateNames.includes(name));
-    // A state is a word that speaks for itself, and rows have little room.
+    const shown = Object.entries(row).filter(([, field]) => isShown(field) && !id.includes(String(field)));
+    // Status fields come first.
+    const states = shown.filter(([name]) => stateNames.includes(name));
+    const others = shown.filter(([name]) => !stateNames.includes(name));
+    // A status is clear without its column name, and space is tight.
     const isWord = (name: string, field: unknown): boolean => stateNames.includes(name) && typeof field === 'string';
     return [...states, ...others]
       .map(([name, field]) =>
@@ -39,16 +44,16 @@ export function rowText(key: string, value: string): string {
 
 const stateNames: readonly string[] = ['state', 'status', 'groups', 'checks', 'order_id'];
 
-/** As Postgres writes a moment in JSON, by the wall clock. */
+/** A wall-clock timestamp in Postgres's JSON format. */
 const timestamp = /^\d{4}-\d\d-\d\dT(\d\d:\d\d:\d\d(?:\.\d{1,3})?)\d*(?:[+-]\d\d:\d\d|Z)?$/;
 
-/** Beside a time axis moments need not be told, and nothing never. */
-function isTold(field: unknown): boolean {
+/** Returns whether a field is worth showing. Empty values are not, and the time axis makes timestamps redundant. */
+function isShown(field: unknown): boolean {
   if (typeof field === 'string') return !timestamp.test(field);
   return field !== null && !(Array.isArray(field) && field.length === 0);
 }
 
-/** What the consumer groups of a stream have not acknowledged; undefined: it is no list of groups. */
+/** Lists the number of unacknowledged messages per consumer group, or returns undefined for any other field. */
 function groupsText(field: unknown): string | undefined {
   if (!Array.isArray(field)) return undefined;
   const groups = field.flatMap(({ name, pending }: { readonly name?: unknown; readonly pending?: unknown }) =>
@@ -57,10 +62,10 @@ function groupsText(field: unknown): string | undefined {
   return groups.length === field.length ? groups.join(', ') : undefined;
 }
 
-/** A field of a row; nothing where it has none. Documents and long texts are cut, of a moment only the time of day is told. */
+/** Formats a row's field, or returns '' if it is missing. Shortens JSON and long text, and drops a timestamp's date. */
 export function fieldText(field: unknown): string {
   if (field === undefined || field === null) return '';
-  // A document would push all else aside.
+  // A JSON document would crowd out the other fields.
   if (typeof field === 'object') return Array.isArray(field) ? '[…]' : '{…}';
   const text = String(field);
   const time = timestamp.exec(text)?.[1];
@@ -72,22 +77,25 @@ export function truncate(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length)}…` : text;
 }
 
-/** Characters of a field that are told. */
+/** Maximum number of characters shown for a field. */
 const longestField = 32;
 
-/** A token cut to its ends: '9f3a…e1'. Short ones stay whole. */
+/** Shortens a long token in the middle, as in '9f3a…e1'. */
 export function shorten(token: string, most = 12): string {
   return token.length <= most ? token : `${token.slice(0, 4)}…${token.slice(-2)}`;
 }
 
-/** The word that a command goes by: 'redis.set' is 'SET'. */
+/** Returns a command's display name, such as 'SET' for 'redis.set'. */
 export function commandName(operation: string): string {
-  // What services ask each other for has a name of the code's own.
+  // Calls between services keep the name that the code gave them.
   if (!operation.includes('.')) return operation;
   return operation.slice(operation.lastIndexOf('.') + 1).toUpperCase();
 }
 
-/** A command as it would be typed, with long arguments cut: 'SET lock:order-42 9f3a…e1 NX PX 2000', 'UPDATE stock SET …', 'call charge order-1'. */
+/**
+ * Formats a command as it would be typed, with long arguments shortened: 'SET lock:order-42 9f3a…e1 NX PX 2000',
+ * 'UPDATE stock SET …' or 'call charge order-1'.
+ */
 export function commandText(operation: Operation): string {
   const args = Array.isArray(operation.args) ? operation.args : [];
   const statement = statementOf(operation);
@@ -97,59 +105,59 @@ export function commandText(operation: Operation): string {
   return [commandName(operation.name), ...args.map(argument)].join(' ');
 }
 
-/** What a process of a service does, in a word or a line: 'charge', 'UPDATE stock SET …', 'XADD'. */
+/** Returns a short description of a service's operation, such as 'charge', 'UPDATE stock SET …' or 'XADD'. */
 export function taskText(operation: Operation): string {
   const { name } = operation;
   return statementOf(operation) ?? (name.startsWith('call ') ? name.slice('call '.length) : commandName(name));
 }
 
-/** Of a query, its statement in one line. */
+/** Returns a query's SQL statement on one line. */
 function statementOf({ name, args }: Operation): string | undefined {
   const [first] = Array.isArray(args) ? args : [];
   return isStatement(name) && typeof first === 'string' ? first.trim().replace(/\s+/g, ' ') : undefined;
 }
 
-/** What a request is about, where it has an id. */
+/** Returns a request's ID, if it has one. */
 function idOf(request: unknown): string | undefined {
   if (typeof request !== 'object' || request === null || !('id' in request)) return undefined;
   return typeof request.id === 'string' ? request.id : undefined;
 }
 
-/** Characters of a statement that are told. */
+/** Maximum number of characters shown for a statement. */
 const longestStatement = 60;
 
-/** The state that a reply tells of, where it does: 'done' of `{"state":"done"}`. */
+/** Returns a response's `state` field, if any, such as 'done' for `{"state":"done"}`. */
 export function replyState({ outcome, reply }: Operation): string | undefined {
   if (outcome !== 'ok' || typeof reply !== 'object' || reply === null || !('state' in reply)) return undefined;
   return typeof reply.state === 'string' ? reply.state : undefined;
 }
 
-/** A command's word with what came of it where that is the point: 'EVAL → 0' was refused. */
+/** Returns a command's timeline label. A result of 0 is included ('EVAL → 0'), because it indicates a rejection. */
 export function markText(operation: Operation): string {
   const name = statementOf(operation)?.split(' ')[0]?.toUpperCase() ?? commandName(operation.name);
   return operation.outcome === 'ok' && operation.reply === 0 ? `${name} → 0` : name;
 }
 
-/** A reply as a client would print it, or the state that it tells of; nothing while there is none. */
+/** Formats a response as a client would print it, or returns its `state` field. Returns undefined if there is none. */
 export function replyText(operation: Operation): string | undefined {
   if (operation.error !== undefined) return operation.error;
   if (operation.outcome === 'pending' || operation.reply === undefined) return undefined;
   return operation.reply === null ? 'nil' : (replyState(operation) ?? argument(operation.reply));
 }
 
-/** Where in the code: 'naive.ts:18'. */
+/** Formats a source location, such as 'naive.ts:18'. */
 export function sourceLineText(line: SourceLine): string {
   return `${fileName(line.file)}:${line.line}`;
 }
 
-/** A path's last part. */
+/** Returns the last segment of a path. */
 export function fileName(path: string): string {
   return path.slice(Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1);
 }
 
 function argument(value: unknown): string {
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  // A script or a document: its beginning tells which.
+  // The first few characters are enough to identify a script or document.
   if (/\s/.test(text)) return `'${text.trim().replace(/\s+/g, ' ').slice(0, 18)}…'`;
   return text.length > 24 ? shorten(text) : text;
 }

@@ -1,13 +1,13 @@
-/** Rows of databases and hashes, as the servers tell of them: JSON under a key that begins with the table's name. */
+/** Database rows and hashes as the history records them: JSON values under keys that start with the table name. */
 
 export type Row = Readonly<Record<string, unknown>>;
 
-/** 'orders' of `orders/order-1`. */
+/** Returns a key's table name, such as 'orders' for `orders/order-1`. */
 export function tableOf(key: string): string {
   return key.slice(0, Math.max(0, key.indexOf('/')));
 }
 
-/** The row that a value is; undefined: it is none. */
+/** Parses a value as a row, or returns undefined if it is not a JSON object. */
 export function parseRow(value: string | undefined): Row | undefined {
   if (value === undefined) return undefined;
   try {
@@ -18,7 +18,7 @@ export function parseRow(value: string | undefined): Row | undefined {
   }
 }
 
-/** A field as a word; empty where there is none. */
+/** Returns a field as a string, or '' if it is missing or not a scalar. */
 export function fieldOf(row: Row | undefined, name: string): string {
   const field = row?.[name];
   return typeof field === 'string' || typeof field === 'number' || typeof field === 'boolean' ? String(field) : '';

@@ -1,18 +1,19 @@
-/** Where two runs of a scene part: the first thing that one of them did and the other did not. */
+/** Finds the first point at which two runs of a scene diverge. */
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { replyState } from './format.ts';
 import type { RunModel } from './run-model.ts';
 import type { Operation } from './run-types.ts';
 
-/** What each of the two did then; undefined: nothing more. */
+/** Each run's event at the point of divergence, or undefined if the process did nothing more in that run. */
 export interface Difference {
   readonly here: HistoryEvent | undefined;
   readonly there: HistoryEvent | undefined;
 }
 
 /**
- * Compares what each process was asked for, what it asked others for and what came of it: in its own order, since that of
- * several is never twice the same. Commands to servers do not count: other code sends others.
+ * Compares each process's top-level operations and outgoing calls, including their results. Processes are compared
+ * separately, because their interleaving varies between runs. Server commands are ignored, because different
+ * implementations send different commands.
  */
 export function firstDifference(here: RunModel, there: RunModel): Difference | undefined {
   const before = known.get(here);
@@ -22,7 +23,7 @@ export function firstDifference(here: RunModel, there: RunModel): Difference | u
   return difference;
 }
 
-/** It is asked for with each drawing, and both runs have ended. */
+/** Cached results. Every frame needs the difference, and it cannot change because both runs have ended. */
 const known = new WeakMap<RunModel, { readonly there: RunModel; readonly difference: Difference | undefined }>();
 
 function compare(here: RunModel, there: RunModel): Difference | undefined {
@@ -53,7 +54,7 @@ function stepsOf(model: RunModel): Map<string, Step[]> {
   return Map.groupBy(steps, ({ process }) => process);
 }
 
-/** What a reply says, without the ids and times that each run has of its own. */
+/** Returns the result in a response, without the IDs and times that vary between runs. */
 function resultOf(operation: Operation | undefined): string {
   const reply = operation?.reply;
   if (!operation || typeof reply === 'boolean') return String(reply);

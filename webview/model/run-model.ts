@@ -1,6 +1,6 @@
 /**
- * A run as the panel draws it: a fold over its history, event by event. The same fold serves a run under way, a run that has
- * ended and a history file. It knows nothing of the screen.
+ * The panel's model of a run, built from its history one event at a time. It is used for live runs, finished runs and
+ * history files, and does not depend on the DOM.
  */
 
 import { faults } from '../../src/protocol/faults.ts';
@@ -19,7 +19,7 @@ import { ChangeAttribution } from './change-attribution.ts';
 import type { Change, ClientLane, FaultSpan, Operation, ServiceLane, Span } from './run-types.ts';
 import { insertSorted } from './sorted-lists.ts';
 
-/** A lease counts as set anew, and not merely read again, when it differs from the one that ran by more than this, ns. */
+/** A reported lease counts as a renewal if it differs from the predicted one by more than this many nanoseconds. */
 const leaseSlack = 5e6;
 
 export class RunModel {
@@ -28,12 +28,12 @@ export class RunModel {
   readonly services: readonly ServiceLane[];
   readonly operations = new Map<number, Operation>();
   readonly faults: FaultSpan[] = [];
-  /** All that happened, sorted by time: what a step goes along. */
+  /** All events except the verdict, sorted by time. The playhead steps through this list. */
   readonly events: HistoryEvent[] = [];
   verdict: Verdict | undefined;
-  /** Time of the last event, ns. */
+  /** Time of the last event in nanoseconds. */
   end = 0;
-  /** Number of events folded. */
+  /** Number of events added. */
   size = 0;
   readonly #effects = new ChangeAttribution();
 
@@ -67,18 +67,18 @@ export class RunModel {
     return this.services.find((lane) => lane.service === id);
   }
 
-  /** Whether what a server holds is told by its content, as rows are, and not by whose it is, as locks are. */
+  /** Returns whether a server's keys are displayed by content, like rows, rather than by owner, like locks. */
   holdsRows(service: string): boolean {
     return this.header.parts !== undefined || isDatabase(this.service(service)?.kind);
   }
 
-  /** Names of a client's links; of a history that does not tell of them, one to each service. */
+  /** Returns the names of a client's links. If the history lists no links, assumes one link to each server. */
   linksOf(process: string): string[] {
     const links = this.header.links ?? this.services.map(({ service }) => `${process}>${service}`);
     return links.filter((name) => name.startsWith(`${process}>`));
   }
 
-  /** Folds one more event in. Events come nearly in order of time; small steps back are put in their place. */
+  /** Adds an event. Events may arrive slightly out of order and are inserted by time. */
   add(event: HistoryEvent): void {
     this.size++;
     if (event.time > this.end) this.end = event.time;
@@ -189,7 +189,7 @@ export class RunModel {
       for (const hold of lane.holds) hold.until ??= time;
       for (const stretch of lane.frozen) stretch.to ??= time;
     }
-    // A freeze that we placed is drawn from its own fault; a pause that has no fault is the client's own.
+    // An injected freeze is drawn from its fault event. Without such an event, the client paused on its own.
     if (phase === 'paused' && !lane.frozen.some((s) => s.kind === 'freeze' && s.to === undefined)) {
       lane.frozen.push({ id: -1, kind: 'pause', target: of, by: undefined, from: time, to: undefined });
     }
@@ -199,7 +199,7 @@ export class RunModel {
     }
   }
 
-  /** What a client still believes to hold went with its session. */
+  /** Marks a lock that the client still believes it holds as lost through session expiration. */
   #sessionEnded(process: string | null, key: string, time: number): void {
     const hold = this.client(process ?? '')?.holds.findLast((h) => h.key === key);
     if (!hold || hold.from > time || (hold.until !== undefined && hold.until <= time)) return;
@@ -209,8 +209,8 @@ export class RunModel {
 
   #state(event: ServerState): void {
     const lane = this.service(event.service);
-    // A znode in a queue is no key of its own: the queue is, and has the one who is first.
-    // What a server says of its place in its group is of no key, and has a picture of its own.
+    // Queued znodes get no lanes. The whole queue is one key, owned by the first client in the queue. A server's role
+    // in its cluster is not a key either, and is shown in a separate diagram.
     if (!lane || event.queue !== undefined || event.key === 'replication' || event.key === 'standing') return;
     let row = lane.keys.find((k) => k.key === event.key);
     if (!row) {
@@ -258,7 +258,7 @@ function listFor(lane: ClientLane, name: string): Operation[] {
   return lane.commands;
 }
 
-/** Whom a value belongs to; of a row, the process that wrote it. */
+/** Returns a value's owner or, for a row, the process that wrote it. */
 function ownerOf({ owner, by }: ServerState): string | null {
   return owner ?? by ?? null;
 }

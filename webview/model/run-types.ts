@@ -1,23 +1,23 @@
-/** What a run is made of, as the panel draws it. The model fills these, the timeline reads them. */
+/** Data types of a run. The run model builds them, and the timeline reads them. */
 
 import type { FaultKind } from '../../src/protocol/faults.ts';
 import type { CommandBoundary, Completion, Fault, SourceLine } from '../../src/protocol/history.ts';
 
-/** What a client did, from its invoke to its completion. All times are ns of the run's clock. */
+/** A client operation, from invocation to completion. All times are nanoseconds on the run's clock. */
 export interface Operation {
   readonly op: number;
   readonly parent: number | undefined;
   readonly process: string;
-  /** 'acquire', 'release', 'work', or a command: 'redis.set'. */
+  /** 'acquire', 'release', 'work', or a command such as 'redis.set'. */
   readonly name: string;
-  /** Of a command: the server that it goes to, or the process that is called. */
+  /** The server or process that receives the command or call. */
   readonly service: string | undefined;
   readonly key: string | undefined;
-  /** What was handed over with the invoke; a command's arguments. */
+  /** The invocation's value, such as a command's arguments. */
   readonly args: unknown;
   readonly line: SourceLine | undefined;
   readonly from: number;
-  /** undefined: not completed yet. */
+  /** Completion time, or undefined while the operation is pending. */
   to: number | undefined;
   outcome: 'pending' | Completion['type'];
   reply: unknown;
@@ -26,50 +26,50 @@ export interface Operation {
   error: string | undefined;
 }
 
-/** A lock in a client's hands, as the client sees it. */
+/** A period during which a client believes that it holds a lock. */
 export interface Hold {
   readonly process: string;
   readonly key: string | undefined;
   readonly token: string | undefined;
   readonly from: number;
-  /** End of its right to the lock: of its lease, or of the session that it went with; undefined: none is known. */
+  /** When the lock's lease or session expires, if known. */
   leaseEnd: number | undefined;
-  /** It was the session that ended. */
+  /** Whether the lock was lost because the session ended. */
   sessionEnded: boolean;
   readonly acquire: Operation;
-  /** When the client ceased to believe: it began the release, or ended. undefined: it still believes. */
+  /** When the client started the release or exited. Undefined while it still believes that it holds the lock. */
   until: number | undefined;
   release: Operation | undefined;
 }
 
-/** A fault, a pause or an outage, from begin to end. */
+/** The interval of a fault, pause or outage. */
 export interface FaultSpan {
   readonly id: number;
   readonly kind: FaultKind | 'pause';
   readonly target: string;
   readonly by: Fault['by'] | undefined;
-  /** Of a stop between two commands: where. */
+  /** The crash point, if the client was stopped between two commands. */
   readonly at?: CommandBoundary | undefined;
   readonly from: number;
   to: number | undefined;
 }
 
-/** A change that a server reported, and the command that made it, where that is known. */
+/** A change that a server reported, and the command that caused it, if known. */
 export interface Change {
   readonly time: number;
   readonly service: string;
   readonly key: string;
-  /** What the key holds from now on; null: nothing. */
+  /** The new value, or null if the key was removed. */
   readonly value: string | null;
-  /** What it held before. */
+  /** The previous value. */
   readonly before: string | null;
   readonly cause: string;
-  /** Of a queue: the path of the znode whose end was the change. */
+  /** For a queue, the path of the znode whose deletion caused the change. */
   readonly left: string | undefined;
   by: Operation | undefined;
 }
 
-/** A stretch of time in which a key of a server held one value. */
+/** An interval during which a server's key had one value. */
 export interface Span {
   readonly value: string;
   owner: string | null;
@@ -77,18 +77,18 @@ export interface Span {
   to: number | undefined;
   readonly begin: Change;
   end: Change | undefined;
-  /** Each time the lease was set: from `from` on it had `left` ns to run. */
+  /** One entry each time the lease was set: at time `from`, it had `left` nanoseconds remaining. */
   readonly leases: { readonly from: number; readonly left: number }[];
 }
 
 export interface ClientLane {
   readonly process: string;
-  /** Its place among the clients, which chooses its colour. */
+  /** The client's index, which determines its color. */
   readonly ordinal: number;
-  /** When it was ready, or first heard of. */
+  /** When the client became ready or invoked its first operation. */
   ready: number | undefined;
   exit: { readonly time: number; readonly reason: string | undefined; readonly killed: boolean } | undefined;
-  /** When it was killed and started again, and when it was back. */
+  /** Crashes that were followed by a restart: when the client was killed, and when it was ready again. */
   readonly deaths: { readonly time: number; readonly back: number }[];
   readonly acquires: Operation[];
   readonly holds: Hold[];
@@ -108,9 +108,9 @@ export interface KeyLane {
 export interface ServiceLane {
   readonly service: string;
   readonly kind: string;
-  /** Whether it talks to other servers, over a network that can be cut. */
+  /** Whether the server belongs to a cluster whose network can be partitioned. */
   readonly grouped: boolean;
   readonly keys: KeyLane[];
-  /** Times when it did not serve. */
+  /** Intervals during which the server was unavailable. */
   readonly down: FaultSpan[];
 }

@@ -1,15 +1,15 @@
-/** Lists kept sorted by a time. They are nearly in order when they come, so both ends of a list are where to look first. */
+/** Lists sorted by time. Items arrive almost in order, so insertion searches backward from the end. */
 
-/** Puts `item` behind all that are not later than it. */
+/** Inserts `item` after all items with the same or an earlier time. */
 export function insertSorted<T>(list: T[], item: T, time: (item: T) => number): void {
   const at = time(item);
-  let place = list.length;
-  while (place > 0 && time(list[place - 1] as T) > at) place--;
-  if (place === list.length) list.push(item);
-  else list.splice(place, 0, item);
+  let index = list.length;
+  while (index > 0 && time(list[index - 1] as T) > at) index--;
+  if (index === list.length) list.push(item);
+  else list.splice(index, 0, item);
 }
 
-/** Index of the last item that is not later than `at`; -1 if all are. */
+/** Returns the index of the last item at or before `at`, or -1 if there is none. */
 export function lastIndex<T>(list: readonly T[], at: number, time: (item: T) => number): number {
   let low = 0;
   let high = list.length;
@@ -23,7 +23,7 @@ export function lastIndex<T>(list: readonly T[], at: number, time: (item: T) => 
 
 export const startTime = ({ from }: { readonly from: number }): number => from;
 
-/** The last item that started at or before `at`. */
+/** Returns the last item that started at or before `at`. */
 export function latestAt<T extends { readonly from: number }>(list: readonly T[], at: number): T | undefined {
   return list[lastIndex(list, at, startTime)];
 }

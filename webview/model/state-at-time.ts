@@ -1,12 +1,19 @@
-/** The state of a run at one moment: what each client believes and what each server holds. */
+/** The client and server state of a run at a given time. */
 import type { RunModel } from './run-model.ts';
 import type { ClientLane, FaultSpan, Hold, KeyLane } from './run-types.ts';
 import { lastIndex, latestAt, startTime } from './sorted-lists.ts';
 
 /**
- * absent: not started; idle: started, has asked for nothing; waiting: asks for the lock; holds: has it, within its lease;
- * believes: acts as if it had it, but the lease has run out; released; lost: was told that the lock was no longer its own;
- * done: ended by itself; killed: ended by force.
+ * A client's state from its own point of view:
+ * - absent: not started
+ * - idle: started, but has not requested a lock
+ * - waiting: trying to acquire the lock
+ * - holds: holding the lock within its lease
+ * - believes: still acting as the holder after its lease has expired
+ * - released: has released the lock
+ * - lost: found out on release that it no longer held the lock
+ * - done: exited on its own
+ * - killed: terminated by force
  */
 export type Belief = 'absent' | 'idle' | 'waiting' | 'holds' | 'believes' | 'released' | 'lost' | 'done' | 'killed';
 
@@ -14,13 +21,16 @@ export interface ClientState {
   readonly process: string;
   readonly belief: Belief;
   readonly hold: Hold | undefined;
-  /** Attempts so far, while it waits. */
+  /** Number of acquisition attempts during the current wait. */
   readonly attempts: number;
-  /** The freeze or pause that it is in. */
+  /** The client's current freeze or pause. */
   readonly frozen: FaultSpan | undefined;
-  /** The faults on its links. */
+  /** Active faults on the client's links. */
   readonly links: readonly FaultSpan[];
-  /** Another client that a server names as the owner of what this one believes to hold; or the most `of` so many alike, the first of which is `service`. */
+  /**
+   * Set when the client believes that it holds a lock, but a majority of the servers report a different `owner`. `of`
+   * is the number of servers of that kind, and `service` is the first of them.
+   */
   readonly contradicted: { readonly service: string; readonly of: number; readonly owner: string } | undefined;
 }
 
@@ -28,16 +38,16 @@ export interface KeyState {
   readonly value: string;
   readonly owner: string | null;
   readonly since: number;
-  /** Lease left and its full length, ns; undefined: no lease. */
+  /** Remaining and total lease duration in nanoseconds, or undefined if the key has no lease. */
   readonly lease: { readonly left: number; readonly length: number } | undefined;
 }
 
-/** Whether a stretch of time is under way at `t`. */
-export function covers(stretch: { readonly from: number; readonly to: number | undefined }, t: number): boolean {
-  return stretch.from <= t && (stretch.to === undefined || t < stretch.to);
+/** Returns whether an interval contains time `t`. */
+export function covers(interval: { readonly from: number; readonly to: number | undefined }, t: number): boolean {
+  return interval.from <= t && (interval.to === undefined || t < interval.to);
 }
 
-/** What a client believes at `t`, ns. */
+/** Returns a client's state at `t` nanoseconds. */
 export function clientAt(model: RunModel, lane: ClientLane, t: number): ClientState {
   const latest = latestAt(lane.holds, t);
   const hold = latest && (latest.until === undefined || t < latest.until) ? latest : undefined;
@@ -61,7 +71,7 @@ export function clientAt(model: RunModel, lane: ClientLane, t: number): ClientSt
   };
 }
 
-/** What a server holds under a key at `t`, ns; undefined: nothing, the key is free. */
+/** Returns a key's state at `t` nanoseconds, or undefined if the key does not exist at that time. */
 export function keyAt(lane: KeyLane, t: number): KeyState | undefined {
   const span = latestAt(lane.spans, t);
   if (!span || (span.to !== undefined && t >= span.to)) return undefined;
@@ -74,13 +84,13 @@ export function keyAt(lane: KeyLane, t: number): KeyState | undefined {
   };
 }
 
-/** Commands that came to nothing, or have not come to anything yet. Looking at a queue and standing in it is no attempt. */
+/** Counts unsuccessful and pending commands. Reading or joining a queue does not count as an attempt. */
 function attemptsBetween({ commands }: ClientLane, since: number, t: number): number {
   const sent = commands.slice(lastIndex(commands, since - 1, startTime) + 1, lastIndex(commands, t, startTime) + 1);
   return sent.filter(({ outcome, reply }) => outcome !== 'ok' || reply === null || reply === 0).length;
 }
 
-/** Another whom most of the servers that could have the lock name as its owner: the one server, or a majority of them. */
+/** Finds another client that owns the lock according to the server, or to a majority if there are several servers. */
 function otherOwner(model: RunModel, hold: Hold, t: number): ClientState['contradicted'] {
   for (const [kind, alike] of Map.groupBy(model.services, (lane) => lane.kind)) {
     const rows = alike.flatMap(({ keys }) => keys.filter(({ key }) => key === hold.key));

@@ -1,23 +1,26 @@
-/** A card of the panel: open, or folded to its title and a sentence that says what is in it now. */
+/** A collapsible card. When collapsed, it shows its title and a one-line summary. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { formatTime } from '../model/format.ts';
 import type { Frame } from '../state/frame.ts';
 import { icons } from './icons.ts';
 
 export interface Card {
-  /** Names it in every run that has it, and its style. */
+  /** An ID that is stable across runs. It is also the card's CSS class. */
   readonly id: string;
   readonly title: string;
-  /** What it shows at the playhead, in a line. */
+  /** A one-line summary of the state at the playhead. */
   readonly now: string;
-  /** Beside the title, in place of the time. */
+  /** Content shown next to the title instead of the time. */
   readonly aside?: unknown;
-  /** It is what the scenes that have it ask to look at, unless they name lanes: it stands above the timeline, and stays open when the run has ended. */
+  /**
+   * Marks the scene's main diagram, which appears above the timeline and stays open after the run. If the scene lists
+   * lanes to watch, this applies only while the run is live.
+   */
   readonly isAsked?: true;
   readonly body: () => unknown;
 }
 
-/** @param isAsked it is open unless the person has folded it */
+/** @param isAsked whether the card is open by default */
 export function drawCard(frame: Frame, { id, title, now, aside, body }: Card, isAsked: boolean): TemplateResult {
   const isOpen = frame.folds.isOpen(id) ?? isAsked;
   const beside = aside ?? html`<span class="dim time">${formatTime(frame.clock)}</span>`;

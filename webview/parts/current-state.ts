@@ -1,4 +1,4 @@
-/** The state at the playhead: what each server holds, beside what each client believes. */
+/** The card that shows client and server state at the playhead. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { serverName } from '../../src/protocol/server-kinds.ts';
 import { initials } from '../model/format.ts';
@@ -13,7 +13,7 @@ import { faultButton, isOn } from './fault-button.ts';
 import { icons } from './icons.ts';
 import { servers } from './server-state.ts';
 
-/** More clients than these stand in two columns, where there is room. */
+/** Client count above which the list uses two columns, if there is room. */
 const few = 8;
 
 export function currentStateCard(frame: Frame, model: RunModel): Card {
@@ -24,12 +24,12 @@ export function currentStateCard(frame: Frame, model: RunModel): Card {
       <ul class=${clients.length > few ? 'many' : ''}>${clients.map((now) => clientLine(frame, model, now))}</ul></section>
     ${servers(frame, model)}
   </div>`;
-  const now = clients.map(({ process, belief }) => `${process} ${wordOf(frame, model, belief)}`).join(' · ');
+  const now = clients.map(({ process, belief }) => `${process} ${stateLabel(frame, model, belief)}`).join(' · ');
   return { id: 'now', title: t.thisMoment, now, body };
 }
 
-/** A process of services is there from the beginning. */
-function wordOf({ t }: Frame, { header }: RunModel, belief: Belief): string {
+/** Returns the label for a client state. Service processes count as ready from the start of the run. */
+function stateLabel({ t }: Frame, { header }: RunModel, belief: Belief): string {
   return t.beliefs[header.parts && belief === 'absent' ? 'idle' : belief];
 }
 
@@ -37,9 +37,9 @@ function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateRe
   const { t } = frame;
   const notes: TemplateResult[] = [];
   if (now.frozen?.kind === 'pause') {
-    const stands = now.process === model.header.debugged;
-    const words = pauseLabel(t, now.process, model.header.debugged);
-    notes.push(html`<span class="note ${stands ? 'breakpoint' : ''}">${words}</span>`);
+    const isAtBreakpoint = now.process === model.header.debugged;
+    const label = pauseLabel(t, now.process, model.header.debugged);
+    notes.push(html`<span class="note ${isAtBreakpoint ? 'breakpoint' : ''}">${label}</span>`);
   } else if (now.frozen) {
     notes.push(html`<span class="note">${now.frozen.at ? stopLabel(t, now.frozen.at) : t.frozen}</span>`);
   }
@@ -49,26 +49,26 @@ function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateRe
   }
   if (now.contradicted)
     notes.push(
-      html`<span class="note bad">${t.contradicted(spokesman(now.contradicted), now.contradicted.owner)}</span>`,
+      html`<span class="note bad">${t.contradicted(reportingServers(now.contradicted), now.contradicted.owner)}</span>`,
     );
   else if (now.belief === 'believes')
     notes.push(html`<span class="note bad">${now.hold?.sessionEnded ? t.ends['closeSession'] : t.leaseOut}</span>`);
   if (now.attempts > 1) notes.push(html`<span class="note">${t.attempts(now.attempts)}</span>`);
   return html`<li class="client ${colourClass(model, now.process)} is-${now.belief}">
     <b class="chip-html">${initials(now.process)}</b>${model.header.parts ? html`<span class="process-name">${now.process}</span>` : nothing}
-    <span class="belief"><span class="word">${wordOf(frame, model, now.belief)}</span>${notes}</span>
+    <span class="belief"><span class="word">${stateLabel(frame, model, now.belief)}</span>${notes}</span>
     ${faultButtons(frame, model, now)}
   </li>`;
 }
 
-/** Which links of a client are meant, where it has several. */
+/** Returns a suffix that names the affected links, or '' if the run has only one server. */
 function linksOf({ services }: RunModel, links: readonly FaultSpan[]): string {
   if (services.length < 2) return '';
   return ` · ${links.map(({ target }) => target.slice(target.indexOf('>') + 1)).join(', ')}`;
 }
 
-/** Who says whose the lock is: a server, or most of its kind. */
-function spokesman({ service, of }: NonNullable<ClientState['contradicted']>): string {
+/** Names the server, or range of servers, that reports the lock's owner. */
+function reportingServers({ service, of }: NonNullable<ClientState['contradicted']>): string {
   return `${serverName(service)}${of > 1 ? `…${of}` : ''}`;
 }
 
@@ -85,7 +85,7 @@ function faultButtons(frame: Frame, model: RunModel, { process }: ClientState): 
   </span>`;
 }
 
-/** Kills a client; of one that runs a part of its own, and was killed, starts it again. */
+/** Renders the button that kills a client. For a killed service process, the button restarts it instead. */
 function killButton(frame: Frame, model: RunModel, process: string): TemplateResult {
   const { t } = frame;
   const dead = model.client(process)?.exit !== undefined;

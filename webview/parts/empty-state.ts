@@ -1,9 +1,9 @@
-/** What is shown where there is nothing to show: no lab, or a lab whose services do not run. */
+/** Placeholders shown when no lab is open or a lab's servers failed to start. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { serverName } from '../../src/protocol/server-kinds.ts';
 import type { Frame } from '../state/frame.ts';
 
-/** No lab is open. */
+/** Renders the page shown when no lab is open. */
 export function emptyPage({ t }: Frame): TemplateResult {
   return html`<section class="empty">
     <svg class="emblem" viewBox="0 0 200 74" aria-hidden="true">
@@ -19,7 +19,7 @@ export function emptyPage({ t }: Frame): TemplateResult {
   </section>`;
 }
 
-/** A service has failed to start. */
+/** Renders an alert if a server failed to start. */
 export function failureNote({ t, view }: Frame): TemplateResult | typeof nothing {
   const failed = view.services.find((service) => service.state === 'failed');
   return failed

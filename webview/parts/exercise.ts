@@ -1,4 +1,4 @@
-/** The learner's exercise: the task, how far it has come, and what helps. Shown while the learner's code is chosen. */
+/** The exercise card, with the task, progress and hints. It is shown while the learner's code is selected. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { mine } from '../../src/protocol/catalogue.ts';
@@ -9,7 +9,7 @@ import { icons, outcomeIcons } from './icons.ts';
 import { richText } from './markdown.ts';
 
 type Action = Extract<FromPanel, { type: 'exercise' }>['action'];
-/** What is known of a scene with the learner's code: what it came to last, or what stands from before. */
+/** A scene's status for the learner's code: the latest outcome or, if there is none, the saved progress. */
 type State = 'holds' | 'violated' | 'unknown' | 'aborted' | 'passed' | 'marked' | 'none';
 
 const signs = { ...outcomeIcons, passed: icons.check, marked: icons.check, none: icons.dash };
@@ -28,7 +28,7 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
   return html`<section class="exercise card" aria-labelledby="exercise-title">
     <h3 id="exercise-title">${t.exercise}<span class="dim">${view.mine?.split(/[/\\]/).at(-1) ?? `${lab.id}.ts`}</span></h3>
     <div class="prose">${richText(say(frame, text))}</div>
-    <ol class="passes" aria-label=${t.exerciseScenes}>${scenes.map((scene, i) => sceneState(frame, scene, states[i] ?? 'none'))}${lab.searched ? placesState(frame) : nothing}</ol>
+    <ol class="passes" aria-label=${t.exerciseScenes}>${scenes.map((scene, i) => sceneState(frame, scene, states[i] ?? 'none'))}${lab.searched ? searchState(frame) : nothing}</ol>
     ${allHold ? html`<p class="all-hold">${t.allHold}${lab.searched && !frame.exercise?.places ? ` ${t.tryPlaces}` : nothing}</p>` : nothing}
     <div class="actions">
       ${isSolved ? html`<vscode-button @click=${ask('next')}>${t.nextLab} ›</vscode-button>` : nothing}
@@ -42,7 +42,7 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
   </section>`;
 }
 
-/** The latest is open; those before it make room for the picture. */
+/** Renders a hint. Only the latest hint is expanded, which leaves room for the timeline. */
 function hintLine(frame: Frame, hint: Text, i: number, taken: number): TemplateResult {
   const length = frame.view.lab?.exercise.hints.length ?? 0;
   return html`<li><details ?open=${i === taken - 1}>
@@ -51,13 +51,13 @@ function hintLine(frame: Frame, hint: Text, i: number, taken: number): TemplateR
 }
 
 function sceneState(frame: Frame, scene: SceneInfo, state: State): TemplateResult {
-  const words = frame.t.sceneStates[state];
-  return html`<li class=${state} aria-current=${scene.id === frame.view.scene ? 'step' : 'false'} title=${words}>
-    <span class="sign" role="img" aria-label=${words}>${signs[state]}</span>${say(frame, scene.title)}</li>`;
+  const label = frame.t.sceneStates[state];
+  return html`<li class=${state} aria-current=${scene.id === frame.view.scene ? 'step' : 'false'} title=${label}>
+    <span class="sign" role="img" aria-label=${label}>${signs[state]}</span>${say(frame, scene.title)}</li>`;
 }
 
-/** Whether the code has held at every place between two commands. */
-function placesState({ t, exercise }: Frame): TemplateResult {
+/** Shows whether the code has passed the fault search at every injection point. */
+function searchState({ t, exercise }: Frame): TemplateResult {
   const state = exercise?.places ? 'passed' : 'none';
   return html`<li class=${state} title=${t.sceneStates[state]}>
     <span class="sign" role="img" aria-label=${t.sceneStates[state]}>${signs[state]}</span>${t.everyPlace}</li>`;

@@ -1,4 +1,4 @@
-/** Buttons that place a fault or undo it, while a run is under way. */
+/** Buttons that inject or heal faults during a live run. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { FaultKind } from '../../src/protocol/faults.ts';
 import { initials } from '../model/format.ts';
@@ -9,12 +9,12 @@ import { colourClass } from '../timeline/drawing-context.ts';
 import { icons } from './icons.ts';
 
 export interface FaultButton {
-  /** What it does, in words. */
+  /** The button's tooltip and accessible name. */
   readonly name: string;
   readonly icon: TemplateResult;
   readonly fault: FaultKind;
   readonly targets: readonly string[];
-  /** Places the fault; otherwise it is undone. */
+  /** True to inject the fault, false to heal it. */
   readonly on: boolean;
   readonly disabled?: boolean | undefined;
 }
@@ -24,22 +24,21 @@ export function faultButton(
   { name, icon, fault, targets, on, disabled = false }: FaultButton,
 ): TemplateResult {
   return html`<vscode-button appearance="icon" title=${frame.live ? name : frame.t.faultsOfRun} aria-label=${name} ?disabled=${disabled || !frame.live}
-    @click=${() => place(frame, fault, targets, on)}>${icon}</vscode-button>`;
+    @click=${() => setFault(frame, fault, targets, on)}>${icon}</vscode-button>`;
 }
 
-function place({ act }: Frame, fault: FaultKind, targets: readonly string[], on: boolean): void {
+function setFault({ act }: Frame, fault: FaultKind, targets: readonly string[], on: boolean): void {
   for (const target of targets) act.post({ type: 'fault', fault, target, on });
 }
 
-/** Whether a fault of this kind is still on. */
-export function isOn(stretches: readonly FaultSpan[] | undefined, kind: string, target?: string): boolean {
+/** Returns whether a fault of this kind is still active. */
+export function isOn(spans: readonly FaultSpan[] | undefined, kind: string, target?: string): boolean {
   return (
-    stretches?.some((s) => s.kind === kind && s.to === undefined && (target === undefined || s.target === target)) ??
-    false
+    spans?.some((s) => s.kind === kind && s.to === undefined && (target === undefined || s.target === target)) ?? false
   );
 }
 
-/** What can be done to a server: cut it off from the others of its group, freeze it, end it, start it again with its data or without. */
+/** Renders a server's fault buttons: isolate it from its cluster, freeze, kill, and restart with or without data. */
 export function serverFaults(frame: Frame, { service, down, grouped }: ServiceLane): TemplateResult {
   const { t } = frame;
   const [frozen, killed, cut] = [isOn(down, 'freeze'), isOn(down, 'kill'), isOn(down, 'cut')];
@@ -53,7 +52,7 @@ export function serverFaults(frame: Frame, { service, down, grouped }: ServiceLa
   </span>`;
 }
 
-/** The links of all clients to a server, one by one: a click cuts one, another heals it. */
+/** Renders a toggle for each client's link to a server, which cuts or heals that link. */
 export function linkFaults(frame: Frame, model: RunModel, { service }: ServiceLane): TemplateResult {
   const { t, live } = frame;
   return html`<span class="links">${model.clients.map(({ process, links, exit }) => {
@@ -62,6 +61,6 @@ export function linkFaults(frame: Frame, model: RunModel, { service }: ServiceLa
     const cut = isOn(links, 'cut', target);
     const name = cut ? t.healLink(process, service) : t.cutLink(process, service);
     return html`<button class="link-chip ${colourClass(model, process)} ${cut ? 'is-cut' : ''}" title=${live ? name : t.faultsOfRun}
-      aria-label=${name} aria-pressed=${cut} ?disabled=${!live || exit !== undefined} @click=${() => place(frame, 'cut', [target], !cut)}>${initials(process)}</button>`;
+      aria-label=${name} aria-pressed=${cut} ?disabled=${!live || exit !== undefined} @click=${() => setFault(frame, 'cut', [target], !cut)}>${initials(process)}</button>`;
   })}</span>`;
 }

@@ -1,4 +1,4 @@
-/** The panel's head: which lab, how far it has come, and what it runs on. */
+/** The panel's header, with the lab's title, scene results and servers. */
 import { html, type TemplateResult } from 'lit';
 import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { codeChoices } from '../../src/protocol/client-choices.ts';
@@ -21,7 +21,10 @@ export function panelHeader(frame: Frame, lab: LabInfo): TemplateResult {
   </header>`;
 }
 
-/** What the lab runs on, and who takes part. @param run the one that is shown */
+/**
+ * Renders the line that summarizes the lab's servers and clients.
+ * @param run the displayed run
+ */
 export function statusLine(frame: Frame, lab: LabInfo, run: RunModel | undefined): TemplateResult {
   const facts = runFacts(frame, run);
   return html`<div class="facts-line">
@@ -38,8 +41,8 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
   );
   const results = choices.map((client) => view.results.find((r) => r.scene === scene.id && r.client === client.id));
   const shown = view.results.find((r) => r.scene === scene.id && r.client === view.client);
-  const told = choices.map((client, i) => `${say(frame, client.title)}: ${resultWords(frame, results[i])}`);
-  const label = `${index + 1} · ${say(frame, scene.title)}\n${told.join('\n')}`;
+  const summaries = choices.map((client, i) => `${say(frame, client.title)}: ${resultText(frame, results[i])}`);
+  const label = `${index + 1} · ${say(frame, scene.title)}\n${summaries.join('\n')}`;
   return html`<li>
     <button class="dot ${shown?.outcome ?? 'none'}" aria-current=${current ? 'step' : 'false'} title=${label}
       aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${view.phase === 'running' || view.phase === 'stopping'}
@@ -48,19 +51,19 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
   </li>`;
 }
 
-/** Whether a client has a place in the head: the learner's own code has one once it is chosen or has run. */
+/** Returns whether the learner's code gets a result marker, which it does once it is selected or has run. */
 function shownAtAll({ client, results }: View, id: string): boolean {
   return client === id || results.some((result) => result.client === id);
 }
 
-function resultWords({ t }: Frame, result: Result | undefined): string {
+function resultText({ t }: Frame, result: Result | undefined): string {
   if (!result) return t.sceneStates.none;
   return `${t.sceneStates[result.outcome]}, ${result.expected ? t.asExpected : t.notAsExpected}`;
 }
 
-/** What the lab runs on, in one line whatever is told: while servers start, a person already reaches for the buttons below it. */
+/** Renders the lab's servers on a single line, so that the buttons below do not move while the servers are starting. */
 function servicesLine({ view, t }: Frame, lab: LabInfo): TemplateResult {
-  // Others may still run for a lab that was open before.
+  // Servers from a previously opened lab may still be running.
   const services = lab.services.flatMap(({ id }) => view.services.filter((service) => service.id === id));
   const kinds = [...Map.groupBy(services, ({ kind }) => kind).values()];
   const each = services.map(
@@ -72,7 +75,7 @@ function servicesLine({ view, t }: Frame, lab: LabInfo): TemplateResult {
     ${where.map((fact) => ` · ${fact}`)}</span>`;
 }
 
-/** Servers of one kind, in the state of the one that is worst off. */
+/** Renders all servers of one kind as a single entry with the worst of their states. */
 function kindOfService(t: Strings, alike: readonly LabServerStatus[]): TemplateResult {
   const state =
     (['failed', 'starting', 'stopped'] as const).find((bad) => alike.some((one) => one.state === bad)) ?? 'ready';
@@ -81,7 +84,7 @@ function kindOfService(t: Strings, alike: readonly LabServerStatus[]): TemplateR
   return html`<span class="service ${state}"><i class="state-dot" role="img" aria-label=${t.serviceStates[state]}></i>${count}${serverName(alike[0]?.kind ?? '')} ${version}</span>`;
 }
 
-/** @param run the one that is shown */
+/** @param run the displayed run */
 function runFacts(frame: Frame, run: RunModel | undefined): string {
   const { view, now, live, clock, t } = frame;
   const scene = view.lab?.scenes.find((s) => s.id === view.scene);

@@ -1,4 +1,4 @@
-/** Small signs, drawn on a 16 × 16 grid in the colour of the text. The words that go with them are the control's name. */
+/** Icons on a 16 × 16 grid, drawn in the text color. The control that uses an icon provides the accessible name. */
 import { html, type TemplateResult } from 'lit';
 
 const stroke = (path: string): TemplateResult =>

@@ -11,7 +11,7 @@ export function link(text: string, label: string, open: () => void, style?: stri
   }}>${text}</vscode-link>`;
 }
 
-/** A link that opens a source line in the editor. */
+/** Renders a link that opens a source line in the editor. */
 export function sourceLink({ t, act }: Frame, line: SourceLine, style?: string): TemplateResult {
   return link(sourceLineText(line), t.goTo(sourceLineText(line)), () => act.post({ type: 'goto', line }), style);
 }

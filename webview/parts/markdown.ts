@@ -1,7 +1,7 @@
-/** The little Markdown that texts of a lab may have: paragraphs, code blocks, `code` and **bold**. Everything else stays as it is. */
+/** The Markdown subset used in lab text: paragraphs, code blocks, `code` and **bold**. Other syntax is shown as is. */
 import { html, type TemplateResult } from 'lit';
 
-/** Text only ever becomes text: no part of it is read as HTML. */
+/** Renders Markdown without interpreting any of it as HTML. */
 export function richText(markdown: string): TemplateResult[] {
   // Every second part is the content of a code block.
   return markdown.split(/^```[^\n]*\n([\s\S]*?)^```[ \t]*$/m).flatMap((part, i) => {
@@ -16,7 +16,7 @@ function paragraphs(markdown: string): TemplateResult[] {
     .map((paragraph) => html`<p>${inline(oneLine(paragraph))}</p>`);
 }
 
-/** A line break is a space, but not between Chinese characters. */
+/** Joins lines with spaces, except between Chinese characters. */
 function oneLine(paragraph: string): string {
   return paragraph
     .trim()
@@ -24,7 +24,7 @@ function oneLine(paragraph: string): string {
     .replace(/\s*\n\s*/g, ' ');
 }
 
-/** `code`, **bold** and **bold with `code` in it** in one line of text. */
+/** Renders `code`, **bold** and **bold with `code` in it** within a line. */
 export function inline(text: string): (string | TemplateResult)[] {
   return text.split(/(\*\*.+?\*\*|`[^`]+`)/).flatMap((part) => {
     if (/^\*\*.+\*\*$/.test(part)) return html`<strong>${inline(part.slice(2, -2))}</strong>`;
@@ -33,7 +33,7 @@ export function inline(text: string): (string | TemplateResult)[] {
   });
 }
 
-/** No line ends between a number and its unit. */
+/** Prevents line breaks between a number and its unit. */
 function withUnits(text: string): (string | TemplateResult)[] {
   const parts = text.split(/(\b[\d.]{1,8} (?:[nµm]?s|min)\b)/);
   return parts.map((part, i) => (i % 2 === 1 ? html`<span class="quantity">${part}</span>` : part));

@@ -1,4 +1,4 @@
-/** Under the timeline: the buttons of the replay, and the event at the playhead in words. */
+/** The bar below the timeline, with playback controls and a description of the event at the playhead. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { subjectOf, whatHappened } from '../descriptions/event-text.ts';
 import type { RunModel } from '../model/run-model.ts';

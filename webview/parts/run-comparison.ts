@@ -1,4 +1,4 @@
-/** Another run of the same scene under the one that is shown, on the same axis, with the first difference of the two. */
+/** The Side by side card. It draws another run of the scene on the same axis and marks the first difference. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import { eventText } from '../descriptions/event-text.ts';
@@ -9,16 +9,16 @@ import { clientTitle, type Frame } from '../state/frame.ts';
 import { timeline } from '../timeline/timeline.ts';
 import type { Card } from './card.ts';
 
-/** What the person has opened goes by these names. */
+/** The key that stores whether the card is expanded. It is also the prefix of the keys for the selected run. */
 export const comparisonFold = 'beside';
 const foldOf = ({ header }: RunModel): string => `${comparisonFold} ${header.client}`;
 
-/** Of several runs, the one that was chosen last stands beside. */
+/** Returns the run selected for comparison, or undefined if the card is collapsed. */
 export function comparedRun(others: readonly RunModel[], { isOpen }: Frame['folds']): RunModel | undefined {
   return isOpen(comparisonFold) ? (others.find((other) => isOpen(foldOf(other))) ?? others[0]) : undefined;
 }
 
-/** @param inCard the frame of what stands in a card */
+/** @param inCard the frame with the width of a card's content */
 export function comparisonCard(frame: Frame, inCard: Frame, model: RunModel): Card[] {
   const { others, t, act } = frame;
   if (others.length === 0) return [];
@@ -33,7 +33,7 @@ export function comparisonCard(frame: Frame, inCard: Frame, model: RunModel): Ca
       (other) =>
         html`<button aria-pressed=${other === shown} @click=${() => choose(other)}>${nameOf(frame, other)}</button>`,
     )}</div>`;
-    return html`${others.length > 1 ? choice : nothing} ${parting(frame, model, shown, difference)}
+    return html`${others.length > 1 ? choice : nothing} ${divergence(frame, model, shown, difference)}
       <div class="lanes">${timeline(inCard, shown, difference?.there?.time)}</div>`;
   };
   const now = others.map((other) => nameOf(frame, other)).join(' · ');
@@ -41,7 +41,12 @@ export function comparisonCard(frame: Frame, inCard: Frame, model: RunModel): Ca
   return [{ id: comparisonFold, title, now, aside: nothing, body }];
 }
 
-function parting(frame: Frame, model: RunModel, shown: RunModel, difference: Difference | undefined): TemplateResult {
+function divergence(
+  frame: Frame,
+  model: RunModel,
+  shown: RunModel,
+  difference: Difference | undefined,
+): TemplateResult {
   const { t, act } = frame;
   if (!difference) return html`<p class="dim">${t.beside.same}</p>`;
   const row = (run: RunModel, event: HistoryEvent | undefined): TemplateResult =>
@@ -51,7 +56,7 @@ function parting(frame: Frame, model: RunModel, shown: RunModel, difference: Dif
     <ul class="parting">${row(model, difference.here)}${row(shown, difference.there)}</ul>`;
 }
 
-/** '✓ reference'; of the run before the one that is shown, with the same code, '✗ mine, before'. */
+/** Returns a run's label, such as '✓ reference', or '✗ mine (previous)' for the same client's previous run. */
 function nameOf(frame: Frame, run: RunModel): string {
   const { header, verdict } = run;
   const sign = { holds: '✓', violated: '✗', unknown: '?', aborted: '–' }[verdict?.outcome ?? 'aborted'];

@@ -1,4 +1,4 @@
-/** The scene that is chosen: its words and what can be done with it. */
+/** The selected scene's description and controls. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { type LabInfo, mine, type SceneInfo } from '../../src/protocol/catalogue.ts';
 import { codeChoices } from '../../src/protocol/client-choices.ts';
@@ -7,7 +7,7 @@ import { type Frame, say } from '../state/frame.ts';
 import { icons } from './icons.ts';
 import { inline, richText } from './markdown.ts';
 
-/** @param hasRun as {@link prose} takes it */
+/** @param hasRun see {@link prose} */
 export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: boolean): TemplateResult {
   const { t, act, view } = frame;
   const number = lab.scenes.indexOf(scene) + 1;
@@ -30,26 +30,32 @@ export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: 
   </section>`;
 }
 
-/** Leads on: to the next scene, and after the last to the learner's own code. @param number of the scene that is shown, from 1 */
+/**
+ * Renders the button that selects the next scene or, after the last scene, the learner's code.
+ * @param number the current scene's number, starting at 1
+ */
 function nextButton({ t, act, view, language }: Frame, lab: LabInfo, number: number): TemplateResult | typeof nothing {
   const next = lab.scenes[number];
   if (!next && view.client === mine) return nothing;
-  const [words, name, title, choice] = next
+  const [label, name, title, choice] = next
     ? [t.next, t.nextScene, next.title[language], { scene: next.id }]
     : [t.yourCode, t.yourCode, '', { client: mine }];
   return html`<vscode-button appearance="secondary" class="next" ?disabled=${view.phase === 'running' || view.phase === 'stopping'}
-    aria-label=${name} title=${title} @click=${() => act.post({ type: 'choose', ...choice })}>${words} ›</vscode-button>`;
+    aria-label=${name} title=${title} @click=${() => act.post({ type: 'choose', ...choice })}>${label} ›</vscode-button>`;
 }
 
-/** The words of a scene; @param hasRun they have been read: only what to look at stays, up to a click */
+/**
+ * Renders a scene's description.
+ * @param hasRun if true, only the sentence that says what to watch is shown until the user expands the text
+ */
 export function prose(frame: Frame, scene: SceneInfo, hasRun: boolean): TemplateResult {
   const { t, act, folds } = frame;
   const whole = say(frame, scene.text);
-  const asked = questionIn(whole);
-  const isOpen = !hasRun || asked === whole || folds.isOpen('scene') === true;
+  const summary = questionIn(whole);
+  const isOpen = !hasRun || summary === whole || folds.isOpen('scene') === true;
   if (isOpen) return html`<div class="prose">${richText(whole)}</div>`;
   return html`<div class="prose"><button class="whole" title=${t.wholeText} aria-label=${t.wholeText} aria-expanded="false"
-    @click=${() => act.fold('scene', true)}>…</button> ${inline(asked)}</div>`;
+    @click=${() => act.fold('scene', true)}>…</button> ${inline(summary)}</div>`;
 }
 
 function runButton({ t, act, view }: Frame): TemplateResult {
@@ -62,7 +68,7 @@ function runButton({ t, act, view }: Frame): TemplateResult {
     <span slot="start">${icons.play}</span>${t.run}</vscode-button>`;
 }
 
-/** All choices in sight: to compare the naive client with the reference is what a lab is about. */
+/** Renders the client choices as radio buttons, because comparing naive with reference is the point of a lab. */
 function clientChoice(frame: Frame, lab: LabInfo): TemplateResult {
   const { view, t, act } = frame;
   const busy = view.phase === 'running' || view.phase === 'stopping';
@@ -91,7 +97,7 @@ function clientChoice(frame: Frame, lab: LabInfo): TemplateResult {
   </div>`;
 }
 
-/** 'How does Redisson do?' */
+/** Renders the dropdown for running the scene with a third-party library, such as Redisson. */
 function libraryChoice(frame: Frame, lab: LabInfo): TemplateResult | typeof nothing {
   const { view, t, act } = frame;
   const libraries = codeChoices(lab).filter(({ whose }) => whose === 'library');

@@ -1,4 +1,4 @@
-/** What each server holds at the playhead: a card each, or a line each in one card where there are many. */
+/** Server state at the playhead. Each server gets a card, or a line in a shared card if there are many servers. */
 import { html, nothing, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import { serverName } from '../../src/protocol/server-kinds.ts';
@@ -10,13 +10,13 @@ import type { Frame } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
 import { linkFaults, serverFaults } from './fault-button.ts';
 
-/** So many servers of one kind are told of in a card each. */
+/** Maximum number of servers of one kind that get separate cards. */
 const mostCards = 2;
-/** So many keys of a server are told. */
+/** Maximum number of keys shown per server. */
 const mostKeys = 4;
 
 export function servers(frame: Frame, model: RunModel): TemplateResult[] {
-  // Services reach a server of their own each, of whatever kind.
+  // In a run with services, each service has its own server, so the servers are not grouped by kind.
   if (model.header.parts) return [linesCard(frame, model, model.services)];
   const kinds = Map.groupBy(model.services, ({ kind }) => kind);
   return [...kinds.values()].flatMap((alike) =>
@@ -40,7 +40,7 @@ function outage(frame: Frame, { down }: ServiceLane): TemplateResult | typeof no
 }
 
 function linesCard(frame: Frame, model: RunModel, alike: readonly ServiceLane[]): TemplateResult {
-  // Services keep rows of their own, which have a picture of their own.
+  // The services' rows are shown in a separate card.
   const rows = model.header.parts !== undefined;
   const key = rows ? undefined : alike.flatMap(({ keys }) => keys)[0]?.key;
   return html`<section class="says lines ${rows ? 'of-rows' : ''}"><h5><span>${rows ? frame.t.servers : frame.t.serversSay}${key ? html` <span class="mono">${key}</span>` : nothing}</span><span>${frame.t.linksAndFaults}</span></h5>
@@ -64,7 +64,7 @@ function line(frame: Frame, model: RunModel, service: ServiceLane, key: string |
   </li>`;
 }
 
-/** A row: what it holds, and by whom. */
+/** Renders a row's content and its writer. */
 function rowLines(frame: Frame, model: RunModel, lane: KeyLane): TemplateResult {
   const now = keyAt(lane, frame.at);
   return html`<div class="key ${colourClass(model, now?.owner)}">
@@ -78,7 +78,7 @@ function keyLines(frame: Frame, model: RunModel, lane: KeyLane, { kind }: Servic
   const without = kind === 'zookeeper' ? t.withSession : t.noLease;
   const now = keyAt(lane, frame.at);
   const lease = now?.lease;
-  // Figures stand still for a moment, also where the lease is renewed all the time.
+  // Use the throttled clock so that the numbers stay readable even if the lease is constantly renewed.
   const written = keyAt(lane, frame.clock)?.lease ?? lease;
   return html`<div class="key ${colourClass(model, now?.owner)}">
     <div class="key-line"><span class="mono key-name">${lane.key}</span>${
@@ -91,12 +91,12 @@ function keyLines(frame: Frame, model: RunModel, lane: KeyLane, { kind }: Servic
   </div>`;
 }
 
-/** Of a queue, the name of the node that is first, without the queue's. */
+/** Returns a value for display. For a queue, this is the first znode's name without the queue's path. */
 function shownValue({ key }: KeyLane, value: string): string {
   return value.startsWith(`${key}/`) ? value.slice(key.length + 1) : value;
 }
 
-/** A lease that runs out, as a bar; full where there is none. */
+/** Renders the remaining lease as a bar. The bar is full if the key has no lease. */
 function leaseBar(held: boolean, lease: KeyState['lease']): TemplateResult {
   const share = lease ? lease.left / lease.length : 1;
   return html`<svg class="lease" width="100%" height="4" aria-hidden="true"><rect class="lease-ground" width="100%" height="4" rx="2"></rect>${

@@ -1,4 +1,4 @@
-/** The story of a run: its moments, one of which the playhead stands at. A click or an arrow key steps to another. */
+/** The list of a run's steps. Clicking a step or pressing an arrow key moves the playhead. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { formatTime } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -16,32 +16,32 @@ const directions = new Map([
 
 export function storyCard(frame: Frame, model: RunModel): TemplateResult | typeof nothing {
   const { t, act, at, live } = frame;
-  const moments = live ? [] : storyOf(model);
-  if (moments.length === 0) return nothing;
-  const now = stepAt(moments, at);
+  const steps = live ? [] : storyOf(model);
+  if (steps.length === 0) return nothing;
+  const now = stepAt(steps, at);
   const keys = (e: KeyboardEvent): void => {
     const direction = directions.get(e.key);
     if (direction === undefined) return;
     e.preventDefault();
-    // From the moment that has the focus: the last step may not be drawn yet.
+    // Start from the focused step, because the previous key press may not have been rendered yet.
     const buttons = [...(e.currentTarget as Element).querySelectorAll('button')];
     const here = buttons.findIndex((button) => button.parentElement?.contains(e.target as Node));
-    const next = Math.min(Math.max(here + direction, 0), moments.length - 1);
-    act.seek(moments[next]?.seen ?? at);
+    const next = Math.min(Math.max(here + direction, 0), steps.length - 1);
+    act.seek(steps[next]?.seen ?? at);
     buttons[next]?.focus();
   };
   return html`<ol class="story ${frame.lanes === 'cramped' ? 'cramped' : ''}" aria-label=${t.story.title} @keydown=${keys}>
-    ${moments.map((moment, i) => item(frame, model, moment, i, now))}
+    ${steps.map((step, i) => item(frame, model, step, i, now))}
   </ol>
-  ${frame.lanes === 'cramped' ? html`<p class="story-now" aria-hidden="true">${inline(moments[Math.max(now, 0)]?.describe(t.story) ?? '')}</p>` : nothing}`;
+  ${frame.lanes === 'cramped' ? html`<p class="story-now" aria-hidden="true">${inline(steps[Math.max(now, 0)]?.describe(t.story) ?? '')}</p>` : nothing}`;
 }
 
-function item(frame: Frame, model: RunModel, moment: StoryStep, index: number, now: number): TemplateResult {
+function item(frame: Frame, model: RunModel, step: StoryStep, index: number, now: number): TemplateResult {
   const { t, act } = frame;
-  const { line, seen, time, isCause, describe } = moment;
+  const { line, seen, time, isCause, describe } = step;
   const isNow = index === now;
   const known = model.verdict?.line;
-  // The verdict leads to its own line already.
+  // The verdict already links to its own source line.
   const place = isNow && line && !(known?.file === line.file && known.line === line.line) ? line : undefined;
   return html`<li class="${isNow ? 'now' : ''} ${isCause ? 'cause' : ''} ${place ? 'has-place' : ''}">
     <button aria-current=${isNow ? 'step' : 'false'} tabindex=${index === Math.max(now, 0) ? 0 : -1}

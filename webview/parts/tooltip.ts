@@ -1,13 +1,13 @@
-/** The facts of what the pointer rests on, beside the pointer. */
+/** The tooltip for the timeline element under the pointer. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { tooltipContent } from '../descriptions/tooltip-content.ts';
 import { initials, sourceLineText } from '../model/format.ts';
 import type { Frame } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
 
-/** Distance from the pointer, px. */
+/** Distance from the pointer in pixels. */
 const away = 14;
-/** Room that a tooltip takes at the most below the pointer, px. */
+/** Maximum space that a tooltip needs below the pointer, in pixels. */
 const tall = 190;
 
 export function tooltip({ hover, model, t }: Frame): TemplateResult | typeof nothing {
@@ -16,7 +16,7 @@ export function tooltip({ hover, model, t }: Frame): TemplateResult | typeof not
   const { innerWidth, innerHeight } = window;
   const across = hover.x < innerWidth / 2 ? `left:${hover.x + away}px` : `right:${innerWidth - hover.x + away}px`;
   const along = hover.y + tall < innerHeight ? `top:${hover.y + away}px` : `bottom:${innerHeight - hover.y + away}px`;
-  // As a property, not an attribute: the page's policy allows no style attributes.
+  // Set the style as a property, because the content security policy forbids style attributes.
   return html`<div class="tooltip" role="tooltip" .style=${`${across};${along}`}>
     <div class="tooltip-title">${facts.process ? html`<b class="chip-html ${colourClass(model, facts.process)}">${initials(facts.process)}</b>` : nothing}<span>${facts.title}</span></div>
     <dl>${facts.rows.map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>

@@ -1,4 +1,4 @@
-/** The verdict: what happened, in a sentence, whose line did it, and whether the lab had said so. */
+/** The verdict card, which shows what happened, the source line responsible, and whether the outcome was expected. */
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { mine } from '../../src/protocol/catalogue.ts';
@@ -14,7 +14,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
   const { t } = frame;
   if (!verdict) {
     if (!frame.live) return nothing;
-    // A dot that stands still: a ring that turns would have the page paint twice as often as the run has news.
+    // Use a static dot. A spinner would repaint the page twice as often as events arrive.
     return html`<section class="verdict pending"><span class="recording" aria-hidden="true"></span><p>${t.judging}</p></section>`;
   }
   const why =
@@ -36,14 +36,14 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
 function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {
   const { t, act, model } = frame;
   const made = line ? [sourceLink(frame, line)] : [];
-  // A story leads to each of its moments.
-  const isTold = model !== undefined && storyOf(model).length > 0;
-  if (interval && !isTold) made.push(link(t.stepToIt, t.stepToIt, () => act.seek(interval.to)));
+  // If the run has steps, they already link to the relevant times.
+  const hasSteps = model !== undefined && storyOf(model).length > 0;
+  if (interval && !hasSteps) made.push(link(t.stepToIt, t.stepToIt, () => act.seek(interval.to)));
   return made;
 }
 
 function remarkOn({ t, model, view }: Frame, { outcome, expected }: Verdict): string | undefined {
-  // The lab has said nothing of what a library does.
+  // Labs define no expected outcome for third-party libraries.
   if (model && libraryIn(model.header.lab, model.header.client)) return undefined;
   const own = model?.header.client === mine;
   if (own && outcome === 'violated' && !expected) return t.ownViolation;

@@ -1,4 +1,4 @@
-/** The code of a shared run: the line that is to blame, the one at the playhead, and those that did something. */
+/** A shared run's source code. It marks the blamed line, the line at the playhead, and lines that sent commands. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { ref } from 'lit/directives/ref.js';
 import type { SourceLine } from '../../src/protocol/history.ts';
@@ -16,17 +16,20 @@ import { highlight } from './syntax-highlighting.ts';
 export class CodePane {
   readonly #files: readonly SharedFile[];
   readonly #reveal: (line: SourceLine) => void;
-  /** What is in sight, and where the playhead was then, which leads on as soon as it moves; undefined: it has just been asked for. */
+  /**
+   * The line in view and the playhead time when it was chosen. The pane follows the playhead again once it moves. `at`
+   * is undefined for a line that was just requested.
+   */
   #shown: { readonly line: SourceLine; readonly at: number | undefined } | undefined;
   #scrolledTo = '';
 
-  /** @param reveal moves the playhead to what a line did */
+  /** @param reveal moves the playhead to a line's operation */
   constructor(files: readonly SharedFile[], reveal: (line: SourceLine) => void) {
     this.#files = files;
     this.#reveal = reveal;
   }
 
-  /** Brings a line into sight, until the playhead moves. */
+  /** Shows a line until the playhead moves. */
   show(line: SourceLine): void {
     if (this.#has(line)) this.#shown = { line, at: undefined };
   }
@@ -68,7 +71,10 @@ export class CodePane {
     return html`<li class="${isNow ? 'now' : ''} ${isGuilty ? 'guilty' : ''}">${number}<code>${pieces}</code></li>`;
   }
 
-  /** The line that the reader has asked for; else the one at the playhead, and before that has moved, the one to blame, or by which it held. */
+  /**
+   * Returns the line that the reader requested or, after the playhead moves, the line at the playhead. Starts with the
+   * blamed line, or the decisive line of a passing run.
+   */
   #lineIn({ at }: Frame, model: RunModel, first: SharedFile): SourceLine {
     const decisive = model.verdict?.line ?? storyOf(model).findLast(({ did }) => did && this.#has(did))?.did;
     const shown = this.#shown ?? { line: decisive ?? { file: first.file, line: firstLine(model, first.file) }, at };
@@ -81,7 +87,7 @@ export class CodePane {
     return this.#files.some((one) => one.file === file);
   }
 
-  /** Only the code moves, and only when another line is meant: the page stays where the reader has it. */
+  /** Scrolls the code when the current line changes, without scrolling the page. */
   #scroll(list: Element | undefined, { file, line }: SourceLine): void {
     const place = `${file}:${line}`;
     const row = list?.children[line - 1];
@@ -91,7 +97,7 @@ export class CodePane {
   }
 }
 
-/** The line of the story's moment at `at`, ns; else the last one that did something by then. */
+/** Returns the source line of the step at `at` nanoseconds, or of the latest event up to that time. */
 function lineAt(model: RunModel, at: number): SourceLine | undefined {
   const moments = storyOf(model);
   const moment = moments[stepAt(moments, at)];
@@ -104,7 +110,7 @@ function lineAt(model: RunModel, at: number): SourceLine | undefined {
   return undefined;
 }
 
-/** The lines that did something in a run, by file. */
+/** Returns the lines that started an operation during the run, grouped by file. */
 const linesOf = memoizeByRun((model): ReadonlyMap<string, ReadonlySet<number>> => {
   const lines = [...model.operations.values()].flatMap(({ line }) => line ?? []);
   return new Map(

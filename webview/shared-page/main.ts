@@ -1,4 +1,4 @@
-/** The entry of a run that was given away: the panel's picture of it, with its code, from what the page itself holds. */
+/** The entry point of a shared run's page. It renders the run and its code from data embedded in the page. */
 import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
 import type { FromPanel } from '../../src/protocol/panel-messages.ts';
 import { emptyView, type View } from '../../src/protocol/panel-state.ts';
@@ -16,7 +16,7 @@ function dataIn(id: string): string {
   return document.getElementById(id)?.textContent ?? '';
 }
 
-/** The lab as it was when the run had ended. */
+/** Reconstructs the lab's view as it was at the end of the run. */
 function viewOf({ lab }: SharedRun, header: RunHeader, events: HistoryEvent[]): View {
   const { runtime, scene, client } = header;
   const services = header.services.map(({ id, kind, version }) => {
@@ -25,7 +25,7 @@ function viewOf({ lab }: SharedRun, header: RunHeader, events: HistoryEvent[]): 
   return { ...emptyView, lab, services, scene, client, run: { header, events } };
 }
 
-/** Arrow keys step through the story wherever the reader is on the page. */
+/** Forwards arrow keys to the list of steps when no control has the focus. */
 function takeArrows(event: KeyboardEvent): void {
   const { key, target } = event;
   if (!key.startsWith('Arrow') || target !== document.body) return;
@@ -52,11 +52,11 @@ const post = (message: FromPanel): void => {
   code.show(message.line);
   app.schedule();
 };
-// The page keeps nothing: whoever opens it again sees it as it was given.
+// The page stores no state, so it always opens as it was shared.
 const folds = new Folds({ getState: () => undefined, setState: () => {} });
-const speak = (language: View['scene']): void => app.receive({ type: 'hello', language: languageOf(language) });
-const app = new App(root, (frame) => sharedPage(frame, code, speak), post, folds);
-speak(navigator.language);
+const setLanguage = (language: View['scene']): void => app.receive({ type: 'hello', language: languageOf(language) });
+const app = new App(root, (frame) => sharedPage(frame, code, setLanguage), post, folds);
+setLanguage(navigator.language);
 app.receive({
   type: 'view',
   message: { type: 'snapshot', seq: 0, now: -1, view: viewOf(shared, header, events) },

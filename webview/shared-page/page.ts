@@ -1,4 +1,4 @@
-/** What stands where on the page of a shared run: the panel's picture, beside or above the code. */
+/** The layout of a shared run's page, with the timeline beside or above the code. */
 import { html, type TemplateResult } from 'lit';
 import type { Language } from '../../src/protocol/text.ts';
 import { run } from '../page.ts';
@@ -10,10 +10,10 @@ import type { CodePane } from './code-pane.ts';
 import { strings } from './strings.ts';
 import { languageChoice } from './theme-and-language.ts';
 
-/** With so much room the code stands beside the picture, px; and so wide it is then, with the gap between them: see shared.css. */
+/** Minimum page width for two columns, and the code column's width including the gap, in pixels. See shared.css. */
 const beside = { from: 980, code: 500 } as const;
 
-export function sharedPage(whole: Frame, code: CodePane, speak: (language: Language) => void): TemplateResult {
+export function sharedPage(whole: Frame, code: CodePane, setLanguage: (language: Language) => void): TemplateResult {
   const isWide = whole.width >= beside.from;
   const frame = isWide ? { ...whole, width: whole.width - beside.code } : whole;
   const { view, model, language, t } = frame;
@@ -28,7 +28,7 @@ export function sharedPage(whole: Frame, code: CodePane, speak: (language: Langu
     <article>
       <header class="title-line">
         <h1><span class="dim">${t.tracks[view.lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${say(frame, view.lab.title)}</h1>
-        ${languageChoice(language, speak)}
+        ${languageChoice(language, setLanguage)}
       </header>
       <h2>${say(frame, scene.title)} <span class="dim">· ${clientTitle(frame, model)}</span></h2>
       ${prose(frame, scene, true)}

@@ -1,4 +1,4 @@
-/** Code in lines; TypeScript in colours: comments, strings, numbers and keywords. Everything is put on the page as text. */
+/** Highlights comments, strings, numbers and keywords in TypeScript and JavaScript. Code is never inserted as HTML. */
 import tokens from 'js-tokens';
 import { html, type TemplateResult } from 'lit';
 
@@ -10,9 +10,12 @@ const keywords = new Set(
 
 let last: { readonly code: string; readonly lines: readonly TemplateResult[][] } | undefined;
 
-/** The pieces of each line. @param file its name, which says in what language it is */
+/**
+ * Returns the rendered tokens of each line.
+ * @param file the file name, which determines the language
+ */
 export function highlight(file: string, code: string): readonly TemplateResult[][] {
-  // The page is drawn at each step, and the file stays.
+  // Cache the result, because the page is redrawn at every step and the file rarely changes.
   if (last?.code !== code) {
     const whole = code.trimEnd();
     const isScript = /\.[cm]?[jt]s$/i.test(file);

@@ -3,7 +3,7 @@ import { html, type TemplateResult } from 'lit';
 import type { Language } from '../../src/protocol/text.ts';
 import { strings } from './strings.ts';
 
-/** Sets the theme class that VS Code would set, from the browser's colour scheme. */
+/** Sets the theme class that VS Code would set, based on the browser's color scheme. */
 export function followTheme(): void {
   const light = matchMedia('(prefers-color-scheme: light)');
   const apply = (): void => {

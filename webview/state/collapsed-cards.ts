@@ -1,7 +1,7 @@
-/** Which cards the person has opened and folded, by lab. It outlasts the page, which is gone whenever the panel is hidden. */
+/** Persists which cards the user has expanded or collapsed in each lab. VS Code discards a hidden panel's page. */
 import * as v from 'valibot';
 
-/** What a webview keeps: VS Code's own, for as long as the panel is there. */
+/** VS Code's webview state, which lasts until the panel is closed. */
 export interface StateStorage {
   getState(): unknown;
   setState(state: unknown): void;
@@ -18,7 +18,7 @@ export class Folds {
     this.#labs = v.parse(kept, memory.getState()).folds;
   }
 
-  /** undefined: the person has left it as it was. */
+  /** Returns whether a card is open, or undefined if the user has not toggled it. */
   isOpen(lab: string, card: string): boolean | undefined {
     return this.#labs[lab]?.[card];
   }

@@ -1,9 +1,12 @@
-/** Takes lanes out of the picture of a run that has ended until all that its story needs is on the screen at once. */
+/** Hides lanes of a finished run until its steps and timeline fit in the window together. */
 import type { RunModel } from '../model/run-model.ts';
 
 /**
- * Which lanes are drawn beside those that the scene asks for: those of the story, of these only the clients', or none. 'cramped':
- * none, and the story tells one moment at a time.
+ * The lanes drawn in addition to those that the scene lists:
+ * - story: all lanes involved in the steps
+ * - clients: only the client lanes involved in the steps
+ * - none: no additional lanes
+ * - cramped: no additional lanes, and only one step is shown at a time
  */
 export type Lanes = 'story' | 'clients' | 'none' | 'cramped';
 
@@ -14,15 +17,19 @@ export class Fit {
   #fittedFor: string | undefined;
   #model: RunModel | undefined;
 
-  /** Begins with all lanes of the story again when there is another run, or another place for it. */
-  begin(model: RunModel | undefined, place: string): void {
-    if (model === this.#model && place === this.#fittedFor) return;
+  /** Resets to the fullest layout when the run or the available space changes. */
+  begin(model: RunModel | undefined, layoutKey: string): void {
+    if (model === this.#model && layoutKey === this.#fittedFor) return;
     this.#model = model;
-    this.#fittedFor = place;
+    this.#fittedFor = layoutKey;
     this.lanes = 'story';
   }
 
-  /** @param bottom of the picture, px from the top of the page; @returns whether it is to be drawn again, with fewer lanes */
+  /**
+   * Switches to the next smaller layout if the timeline does not fit.
+   * @param bottom the timeline's bottom edge, in pixels from the top of the page
+   * @returns whether the panel must be redrawn
+   */
   tighten(bottom: number, height: number): boolean {
     const next = fewer[this.lanes];
     if (bottom <= height || next === undefined) return false;

@@ -1,4 +1,4 @@
-/** All that one drawing of the panel needs. Made anew for each frame; nothing in it changes while it is drawn. */
+/** The input for one render of the panel. It is rebuilt for each frame and does not change during rendering. */
 
 import { codeChoices } from '../../src/protocol/client-choices.ts';
 import type { ExerciseProgress, FromPanel } from '../../src/protocol/panel-messages.ts';
@@ -10,25 +10,25 @@ import type { Strings } from '../strings/strings.ts';
 import type { Lanes } from './fit-to-window.ts';
 import type { Speed } from './playback.ts';
 
-/** What the pointer rests on: see `tooltip-content.ts`. */
+/** The element under the pointer. See `tooltip-content.ts`. */
 export interface Hover {
   readonly ref: string;
-  /** Of the pointer, px in the window. */
+  /** The pointer's position in the window, in pixels. */
   readonly x: number;
   readonly y: number;
 }
 
-/** What a person can do in the panel besides asking the host for something. */
+/** User actions. All except `post` are handled within the panel. */
 export interface Actions {
   post(message: FromPanel): void;
-  /** Moves the playhead, ns. */
+  /** Moves the playhead to `time` nanoseconds. */
   seek(time: number): void;
-  /** To the event before (-1) or after (1) the playhead; `far`: to the one that matters. */
+  /** Moves to the previous (-1) or next (1) event. With `far`, stops only at major events. */
   step(direction: -1 | 1, far?: boolean): void;
   togglePlay(): void;
   nextSpeed(): void;
   hover(hover: Hover | undefined): void;
-  /** Opens a card, or folds it. */
+  /** Expands or collapses a card. */
   fold(card: string, isOpen: boolean): void;
 }
 
@@ -36,40 +36,40 @@ export interface Frame {
   readonly t: Strings;
   readonly language: Language;
   readonly view: View;
-  /** What the learner has done in the lab that is shown; nothing while that is not known. */
+  /** The learner's progress in the current lab, or undefined until the host sends it. */
   readonly exercise: ExerciseProgress | undefined;
   readonly model: RunModel | undefined;
-  /** The latest runs of the same scene with other code; none while a run is under way. */
+  /** Other runs of the same scene that are available for comparison. Empty during a live run. */
   readonly others: readonly RunModel[];
-  /** The one of them that is drawn as well. */
+  /** The run selected for comparison. */
   readonly beside: RunModel | undefined;
-  /** A run is under way and the picture grows. */
+  /** Whether a run is in progress. */
   readonly live: boolean;
-  /** Up to where there is something to draw, ns: the run's clock, or its end. */
+  /** The current time of a live run, or the end of a finished run, in nanoseconds. */
   readonly now: number;
-  /** The moment that is looked at, ns. */
+  /** The playhead time in nanoseconds. */
   readonly at: number;
-  /** The same as it is written: figures that run at 60 a second cannot be read, while a run is live they change 20 times a second. */
+  /** The playhead time for displayed numbers. In a live run it changes only 10 times per second, to stay readable. */
   readonly clock: number;
   readonly playing: boolean;
   readonly speed: Speed;
-  /** Where the time axis ends, ns. */
+  /** End of the time axis in nanoseconds. */
   readonly axisEnd: number;
-  /** Width of the panel's content, px. */
+  /** Width of the panel's content in pixels. */
   readonly width: number;
   readonly hover: Hover | undefined;
   readonly lanes: Lanes;
-  /** What the person has made of the cards of this lab; undefined: nothing. */
+  /** Whether the user has expanded or collapsed each card in this lab. Undefined for a card that was never toggled. */
   readonly folds: { isOpen(card: string): boolean | undefined };
   readonly act: Actions;
 }
 
-/** A text of the lab or of the run in the language of the panel. */
+/** Returns a text in the panel's language. */
 export function say(frame: Frame, text: Text): string {
   return text[frame.language];
 }
 
-/** The display name of the code that a run's clients executed. */
+/** Returns the display name of the code that a run's clients executed. */
 export function clientTitle(frame: Frame, { header }: RunModel): string {
   const client = frame.view.lab && codeChoices(frame.view.lab).find(({ id }) => id === header.client);
   return client ? say(frame, client.title) : fileName(header.client);

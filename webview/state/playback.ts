@@ -1,4 +1,4 @@
-/** Where the playhead is: at the live edge while a run is under way; afterwards where a person puts it, or moving as time does. */
+/** The playhead. It follows the end of a live run. After the run, the user can move it or replay the run. */
 import type { HistoryEvent } from '../../src/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { lastIndex } from '../model/sorted-lists.ts';
@@ -9,18 +9,18 @@ export type Speed = (typeof speeds)[number];
 const time = (event: HistoryEvent): number => event.time;
 
 export class Playback {
-  /** undefined: at the end of what there is. */
+  /** The playhead time, or undefined to follow the end of the run. */
   #at: number | undefined;
   playing = false;
   speed: Speed = 1;
 
-  /** Back to the end: a new run, or another snapshot of it. */
+  /** Moves back to the end. Called for each new run or snapshot. */
   follow(): void {
     this.#at = undefined;
     this.playing = false;
   }
 
-  /** The moment looked at, ns, when the picture reaches to `end`. */
+  /** Returns the playhead time in nanoseconds, capped at `end`. */
   at(end: number): number {
     return Math.min(this.#at ?? end, end);
   }
@@ -30,7 +30,7 @@ export class Playback {
     this.#at = Math.max(0, at);
   }
 
-  /** Plays on, or from the beginning when it is at the end. */
+  /** Starts or pauses playback. At the end of the run, playback starts from the beginning. */
   toggle(end: number): void {
     this.playing = !this.playing;
     if (this.playing && this.at(end) >= end) this.#at = 0;
@@ -40,7 +40,7 @@ export class Playback {
     this.speed = speeds[(speeds.indexOf(this.speed) + 1) % speeds.length] ?? 1;
   }
 
-  /** `elapsed` ns of real time went by. */
+  /** Advances playback by `elapsed` nanoseconds of real time. */
   advance(elapsed: number, end: number): void {
     if (!this.playing) return;
     const at = this.at(end) + elapsed * this.speed;
@@ -52,7 +52,7 @@ export class Playback {
   }
 }
 
-/** Whether a step stops at an event: all but log lines, looks without a change, and attempts that came to nothing. */
+/** Returns whether stepping stops at an event. It skips logs, the verdict, sampled state and unsuccessful attempts. */
 export function isStep(model: RunModel, event: HistoryEvent): boolean {
   if (event.type === 'log' || event.type === 'verdict') return false;
   if (event.type === 'state') return event.cause !== 'seen';
@@ -62,7 +62,7 @@ export function isStep(model: RunModel, event: HistoryEvent): boolean {
   return !(operation.outcome === 'ok' && operation.reply === null);
 }
 
-/** Whether an event changes who holds what or what is broken: where a far step stops. */
+/** Returns whether an event is a fault, an exit, or a change of lock ownership or server state. Far steps stop here. */
 export function isMajorEvent(model: RunModel, event: HistoryEvent): boolean {
   if (event.type === 'fault') return true;
   if (event.type === 'life') return event.phase === 'exit';
@@ -72,7 +72,7 @@ export function isMajorEvent(model: RunModel, event: HistoryEvent): boolean {
   );
 }
 
-/** Time of the next event at which to stop, ns; the run's edge when there is none. */
+/** Returns the time of the next stop in nanoseconds, or the run's start or end if there is none. */
 export function stepFrom(model: RunModel, at: number, direction: -1 | 1, far: boolean): number {
   const stops = far ? isMajorEvent : isStep;
   const here = lastIndex(model.events, at, time);
@@ -83,7 +83,7 @@ export function stepFrom(model: RunModel, at: number, direction: -1 | 1, far: bo
   return direction > 0 ? model.end : 0;
 }
 
-/** The event that the read-out shows at `at`: the last one that a step would stop at. */
+/** Returns the event that the readout shows at `at`: the latest event at which stepping would stop. */
 export function eventAt(model: RunModel, at: number): HistoryEvent | undefined {
   for (let i = lastIndex(model.events, at, time); i >= 0; i--) {
     const event = model.events[i] as HistoryEvent;

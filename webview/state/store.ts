@@ -1,4 +1,4 @@
-/** What the panel knows: the view as the lab process has it, kept up by numbered batches, and the run folded for drawing. */
+/** The panel's state: a copy of the lab process's view, updated by numbered batches, and the models of its runs. */
 import type { HistoryEvent, RunHeader } from '../../src/protocol/history.ts';
 import type { ExerciseProgress, ToPanel } from '../../src/protocol/panel-messages.ts';
 import { applyChange, type Change, emptyView, type View, type ViewMessage } from '../../src/protocol/panel-state.ts';
@@ -12,25 +12,25 @@ export class Store {
   view: View = emptyView;
   language: Language = 'en';
   #exercise: ExerciseProgress | undefined;
-  /** The run that is shown: the view's own, or an earlier one of what is chosen. */
+  /** The displayed run: the latest run, or an earlier run of the selected scene and client. */
   model: RunModel | undefined;
-  /** The view's own, which grows while it is under way. */
+  /** The view's current run, which grows while it is live. */
   #latest: RunModel | undefined;
   #past: readonly RunModel[] = [];
-  /** Counts the runs and snapshots shown, so that others notice a new one. */
+  /** A counter that increases whenever a different run or snapshot is displayed. */
   generation = 0;
   #seq: number | undefined;
   #asked = false;
-  /** The run's clock at a moment of ours: ns and ms. */
+  /** The run's clock (nanoseconds) and the panel's clock (milliseconds) at the same instant. */
   #clock: { readonly run: number; readonly here: number } | undefined;
-  readonly #ask: () => void;
+  readonly #requestSnapshot: () => void;
 
-  /** @param ask asks for a snapshot */
-  constructor(ask: () => void) {
-    this.#ask = ask;
+  /** @param requestSnapshot requests a new snapshot after a batch was missed */
+  constructor(requestSnapshot: () => void) {
+    this.#requestSnapshot = requestSnapshot;
   }
 
-  /** @param here when the message came, ms of `performance.now()` */
+  /** @param here the message's arrival time from `performance.now()`, in milliseconds */
   receive(message: Exclude<ToPanel, { type: 'reveal' }>, here: number): void {
     if (message.type === 'hello') {
       this.language = message.language;
@@ -61,17 +61,17 @@ export class Store {
     this.#batch(inner, here);
   }
 
-  /** What the learner has done in the lab that is shown. */
+  /** The learner's progress in the current lab. */
   get exercise(): ExerciseProgress | undefined {
     return this.#exercise?.lab === this.view.lab?.id ? this.#exercise : undefined;
   }
 
-  /** Whether a run is under way. */
+  /** Whether a run is in progress. */
   get live(): boolean {
     return this.#clock !== undefined && this.model !== undefined && this.model.verdict === undefined;
   }
 
-  /** Up to where there is something to draw, ns: the run's clock while it runs, else its end. */
+  /** Returns the current time of a live run, or the end of a finished run, in nanoseconds. */
   now(here: number): number {
     const end = this.model?.end ?? 0;
     if (!this.live || !this.#clock) return end;
@@ -80,11 +80,11 @@ export class Store {
 
   #batch(batch: Batch, here: number): void {
     if (this.#seq === undefined || this.#asked) return;
-    // An old one may still be on its way when a snapshot has come.
+    // An old batch can arrive after a newer snapshot.
     if (batch.seq <= this.#seq) return;
     if (batch.seq !== this.#seq + 1) {
       this.#asked = true;
-      this.#ask();
+      this.#requestSnapshot();
       return;
     }
     this.#seq = batch.seq;
@@ -97,7 +97,7 @@ export class Store {
     this.view = applyChange(this.view, change);
     if (this.view.run !== run) this.#fold();
     else if (change.type === 'standing') this.#choose();
-    if (change.type === 'events') for (const event of change.events) this.#latest?.add(this.#said(event));
+    if (change.type === 'events') for (const event of change.events) this.#latest?.add(this.#formatted(event));
   }
 
   #fold(): void {
@@ -111,12 +111,12 @@ export class Store {
   #folded(header: RunHeader, events: readonly HistoryEvent[]): RunModel {
     return new RunModel(
       header,
-      events.map((event) => this.#said(event)),
+      events.map((event) => this.#formatted(event)),
     );
   }
 
-  /** As the panel says what is in it. */
-  #said(event: HistoryEvent): HistoryEvent {
+  /** Formats an event's money fields for display. */
+  #formatted(event: HistoryEvent): HistoryEvent {
     return withMoney(event, this.view.lab?.meanings?.money);
   }
 
@@ -124,7 +124,9 @@ export class Store {
     return this.#latest ? [this.#latest, ...this.#past] : this.#past;
   }
 
-  /** Beside the run that is shown, once it has ended: the latest of the scene with each other code, and the one before it with the same. */
+  /**
+   * Runs to compare with a finished run: the scene's latest run for each other client, and this client's previous run.
+   */
   get others(): readonly RunModel[] {
     const { model } = this;
     if (!model?.verdict) return [];
@@ -139,7 +141,7 @@ export class Store {
       .sort((a, b) => Number(a.header.client === client) - Number(b.header.client === client));
   }
 
-  /** What was run before is in sight again when it is chosen again. */
+  /** Displays the latest run of the selected scene and client, if there is one. */
   #choose(): void {
     const { lab, scene, client } = this.view;
     const isChosen = ({ header }: RunModel): boolean =>

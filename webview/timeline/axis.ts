@@ -31,7 +31,7 @@ export function timeAxis(
     })}</g>`;
 }
 
-/** The part of the axis that the playhead's label covers, px. */
+/** Returns the part of the axis that the playhead's label covers, in pixels. */
 export function playheadBox(scale: Scale, at: number, label: string): { left: number; width: number } {
   // Digits are equally wide, so one cached measurement serves all times.
   const width = textWidth(label.replace(/\d/g, '0'), pageFonts().mono) + 12;

@@ -1,13 +1,13 @@
-/** The threads between processes of services: from a call to its handling. */
+/** Arrows for calls between service processes. */
 import type { SVGTemplateResult } from 'lit';
 import { colourClass, type Picture } from './drawing-context.ts';
 import type { ClientRow } from './layout.ts';
 import { arrowGroup, Paths } from './svg-paths.ts';
 
-/** Threads closer together than this are left out, px. */
-const least = 5;
+/** Minimum distance between arrows in pixels. Closer arrows are omitted. */
+const minGap = 5;
 
-/** A thread from where each call was sent to where the other process began with it. One that never arrived has none. */
+/** Draws an arrow from each call to the start of its handler. Calls that never arrived get no arrow. */
 export function callArrows({ model, layout, scale }: Picture): SVGTemplateResult[] {
   if (!model.header.parts) return [];
   const rows = new Map(layout.clients.map((row) => [row.lane.process, row]));
@@ -19,18 +19,23 @@ export function callArrows({ model, layout, scale }: Picture): SVGTemplateResult
     const [caller, called] = [rows.get(call.process), rows.get(handling.process)];
     const [from, to] = [scale.x(call.from), scale.x(handling.from)];
     const link = `${call.process}>${handling.process}`;
-    if (!caller || !called || from - (last.get(link) ?? Number.NEGATIVE_INFINITY) < least) continue;
+    if (!caller || !called || from - (last.get(link) ?? Number.NEGATIVE_INFINITY) < minGap) continue;
     last.set(link, from);
     const style = colourClass(model, call.process);
-    const [line, tip] = thread(caller, called, from, to);
+    const [line, tip] = arrowPath(caller, called, from, to);
     lines.add(style, from, line);
     tips.add(style, from, tip);
   }
   return lines.styles().map((style) => arrowGroup(`thread call ${style}`, lines.of(style), tips.of(style)));
 }
 
-/** Straight along the time of the call, and over to that of its handling at the end. */
-function thread(caller: ClientRow, called: ClientRow, from: number, to: number): readonly [line: string, tip: string] {
+/** Returns an arrow that runs vertically at the time of the call, then bends toward the handler's start time. */
+function arrowPath(
+  caller: ClientRow,
+  called: ClientRow,
+  from: number,
+  to: number,
+): readonly [line: string, tip: string] {
   const down = called.top > caller.top ? 1 : -1;
   const middle = (row: ClientRow): number => row.bar + row.barHeight / 2;
   const end = middle(called) - down * 2;

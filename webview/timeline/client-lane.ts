@@ -1,4 +1,4 @@
-/** The lane of a client: what it believes and what it does. */
+/** A client's lane, which shows its operations and its own view of the lock. */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import { initials } from '../model/format.ts';
 import { commandMarks, isMajor } from './command-marks.ts';
@@ -9,8 +9,8 @@ import type { ClientRow } from './layout.ts';
 import { cross, horizontal, Paths, vertical } from './svg-paths.ts';
 import { fitText, textWidth } from './text-width.ts';
 
-/** Ticks closer together than this are drawn as one, px. */
-const least = 3;
+/** Ticks less than this many pixels apart are drawn as one. */
+const minGap = 3;
 
 export function clientLane(picture: Picture, row: ClientRow): SVGTemplateResult {
   return svg`<g class="lane ${colourClass(picture.model, row.lane.process)}">
@@ -35,7 +35,7 @@ function chip({ layout, font }: Picture, { lane, bar, barHeight }: ClientRow): S
   }
 }
 
-/** Where it stood at a breakpoint: the whole lane stands still, while the others go on. */
+/** Shades the whole lane while the client is paused at a breakpoint and the other clients keep running. */
 function breakpoints({ scale, frame, model }: Picture, { lane, top, bottom }: ClientRow): SVGTemplateResult[] {
   if (lane.process !== model.header.debugged) return [];
   const pauses = lane.frozen.filter(({ kind }) => kind === 'pause');
@@ -46,7 +46,7 @@ function breakpoints({ scale, frame, model }: Picture, { lane, top, bottom }: Cl
   });
 }
 
-/** From when the client was ready until it ended. */
+/** Draws a line from when the client became ready until it exited. */
 function lifeLine({ scale, frame, layout }: Picture, { lane, bar, barHeight }: ClientRow): SVGTemplateResult {
   const y = bar + barHeight / 2;
   const line = (left: number, right: number): string => horizontal(y, left, right);
@@ -60,13 +60,13 @@ function lifeLine({ scale, frame, layout }: Picture, { lane, bar, barHeight }: C
   return svg`<path class="lane-ground" d=${line(layout.left, layout.right)}></path>${lives.draw()}`;
 }
 
-/** Where it was killed, and then started again. */
+/** Marks each crash that was followed by a restart. */
 function deaths({ scale }: Picture, { lane, bar, barHeight }: ClientRow): SVGTemplateResult[] {
   const y = bar + barHeight / 2;
   return lane.deaths.map(({ time }) => svg`<path class="killed" d=${cross(scale.x(time), y, 5)}></path>`);
 }
 
-/** While it waits: a dotted line, and a tick for each command that came to nothing. */
+/** Draws a dotted line while the client is waiting, with a tick for each command that had no effect. */
 function waits({ scale, frame }: Picture, { lane, bar, barHeight }: ClientRow): SVGTemplateResult[] {
   const y = bar + barHeight / 2;
   const paths = new Paths();
@@ -82,22 +82,22 @@ function waits({ scale, frame }: Picture, { lane, bar, barHeight }: ClientRow): 
   last = Number.NEGATIVE_INFINITY;
   for (const command of lane.commands) {
     const x = scale.x(command.from);
-    if (x - last < least || isMajor(command)) continue;
+    if (x - last < minGap || isMajor(command)) continue;
     paths.add('attempts', x, vertical(x, y - half, y + half));
     last = x;
   }
   return paths.draw();
 }
 
-/** How the client ended. */
+/** Marks where the client exited or was killed. */
 function end(picture: Picture, { lane, bar, barHeight }: ClientRow): SVGTemplateResult | typeof nothing {
   const { scale, frame, layout, font } = picture;
   if (!lane.exit) return nothing;
   const x = scale.x(lane.exit.time);
   const y = bar + barHeight / 2;
   if (!lane.exit.killed) return svg`<path class="life-end" d=${vertical(x, y - 4, y + 4)}></path>`;
-  const words = frame.t.killedMark;
-  const room = layout.right - x - 10 > textWidth(words, font);
+  const label = frame.t.killedMark;
+  const room = layout.right - x - 10 > textWidth(label, font);
   return svg`<path class="killed" d=${cross(x, y, 5)}></path>
-    <text class="killed-text ${room ? '' : 'end'}" x=${room ? x + 11 : x - 11} y=${y} dy=".34em">${words}</text>`;
+    <text class="killed-text ${room ? '' : 'end'}" x=${room ? x + 11 : x - 11} y=${y} dy=".34em">${label}</text>`;
 }

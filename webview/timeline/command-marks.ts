@@ -1,4 +1,4 @@
-/** The commands of a client that matter, the time they took where that can be seen, and the labels of the row. */
+/** Draws a client's significant commands, their durations if long enough to see, and the lane's labels. */
 import { type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
 import { markText } from '../model/format.ts';
@@ -11,20 +11,20 @@ import type { ClientRow } from './layout.ts';
 import { cross, horizontal, Paths, vertical } from './svg-paths.ts';
 import { textWidth } from './text-width.ts';
 
-/** Marks closer together than this are drawn as one, px; the guilty one always stands. */
-const least = 3;
-/** A command that takes less room than this has no line of its own, px. */
+/** Marks less than this many pixels apart are drawn as one. The blamed command is always drawn. */
+const minGap = 3;
+/** Minimum width of a command's duration line in pixels. Shorter commands get no line. */
 const visible = 8;
-/** Labels closer together than this cannot both be read, px. */
+/** Minimum distance between readable labels in pixels. */
 const legible = 20;
 
-/** Whether a command deserves a mark of its own: it did something, or nobody knows whether it did. A look at a queue does not. */
+/** Returns whether a command gets its own mark because it may have had an effect. Queue reads do not get one. */
 export function isMajor({ name, outcome, reply }: Operation): boolean {
   if (outcome === 'fail' || name.endsWith('.exists') || name.endsWith('.children')) return false;
   return outcome !== 'ok' || reply !== null || name.endsWith('.delete');
 }
 
-/** Whether the server would not do it: the point of many a scene. */
+/** Returns whether the server rejected a command by returning 0, which is the key event in many scenes. */
 function isRefused({ outcome, reply }: Operation): boolean {
   return outcome === 'ok' && reply === 0;
 }
@@ -43,7 +43,7 @@ export function commandMarks(picture: Picture, row: ClientRow): SVGTemplateResul
   for (const command of lane.commands) {
     const blamed = guilty.has(command.op);
     const x = scale.x(command.from);
-    if (!blamed && (x - last < least || !isMajor(command))) continue;
+    if (!blamed && (x - last < minGap || !isMajor(command))) continue;
     paths.add(blamed ? 'command guilty' : 'command', x, vertical(x, bar + barHeight, strip + 7));
     if (blamed || x - last > legible)
       put(

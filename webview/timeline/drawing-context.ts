@@ -1,4 +1,4 @@
-/** What the parts of the timeline share while one frame is drawn. */
+/** The context shared by all parts of the timeline while a frame is drawn. */
 
 import type { RunModel } from '../model/run-model.ts';
 import type { Frame } from '../state/frame.ts';
@@ -10,24 +10,24 @@ export interface Picture {
   readonly model: RunModel;
   readonly layout: Layout;
   readonly scale: Scale;
-  /** The operation to blame, and the command of it that did the harm. */
+  /** The blamed operation and its commands. */
   readonly guilty: ReadonlySet<number>;
-  /** Fonts as CSS writes them, for measuring. */
+  /** CSS font values for measuring text. */
   readonly font: string;
   readonly bold: string;
   readonly mono: string;
 }
 
-/** Number of colours that clients take in turn. */
+/** Number of colors that clients cycle through. */
 export const colours = 6;
 
-/** The CSS class that gives a drawing its client's colour; neutral where nobody is known to own it. */
+/** Returns the CSS class for a client's color, or a neutral class if the client is unknown. */
 export function colourClass(model: RunModel, process: string | null | undefined): string {
   const lane = process ? model.client(process) : undefined;
   return lane ? `c${lane.ordinal % colours}` : 'c-none';
 }
 
-/** The verdict's guilty operation and, where that is no command itself, the commands that it issued and that changed something. */
+/** Returns the operation that the verdict blames, and any commands that it issued. */
 export function blamedOps(model: RunModel): Set<number> {
   const guilty = model.verdict?.guilty;
   if (guilty === undefined) return new Set();

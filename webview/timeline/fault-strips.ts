@@ -1,4 +1,4 @@
-/** Under a client's bar: when it was frozen, and when its link was out of order. */
+/** The strips below a client's bar, which show freezes and link faults. */
 import { type SVGTemplateResult, svg } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import { refs } from '../descriptions/tooltip-content.ts';
@@ -10,9 +10,9 @@ import type { ClientRow } from './layout.ts';
 import { vertical } from './svg-paths.ts';
 import { textWidth } from './text-width.ts';
 
-/** A fault that is over sooner is told without its length, ns. */
+/** Faults shorter than this many nanoseconds are labeled without a duration. */
 const instant = 5e6;
-/** So much wider than its strip may be where somebody was stopped, px. */
+/** How much wider than its strip a crash point's label may be, in pixels. */
 const room = 80;
 
 export interface Label {
@@ -38,10 +38,10 @@ export function strips({ scale, frame, model }: Picture, row: ClientRow): SVGTem
   });
 }
 
-/** What the strips are called, in the middle under them. */
+/** Returns the strips' labels, each centered below its strip. */
 export function stripLabels({ scale, frame, font, model }: Picture, row: ClientRow): Candidate<Label>[] {
   const all = stripsOf(frame.t, model, row);
-  // Who stops only to be frozen there stands for as long as it is frozen.
+  // A stop that only sets up a freeze lasts as long as the freeze, so it needs no label of its own.
   const isPrelude = ({ kind, from, to = frame.now }: FaultSpan): boolean =>
     kind === 'stop' &&
     all.some(({ stretch }) => stretch.kind === 'freeze' && stretch.from >= from && stretch.from <= to);
@@ -50,7 +50,7 @@ export function stripLabels({ scale, frame, font, model }: Picture, row: ClientR
     const to = stretch.to ?? frame.now;
     const length = to - stretch.from;
     const [left, right] = [scale.x(stretch.from), scale.x(to)];
-    // Where somebody was stopped takes many words: a short strip says them when it is pointed at.
+    // Crash point labels are long, so a short strip shows the full text only in its tooltip.
     const isCrowded = stretch.at !== undefined && textWidth(words, font) > right - left + room;
     const name = isCrowded ? frame.t.paused : words;
     const text = length < instant ? name : `${name} ${formatDuration(length)}`;
@@ -60,7 +60,7 @@ export function stripLabels({ scale, frame, font, model }: Picture, row: ClientR
   });
 }
 
-function wordOf(t: Picture['frame']['t'], { kind, at }: FaultSpan, debugged: boolean): string {
+function labelOf(t: Picture['frame']['t'], { kind, at }: FaultSpan, debugged: boolean): string {
   if (at) return stopLabel(t, at);
   if (kind !== 'pause') return t.frozen;
   return debugged ? t.breakpoint : t.paused;
@@ -72,7 +72,7 @@ function stripsOf(t: Picture['frame']['t'], { header }: Picture['model'], { lane
   const frozen = lane.frozen.map(
     (stretch, i): Strip => ({
       stretch,
-      words: wordOf(t, stretch, lane.process === header.debugged),
+      words: labelOf(t, stretch, lane.process === header.debugged),
       kind: stretch.kind === 'pause' && lane.process === header.debugged ? 'breakpoint' : 'frozen',
       ref: refs.frozen(lane.process, i),
     }),

@@ -1,7 +1,7 @@
-/** Which labels of a row are written where, so that none covers another. */
+/** Positions a lane's labels so that they do not overlap. */
 
 export interface Candidate<T> {
-  /** Where its left edge belongs, px. */
+  /** Preferred left edge in pixels. */
   readonly x: number;
   readonly width: number;
   readonly priority: number;
@@ -9,12 +9,12 @@ export interface Candidate<T> {
 }
 
 export interface Placed<T> {
-  /** Its left edge, px. */
+  /** Left edge in pixels. */
   readonly left: number;
   readonly item: T;
 }
 
-/** Puts each label in its place, moves it inside the edges, and leaves out those that a more important one stands in the way of. */
+/** Moves each label within the bounds, and omits labels that would overlap one with a higher priority. */
 export function placeLabels<T>(candidates: readonly Candidate<T>[], left: number, right: number, gap = 6): Placed<T>[] {
   const placed: (Placed<T> & { readonly right: number })[] = [];
   for (const { x, width, item } of candidates.toSorted((a, b) => b.priority - a.priority || a.x - b.x)) {

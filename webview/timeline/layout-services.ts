@@ -1,21 +1,21 @@
-/** What stands where in the timeline of services: many processes and many rows, so each has one line, with its name beside it. */
+/** Timeline layout for runs with services. They have many processes and rows, so each gets one line beside its name. */
 
 import { isInViolation } from '../descriptions/violation-label.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { LaneSelection } from '../story/relevant-lanes.ts';
 import { axisHeight, type ClientRow, edges, type KeyRow, type Layout, type ServiceGroup } from './layout.ts';
 
-/** Room for names: the widest, and its share of a narrow picture. */
+/** Width of the name column: the maximum in pixels, and the fraction of a narrow timeline. */
 const names = { most: 124, share: 0.28 } as const;
 const clientRow = { height: 33, above: 3, bar: 11 } as const;
-/** The label of a violation has a line of its own, clear of the words above it. */
+/** Extra space that keeps the violation label clear of the text above it. */
 const label = { gap: 4, room: 12 } as const;
 const keyRow = { height: 18, bar: 14 } as const;
 const captionHeight = 16;
-/** So many rows of a service are drawn. */
+/** Maximum number of rows drawn per server. */
 const mostKeys = 8;
 
-/** @param width of the whole drawing, px */
+/** @param width the timeline's total width in pixels */
 export function layoutOfServices(model: RunModel, width: number, selection: LaneSelection | undefined): Layout {
   let y = axisHeight;
   const lanes = model.clients.filter((lane) => selection?.clients.has(lane) ?? true);
@@ -33,11 +33,11 @@ export function layoutOfServices(model: RunModel, width: number, selection: Lane
   const shownKeys = new Set([...(selection?.rows ?? [])].map(({ key }) => key));
   const services = servers.flatMap((service): ServiceGroup[] => {
     const keys = service.keys.map((lane, index) => ({ lane, index }));
-    const told = keys.filter(({ lane }) => selection?.rows.has(lane) ?? true).slice(0, mostKeys);
-    if (told.length === 0 && service.down.length === 0) return [];
-    // What was done to a server is told in its first row: of what the others are shown with, if it has that.
+    const selected = keys.filter(({ lane }) => selection?.rows.has(lane) ?? true).slice(0, mostKeys);
+    if (selected.length === 0 && service.down.length === 0) return [];
+    // A server's faults are drawn in its first row. Prefer a key that is also shown for the other servers.
     const alike = keys.find(({ lane }) => shownKeys.has(lane.key)) ?? keys[0];
-    const shown = told.length === 0 && alike ? [alike] : told;
+    const shown = selected.length === 0 && alike ? [alike] : selected;
     const caption = y + 12;
     y += captionHeight;
     const rows = (shown.length > 0 ? shown : [{ lane: undefined, index: 0 }]).map(({ lane, index }): KeyRow => {

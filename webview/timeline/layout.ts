@@ -1,4 +1,4 @@
-/** What stands where in the timeline, top to bottom, in px. */
+/** The timeline's layout, from top to bottom. All positions are in pixels. */
 
 import { isInViolation } from '../descriptions/violation-label.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -9,38 +9,38 @@ export interface ClientRow {
   readonly lane: ClientLane;
   readonly top: number;
   readonly bottom: number;
-  /** The bar of a hold. */
+  /** Top of the lock bar. */
   readonly bar: number;
   readonly barHeight: number;
-  /** The strip under the bar: frozen, link cut, a command under way. */
+  /** Top of the strip below the bar, which shows freezes, link faults and commands in flight. */
   readonly strip: number;
-  /** Base line of the labels; undefined: there is no room for any. */
+  /** Baseline of the labels, or undefined if there is no room for them. */
   readonly labels: number | undefined;
 }
 
 export interface KeyRow {
   readonly service: ServiceLane;
-  /** Its place among the keys of the service. */
+  /** The key's index among the server's keys. */
   readonly index: number;
-  /** undefined: the server holds nothing yet. */
+  /** The key's lane, or undefined if the server has no data yet. */
   readonly lane: KeyLane | undefined;
-  /** Base line of the key's name; undefined: it is not written. */
+  /** Baseline of the key's name, or undefined if the name is hidden. */
   readonly caption: number | undefined;
-  /** The name stands in the caption of the service, at its right. */
+  /** Whether the key's name appears at the right end of the server's caption. */
   readonly beside: boolean;
   readonly bar: number;
   readonly barHeight: number;
-  /** Base line of the labels; undefined: there is no room for any. */
+  /** Baseline of the labels, or undefined if there is no room for them. */
   readonly labels: number | undefined;
-  /** It is one of many under a caption that they share, and has its number for a name. */
+  /** Whether the server shares a caption with other servers and is labeled only by its number. */
   readonly shared: boolean;
 }
 
 export interface ServiceGroup {
   readonly service: ServiceLane;
-  /** Base line of its caption; undefined: it is one of many under a caption that they share. */
+  /** Baseline of the caption, or undefined if an earlier server draws the shared caption. */
   readonly caption: number | undefined;
-  /** Its caption is that of many servers. */
+  /** Whether several servers share the caption. */
   readonly shared: boolean;
   readonly rows: readonly KeyRow[];
 }
@@ -48,13 +48,13 @@ export interface ServiceGroup {
 export interface Layout {
   readonly width: number;
   readonly height: number;
-  /** Names stand beside the lanes, and not above them. */
+  /** Whether names appear beside the lanes rather than above them. */
   readonly beside: boolean;
-  /** Left and right edge of the plot. */
+  /** Left and right edges of the plot. */
   readonly left: number;
   readonly right: number;
   readonly axis: number;
-  /** Of the clients; undefined: they need none. */
+  /** Baseline of the clients' caption, or undefined if there is none. */
   readonly caption: number | undefined;
   readonly clients: readonly ClientRow[];
   readonly services: readonly ServiceGroup[];
@@ -64,22 +64,25 @@ export interface Layout {
 
 export const axisHeight = 22;
 const captionHeight = 18;
-/** Keeps the label of a violation off the words of the lane above it. */
+/** Gap between the violation label and the text of the lane above it. */
 const labelGap = 6;
-/** Rows of clients get flatter when there are many. */
+/** Client lane heights, which shrink as the number of clients grows. */
 const heights = [
   { most: 4, row: 49, above: 13, bar: 17 },
   { most: 8, row: 42, above: 8, bar: 14 },
   { most: Number.POSITIVE_INFINITY, row: 22, above: 4, bar: 10 },
 ] as const;
 const keyRow = { name: 17, bar: 18, labels: 17 } as const;
-/** So many keys of a server are drawn. */
+/** Maximum number of keys drawn per server. */
 const mostKeys = 4;
-/** More servers than these are drawn as one line each, with the first key of each. */
+/** Server count above which each server gets a single line that shows its first key. */
 const mostServers = 3;
 const flatRow = { height: 17, bar: 12 } as const;
 
-/** @param width of the whole drawing, px; @param selection those that are drawn; undefined: all */
+/**
+ * @param width the timeline's total width in pixels
+ * @param selection the lanes to draw, or undefined for all lanes
+ */
 export function layoutOfClients(model: RunModel, width: number, selection: LaneSelection | undefined): Layout {
   const lanes = model.clients.filter((lane) => selection?.clients.has(lane) ?? true);
   const size = heights.find((h) => lanes.length <= h.most) ?? heights[2];
@@ -109,10 +112,10 @@ export function layoutOfClients(model: RunModel, width: number, selection: LaneS
     const caption = y + 13;
     y += captionHeight + 2;
     const keys = service.keys.filter((lane) => selection?.rows.has(lane) ?? true).slice(0, mostKeys);
-    const rows = (keys.length > 0 ? keys : [undefined]).map((lane, place): KeyRow => {
+    const rows = (keys.length > 0 ? keys : [undefined]).map((lane, position): KeyRow => {
       const index = lane ? service.keys.indexOf(lane) : 0;
-      // What a lock is called has room beside the server's name; other names stand above their rows.
-      const beside = place === 0;
+      // The first key's name fits beside the server's name. Other names go above their rows.
+      const beside = position === 0;
       const bar = y + (beside ? 6 : keyRow.name);
       const below = bar + keyRow.bar;
       y = below + keyRow.labels;
@@ -130,7 +133,7 @@ export function layoutOfClients(model: RunModel, width: number, selection: LaneS
   };
 }
 
-/** Of the whole drawing, whose lanes end at `y`. */
+/** Returns the outer dimensions of a timeline whose lanes end at `y`. */
 export function edges(
   width: number,
   y: number,

@@ -1,4 +1,4 @@
-/** The threads between the lanes: from a client's command to what it changed at the server, and the violation across the lanes it concerns. */
+/** Elements that cross lanes: arrows from commands to their effects on a server, and the violation band. */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
 import { isInViolation, violationText } from '../descriptions/violation-label.ts';
@@ -8,10 +8,10 @@ import type { ClientRow, KeyRow } from './layout.ts';
 import { arrowGroup, arrowTip, Paths, vertical } from './svg-paths.ts';
 import { textWidth } from './text-width.ts';
 
-/** Threads closer together than this are left out, px; the guilty one never is. */
-const least = 5;
+/** Minimum distance between arrows in pixels. Closer arrows are omitted, except for the blamed command's. */
+const minGap = 5;
 
-/** A thread from each command that changed something to the change. */
+/** Draws an arrow from each command to the change that it caused. */
 export function commandArrows(picture: Picture): SVGTemplateResult[] {
   const { layout, scale, guilty, model } = picture;
   const [lines, tips] = [new Paths(), new Paths()];
@@ -22,7 +22,7 @@ export function commandArrows(picture: Picture): SVGTemplateResult[] {
       if (!by) continue;
       const x = scale.x(by.from);
       const blamed = guilty.has(by.op);
-      if (!blamed && x - (last.get(by.process) ?? Number.NEGATIVE_INFINITY) < least) continue;
+      if (!blamed && x - (last.get(by.process) ?? Number.NEGATIVE_INFINITY) < minGap) continue;
       const client = layout.clients.find((c) => c.lane.process === by.process);
       if (!client) continue;
       last.set(by.process, x);
@@ -36,7 +36,7 @@ export function commandArrows(picture: Picture): SVGTemplateResult[] {
       tips.add(style, x, arrowTip(to, row.bar - 1));
     }
   }
-  // The guilty thread lies over the others.
+  // Draw the blamed command's arrow on top.
   const styles = lines.styles().toSorted((a, b) => Number(a === 'guilty') - Number(b === 'guilty'));
   return styles.map((style) => arrowGroup(`thread ${style}`, lines.of(style), tips.of(style)));
 }
@@ -48,7 +48,7 @@ function* changesOf({ lane }: KeyRow): Generator<Change> {
   }
 }
 
-/** The band over the lanes of those who were at odds. */
+/** Draws a band across the lanes involved in the violation. */
 export function violationBand({ model, layout, scale }: Picture): SVGTemplateResult | typeof nothing {
   const { verdict } = model;
   if (!verdict?.interval || verdict.outcome !== 'violated') return nothing;
@@ -60,7 +60,7 @@ export function violationBand({ model, layout, scale }: Picture): SVGTemplateRes
   )}</g>`;
 }
 
-/** What the band says; drawn last, over all else. */
+/** Draws the band's label, which goes on top of the lanes. */
 export function violationLabel({ model, layout, scale, frame, bold }: Picture): SVGTemplateResult | typeof nothing {
   const { verdict } = model;
   const rows = concerned(model, layout.clients);
@@ -77,12 +77,12 @@ export function violationLabel({ model, layout, scale, frame, bold }: Picture): 
   </g>`;
 }
 
-/** The lanes of the operations that prove the violation. */
+/** Returns the lanes of the operations that the verdict cites as evidence. */
 function concerned(model: Picture['model'], rows: readonly ClientRow[]): ClientRow[] {
   return rows.filter(({ lane }) => isInViolation(model, lane.process));
 }
 
-/** Rows that touch, joined. */
+/** Merges adjacent rows into vertical ranges. */
 function runs(rows: readonly ClientRow[]): [top: number, bottom: number][] {
   const joined: [number, number][] = [];
   for (const { top, bottom } of rows) {

@@ -1,19 +1,19 @@
-/** The time axis: where a time is on the screen, and which times are written on it. */
+/** Converts between times and screen positions, and chooses the axis ticks. */
 
 export interface Scale {
   /** Times at the left and right edges, ns. */
   readonly start: number;
   readonly end: number;
-  /** Left and right edge, px. */
+  /** Left and right edges, px. */
   readonly left: number;
   readonly right: number;
-  /** px of a time, kept within the edges. */
+  /** Returns a time's position in pixels, clamped to the edges. */
   x(time: number): number;
-  /** Time at a px, kept within the run. */
+  /** Returns the time at a position, clamped to the axis. */
   time(x: number): number;
 }
 
-/** @param end ns, greater than `start` */
+/** @param end the end time in nanoseconds, which must be greater than `start` */
 export function scaleOf(end: number, left: number, right: number, start = 0): Scale {
   const width = right - left;
   return {
@@ -26,10 +26,10 @@ export function scaleOf(end: number, left: number, right: number, start = 0): Sc
   };
 }
 
-/** While a run is under way its axis ends at one of these, so that what is drawn stays where it is; seconds. */
+/** Axis lengths for live runs in seconds. Growing in steps keeps the timeline from constantly rescaling. */
 const liveEnds = [1, 2, 4, 8, 15, 30, 60, 120, 240, 480];
 
-/** Where the axis should end, ns: a little room while the run grows, close behind its last event once it has ended. */
+/** Returns the end of the axis in nanoseconds: with room to grow for a live run, otherwise just past the last event. */
 export function fittingEnd(now: number, live: boolean): number {
   if (!live) return Math.max(Math.round(now * 1.015), 1e6);
   const seconds = now / 1e9;
@@ -41,14 +41,14 @@ export interface Tick {
   readonly label: string;
 }
 
-/** The shortest round interval that is at least `gap` px wide, ns. */
+/** Returns the shortest round interval, in nanoseconds, that is at least `gap` pixels wide. */
 export function tickStep({ start, end, left, right }: Scale, gap: number): number {
   const least = ((end - start) / (right - left)) * gap;
   const power = 10 ** Math.floor(Math.log10(least));
   return [1, 2, 5, 10].map((n) => n * power).find((n) => n >= least) ?? 10 * power;
 }
 
-/** The times to write: round numbers, at least `gap` px apart. */
+/** Returns ticks at round times, at least `gap` pixels apart. */
 export function ticksOf(scale: Scale, gap = 58): Tick[] {
   const step = tickStep(scale, gap);
   const unit = scale.end >= 1e9 ? { name: 's', ns: 1e9 } : { name: 'ms', ns: 1e6 };

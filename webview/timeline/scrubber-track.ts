@@ -27,7 +27,7 @@ export function transportKey({ key, shiftKey }: KeyboardEvent, transport: Transp
   return true;
 }
 
-/** Reports the pointer's x within the timeline, at once and until the pointer is released. */
+/** Reports the pointer's x position within the timeline immediately, then on every move until it is released. */
 export function drag(down: PointerEvent, moveTo: (x: number) => void): void {
   const surface = down.currentTarget as SVGSVGElement;
   const move = ({ clientX }: PointerEvent): void => moveTo(clientX - surface.getBoundingClientRect().left);

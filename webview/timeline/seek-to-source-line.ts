@@ -1,13 +1,13 @@
-/** From a line of the code to its moments on the timeline. */
+/** Maps a source line to its operations on the timeline. */
 import type { SourceLine } from '../../src/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { blamedOps } from './drawing-context.ts';
 
 /**
- * Where the playhead is to go for a line, ns: to the operation that is to blame, if it is of this line, else to the line's
- * first; when it stands at one of them already, on to the next, and from the last round to the first. Nothing for a line
- * that did nothing in this run.
- * @param at where the playhead is, ns
+ * Returns the playhead time for a source line in nanoseconds: the line's blamed operation if it has one, otherwise its
+ * first operation. If the playhead is already at one of the line's operations, cycles to the next. Returns undefined if
+ * the line has no operations in this run.
+ * @param at the current playhead time in nanoseconds
  */
 export function timeOfSourceLine(model: RunModel, line: SourceLine, at: number): number | undefined {
   const own = [...model.operations.values()]

@@ -1,4 +1,4 @@
-/** The lanes of the servers: what is. A bar has its owner's colour and gets thinner as the lease runs out. */
+/** Server lanes, which show the actual state. Each bar has its owner's color and tapers as the lease nears its end. */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
 import { refs } from '../descriptions/tooltip-content.ts';
 import { commandName, rowText } from '../model/format.ts';
@@ -10,9 +10,9 @@ import type { KeyRow } from './layout.ts';
 import { box, horizontal, Paths, px, vertical } from './svg-paths.ts';
 import { fitText, textWidth } from './text-width.ts';
 
-/** Bars closer together than this are drawn as one, px. */
-const least = 3;
-/** Longer leases that are renewed again and again are drawn in pieces, px: of what grows, only the end changes. */
+/** Bars less than this many pixels apart are drawn as one. */
+const minGap = 3;
+/** Segment width for repeatedly renewed leases in pixels. Only the last segment changes as the run grows. */
 const piece = 80;
 
 interface Label {
@@ -20,7 +20,7 @@ interface Label {
   readonly style: string;
 }
 
-/** @param isFirst of its server, where there is room for what is said of that */
+/** @param isFirst whether this is the server's first row, which also shows its icon and faults */
 export function keyRow(picture: Picture, row: KeyRow, isFirst: boolean): SVGTemplateResult {
   const { layout, frame } = picture;
   const { lane, service, bar, barHeight } = row;
@@ -40,7 +40,7 @@ export function keyRow(picture: Picture, row: KeyRow, isFirst: boolean): SVGTemp
   </g>`;
 }
 
-/** Rows of a table differ by the end of their names. */
+/** Shortens a key's table name first, because the ID at the end is what distinguishes the rows. */
 function fitKey(key: string, font: string, width: number): string {
   const [table = '', ...id] = key.split('/');
   if (id.length === 0 || textWidth(key, font) <= width) return fitText(key, font, width);
@@ -48,7 +48,7 @@ function fitKey(key: string, font: string, width: number): string {
   return fitText(`${fitText(table, font, width - textWidth(rest, font))}${rest}`, font, width);
 }
 
-/** The names of columns go before their values do: 'balance 75.00' is '75.00', not 'bala…'. */
+/** Shortens a row by dropping column names before values: 'balance 75.00' becomes '75.00', not 'bala…'. */
 function fitRow(text: string, font: string, width: number): string {
   const fields = text.split(' · ');
   const isFigures = fields.every((field) => /^\w+ -?[\d.]+$/.test(field));
@@ -56,8 +56,8 @@ function fitRow(text: string, font: string, width: number): string {
   return fitText(fits ? text : fields.map((field) => field.replace(/^\w+ (?=\S+$)/, '')).join(' · '), font, width);
 }
 
-/** Words in a bar, and where they stand, px. */
-interface Words {
+/** Text inside a bar, with its position in pixels. */
+interface BarLabel {
   readonly text: string;
   readonly x: number;
   readonly end: number;
@@ -65,27 +65,27 @@ interface Words {
 
 interface Spans {
   readonly drawn: SVGTemplateResult;
-  readonly words: readonly Words[];
+  readonly words: readonly BarLabel[];
 }
 
 function spans(picture: Picture, row: KeyRow, all: readonly Span[]): Spans {
   const { scale, frame, layout, mono, model } = picture;
   const { bar: y, barHeight: height } = row;
   const [bars, drains, edges] = [new Paths(), new Paths(), new Paths()];
-  const words: Words[] = [];
+  const words: BarLabel[] = [];
   const ends: Candidate<Label>[] = [];
   let last = Number.NEGATIVE_INFINITY;
   for (const span of all) {
     const from = scale.x(span.from);
     const to = Math.max(scale.x(span.to ?? frame.now), from + 1.5);
-    if (to - last < least) continue;
+    if (to - last < minGap) continue;
     last = to;
     const colour = colourClass(model, span.owner);
     bars.addLong(colour, from, to, (left, right) => box(left, y, right - left, height));
     addDrain(drains, colour, picture, span, from, to, row);
     edges.add(colour, from, vertical(from, y, y + height));
     const whole = spanText(picture, row, span);
-    // Of a row, as much as there is room for; half a name would be another's.
+    // Row content may be truncated, but a truncated owner name could be mistaken for another client's.
     const text = model.holdsRows(row.service.service) ? fitRow(whole, mono, to - from - 10) : whole;
     const end = from + 6 + textWidth(text, mono);
     if (text.length > 1 && end + 3 < to) words.push({ text, x: from + 6, end });
@@ -105,7 +105,7 @@ function spans(picture: Picture, row: KeyRow, all: readonly Span[]): Spans {
   return { drawn, words };
 }
 
-/** Whose the key is; of a row what it holds, whose writer its colour tells. */
+/** Returns a key's owner or a row's content. The bar's color identifies the row's writer. */
 function spanText({ frame, model }: Picture, { lane, service }: KeyRow, span: Span): string {
   if (!model.holdsRows(service.service)) return span.owner ?? frame.t.ownerUnknown;
   if (lane?.key.startsWith('prepared/')) return frame.t.doubt.prepared;
@@ -113,7 +113,7 @@ function spanText({ frame, model }: Picture, { lane, service }: KeyRow, span: Sp
   return lane?.key.startsWith('waiting/') ? frame.t.flow.waitsFor(text) : text;
 }
 
-/** The lease as an area: full height when it is set, nothing when it has run out. A key without a lease stays full. */
+/** Draws a lease as an area that tapers from full height to zero at expiration. A key without a lease stays full. */
 function addDrain(
   paths: Paths,
   colour: string,
@@ -139,8 +139,8 @@ function addDrain(
   for (let i = 0; i < leases.length; i++) {
     const lease = leases[i] as Span['leases'][number];
     const x = scale.x(lease.from);
-    // One that is renewed at once cannot be seen.
-    if (i > 0 && i < leases.length - 1 && x - drawn < least) continue;
+    // Skip renewals that are too close together to see.
+    if (i > 0 && i < leases.length - 1 && x - drawn < minGap) continue;
     drawn = x;
     if (x - begun > piece) close(x);
     const next = leases[i + 1]?.from ?? over;
@@ -150,7 +150,7 @@ function addDrain(
   close(to);
 }
 
-/** How a span ended: by itself, or by whose command. */
+/** Returns the label for a span's end: the command that ended it, or a cause such as expiration. */
 function endLabel({ guilty, frame }: Picture, span: Span): Label | undefined {
   if (!span.end) return undefined;
   const { by, cause } = span.end;
@@ -162,19 +162,19 @@ function endLabel({ guilty, frame }: Picture, span: Span): Label | undefined {
   return { text: frame.t.ends[cause] ?? cause.toUpperCase(), style: 'op-text' };
 }
 
-/** @param inBars words that are there already */
+/** @param inBars existing bar labels that the fault labels must avoid */
 function outages(
   { scale, frame, layout, font }: Picture,
   row: KeyRow,
   down: readonly FaultSpan[],
-  inBars: readonly Words[],
+  inBars: readonly BarLabel[],
 ): SVGTemplateResult[] {
   let written = Number.NEGATIVE_INFINITY;
   return down.map((stretch, i) => {
     const from = scale.x(stretch.from);
     const to = Math.max(from + 2, scale.x(stretch.to ?? frame.now));
     const words = stretch.kind === 'pause' ? '' : frame.t.serverFaults[stretch.kind];
-    // A server can be frozen and cut off at once, and has something in its bar: the words stand side by side.
+    // A server can be frozen and partitioned at once, and its bar may have text, so shift this label past the others.
     const width = textWidth(words, font);
     let x = Math.max(from, written) + 6;
     for (const other of inBars) if (x < other.end + 6 && x + width > other.x) x = other.end + 8;
@@ -188,17 +188,17 @@ function outages(
   });
 }
 
-/** What the servers that share a caption are asked about. */
+/** Returns the key shown for servers that share a caption. */
 function firstKey({ services }: RunModel): string | undefined {
   return services.flatMap(({ keys }) => keys)[0]?.key;
 }
 
-/** Where there are many servers alike, their number takes the place of the sign. */
+/** Draws a server's number, which replaces the icon when there are many servers. */
 function shortName(service: string, y: number): SVGTemplateResult {
   return svg`<text class="server-number" x="10" y=${y} dy=".36em">${/\d+$/.exec(service)?.[0] ?? service}</text>`;
 }
 
-/** The sign of a server, where clients have their letter. */
+/** Draws the server icon in the column where clients have their initials. */
 function cylinder(x: number, y: number): SVGTemplateResult {
   return svg`<path class="server-sign" d="M${x - 7} ${y - 6}v12c0 1.7 3.1 3 7 3s7-1.3 7-3v-12M${x - 7} ${y}c0 1.7 3.1 3 7 3s7-1.3 7-3"></path>
     <ellipse class="server-sign" cx=${x} cy=${y - 6} rx="7" ry="3"></ellipse>`;

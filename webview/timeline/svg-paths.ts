@@ -1,8 +1,8 @@
-/** Pieces of SVG paths, in px. Things of one kind are drawn as one path: a picture of many thousand events stays a few elements. */
+/** SVG path fragments, in pixels. Shapes of one style share a path, so thousands of events need only a few elements. */
 
 import { type SVGTemplateResult, svg } from 'lit';
 
-/** A length as paths have it: to a tenth, in few digits. */
+/** Rounds a length to one decimal to keep paths short. */
 export function px(value: number): number {
   return Math.round(value * 10) / 10;
 }
@@ -19,7 +19,7 @@ export function box(x: number, y: number, width: number, height: number): string
   return `M${px(x)} ${px(y)}h${px(width)}v${px(height)}h${px(-width)}z`;
 }
 
-/** A box with its left, right or all corners rounded, where it is wide enough for that. */
+/** Returns a box with rounded corners, if it is wide enough. With `open`, the right corners stay square. */
 export function bar(x: number, y: number, width: number, height: number, open: boolean): string {
   const r = 2.5;
   if (width < 2 * r) return box(x, y, width, height);
@@ -36,31 +36,31 @@ export function arrowTip(x: number, y: number): string {
   return `M${px(x)} ${px(y)}l-3.2 -5h6.4z`;
 }
 
-/** Width of the stretches that paths are cut into, px. */
-const stretch = 80;
+/** Width of the segments that paths are split into, in pixels. */
+const segmentWidth = 80;
 
 /**
- * One path in each of several styles and for each stretch of the plot: while a run grows, only the last stretch changes,
- * and only that part of the picture is painted again.
+ * Collects one path per style and per segment of the plot. As a run grows, only the last segment changes and has to be
+ * repainted.
  */
 export class Paths {
   readonly #paths = new Map<string, Map<number, string>>();
 
-  /** @param x where the piece begins, px */
+  /** @param x the fragment's start position in pixels */
   add(style: string, x: number, piece: string): void {
-    let stretches = this.#paths.get(style);
-    if (!stretches) {
-      stretches = new Map();
-      this.#paths.set(style, stretches);
+    let segments = this.#paths.get(style);
+    if (!segments) {
+      segments = new Map();
+      this.#paths.set(style, segments);
     }
-    const at = Math.floor(x / stretch);
-    stretches.set(at, (stretches.get(at) ?? '') + piece);
+    const at = Math.floor(x / segmentWidth);
+    segments.set(at, (segments.get(at) ?? '') + piece);
   }
 
-  /** Adds what reaches from one x to another, cut where stretches meet: of what grows, only the end changes. */
+  /** Adds a wide shape, split at segment boundaries so that only its last part changes as it grows. */
   addLong(style: string, from: number, to: number, piece: (from: number, to: number) => string): void {
     for (let left = from; left < to; ) {
-      const right = Math.min(to, (Math.floor(left / stretch) + 1) * stretch);
+      const right = Math.min(to, (Math.floor(left / segmentWidth) + 1) * segmentWidth);
       this.add(style, left, piece(left, right));
       left = right;
     }
@@ -70,12 +70,12 @@ export class Paths {
     return [...this.#paths.keys()];
   }
 
-  /** The paths of a style, left to right. */
+  /** Returns a style's paths from left to right. */
   of(style: string): string[] {
     return [...(this.#paths.get(style)?.values() ?? [])];
   }
 
-  /** All paths, each as an element with its style as its class, and perhaps another. */
+  /** Renders each path as an element whose classes are its style and `more`. */
   draw(more = ''): SVGTemplateResult[] {
     return this.styles().flatMap((style) =>
       this.of(style).map((d) => svg`<path class="${more} ${style}" d=${d}></path>`),

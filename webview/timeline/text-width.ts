@@ -1,9 +1,9 @@
-/** How wide a text is in the page's fonts. */
+/** Measures text in the page's fonts. */
 
 const widths = new Map<string, number>();
 let context: CanvasRenderingContext2D | null | undefined;
 
-/** Width of a text in px, in a font as CSS writes it; measured once. */
+/** Returns the width of text in a CSS font, in pixels. Results are cached. */
 export function textWidth(text: string, font: string): number {
   const id = `${font}|${text}`;
   const known = widths.get(id);
@@ -17,7 +17,7 @@ export function textWidth(text: string, font: string): number {
   return width;
 }
 
-/** The page's fonts as CSS writes them. */
+/** The page's fonts as CSS font values. */
 export interface Fonts {
   readonly font: string;
   readonly bold: string;
@@ -26,7 +26,7 @@ export interface Fonts {
 
 let fonts: Fonts | undefined;
 
-/** The fonts of the drawings, read from the page once. */
+/** Returns the fonts used in diagrams. They are read from the page once. */
 export function pageFonts(): Fonts {
   if (fonts) return fonts;
   const style = getComputedStyle(document.documentElement);
@@ -36,7 +36,7 @@ export function pageFonts(): Fonts {
   return fonts;
 }
 
-/** The beginning of a text that fits into a width, px. */
+/** Truncates text with an ellipsis to fit within `width` pixels. */
 export function fitText(text: string, font: string, width: number): string {
   if (textWidth(text, font) <= width) return text;
   let length = Math.min(text.length, Math.floor(width / 4));

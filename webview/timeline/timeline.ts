@@ -1,4 +1,4 @@
-/** The picture of a run: the clients' lanes over the servers', on one axis of time. */
+/** A run's timeline, with client lanes above server lanes on a shared time axis. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import type { LabInfo, SceneInfo } from '../../src/protocol/catalogue.ts';
 import { serverName } from '../../src/protocol/server-kinds.ts';
@@ -21,12 +21,13 @@ import { drag } from './scrubber-track.ts';
 import { keyRow } from './server-lane.ts';
 import { pageFonts } from './text-width.ts';
 
-/** How near the pointer has to come to a command, px. */
+/** Maximum distance at which the pointer selects a command, in pixels. */
 const reach = 6;
 
 /**
- * The timeline of a run. Dragging on it, or on its track, moves the playhead; a click on a thing opens its line.
- * @param parts when it begins to differ from another, ns
+ * Renders a run's timeline. Dragging on it or its track moves the playhead, and clicking an element opens its source
+ * line.
+ * @param parts when the run diverges from the compared run, in nanoseconds
  */
 export function timeline(frame: Frame, model: RunModel, parts?: number): TemplateResult {
   const picture = pictureOf(frame, model);
@@ -64,11 +65,11 @@ function pictureOf(frame: Frame, model: RunModel): Picture {
 function axis({ scale, layout, frame }: Picture): SVGTemplateResult {
   const ticks = ticksOf(scale);
   const between = scale.x(ticks[1]?.time ?? scale.end) - layout.left;
-  // There the playhead writes its own time.
+  // The playhead's label covers this position.
   const taken = Math.min(Math.max(scale.x(frame.at), layout.left + 30), layout.right - 30);
   return timeAxis(scale, layout, ticks, ({ time }, x) => {
     const anchor = time === 0 ? 'start' : x > layout.right - 14 ? 'end' : 'middle';
-    // At the right edge a time ends where the others have their middle, and needs more room.
+    // A label at the right edge is right-aligned instead of centered, so it needs more room.
     return Math.abs(x - taken) < 50 || (anchor === 'end' && between < 72) ? undefined : anchor;
   });
 }
@@ -76,8 +77,8 @@ function axis({ scale, layout, frame }: Picture): SVGTemplateResult {
 function captions({ layout, frame }: Picture): SVGTemplateResult[] {
   const servers = layout.services.flatMap((group) => {
     if (group.caption === undefined) return [];
-    const words = group.shared ? frame.t.serversSay : frame.t.serverSays(serverName(group.service.service));
-    return [caption(layout, group.caption, words)];
+    const label = group.shared ? frame.t.serversSay : frame.t.serverSays(serverName(group.service.service));
+    return [caption(layout, group.caption, label)];
   });
   return layout.caption === undefined ? servers : [caption(layout, layout.caption, frame.t.clientsBelieve), ...servers];
 }
@@ -93,7 +94,7 @@ function caption(layout: Layout, y: number, text: string): SVGTemplateResult {
     <path class="caption-line" d="M0 ${y + 5.5}H${layout.right}"></path>`;
 }
 
-/** Hatchings: red for a belief without a right, grey for frozen, yellow for a link out of order. */
+/** Defines the hatch patterns: red for expired leases and outages, gray for freezes, and orange for link faults. */
 function patterns(): SVGTemplateResult {
   const hatch = (id: string, gap: number, width: number): SVGTemplateResult =>
     svg`<pattern id=${id} width=${gap} height=${gap} patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
@@ -120,7 +121,7 @@ function pointerDown(e: PointerEvent, picture: Picture): void {
   drag(e, (x) => frame.act.seek(Math.min(picture.scale.time(x), model.end)));
 }
 
-/** The thing under the pointer: what has a name of its own, else what stands there at that time. */
+/** Returns the reference of the element under the pointer, from its `data-ref` or else from the lane and time. */
 function refUnder(e: PointerEvent, picture: Picture): string | undefined {
   const { layout, scale } = picture;
   const drawn = (e.target as Element).closest('[data-ref]')?.getAttribute('data-ref') ?? undefined;
@@ -160,24 +161,24 @@ function commandNear({ scale }: Picture, { lane }: ClientRow, x: number): string
   return nearest;
 }
 
-/** Shown where no run is yet: the lanes that it will fill, and in a word what is being waited for. */
+/** Renders the placeholder shown before a run: empty lanes and a status message. */
 export function emptyTimeline(frame: Frame, lab: LabInfo, scene: SceneInfo): TemplateResult {
   const services = lab.services.map((service) => ({ ...service, version: '' }));
   const { processes } = scene;
-  const model = new RunModel({ ...nobodysRun, lab: lab.id, scene: scene.id, processes, services });
+  const model = new RunModel({ ...emptyHeader, lab: lab.id, scene: scene.id, processes, services });
   const picture = pictureOf({ ...frame, at: 0, now: 0, axisEnd: 1 }, model);
   const { layout } = picture;
   const { t, view } = frame;
   const awaited = view.phase === 'starting' ? t.startingServices : t.waitingForEvents;
-  // No ring for what takes a minute: to turn it takes the processor from the runs.
+  // Background runs can take a minute, and a spinner would take CPU time away from them.
   const busy = (view.phase === 'starting' || view.phase === 'running') && !view.aside;
-  const words = busy ? awaited : view.aside ? t.runningAside : t.notRunYet;
+  const label = busy ? awaited : view.aside ? t.runningAside : t.notRunYet;
   return html`<div class="idle">
     <svg class="timeline" width=${layout.width} height=${layout.height} aria-hidden="true">
       ${captions(picture)} ${lanes(picture)}
     </svg>
-    <p role="status">${busy ? html`<vscode-progress-ring aria-hidden="true"></vscode-progress-ring>` : nothing}<span>${words}</span></p>
+    <p role="status">${busy ? html`<vscode-progress-ring aria-hidden="true"></vscode-progress-ring>` : nothing}<span>${label}</span></p>
   </div>`;
 }
 
-const nobodysRun = { type: 'run', format: 1, run: '', client: '', runtime: '', startedAt: '' } as const;
+const emptyHeader = { type: 'run', format: 1, run: '', client: '', runtime: '', startedAt: '' } as const;

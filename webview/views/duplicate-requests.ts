@@ -1,4 +1,4 @@
-/** Requests that came several times: who had them, what each answered, and whether those answers agree. */
+/** Duplicate requests, with the instance that handled each copy, its response, and whether the responses match. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { formatTime, rowText } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -9,23 +9,23 @@ import { listWindow } from './list-window.ts';
 import { type Handling, type Request, repliesAt } from './models/duplicate-requests.ts';
 
 export function repliesView(frame: Frame, model: RunModel): Card[] {
-  // Of the whole run: what lies behind the playhead, and, dimmed, what lies before it.
+  // The table covers the whole run. Entries after the playhead are dimmed.
   const requests = repliesAt(model, frame.view.lab?.meanings ?? {}, frame.now);
   const last = requests.at(-1);
   if (!last) return [];
   const all = requests.flatMap(({ handlings }) => handlings).sort((a, b) => a.time - b.time);
   const shown = new Set(listWindow(all, frame.at, frame.lanes));
-  const told = requests.filter(({ handlings }) => handlings.some((one) => shown.has(one)));
+  const visible = requests.filter(({ handlings }) => handlings.some((one) => shown.has(one)));
   const more = all.length - shown.size;
   const { alike, unlike, title } = frame.t.replies;
-  const word = last.alike === undefined ? '' : last.alike ? alike : unlike;
+  const comparison = last.alike === undefined ? '' : last.alike ? alike : unlike;
   return [
     {
       id: 'replies',
       isAsked: true,
       title,
-      now: frame.t.speaksOf(last.key, word),
-      body: () => html`${told.map((one) => request(frame, model, one, shown))}
+      now: frame.t.speaksOf(last.key, comparison),
+      body: () => html`${visible.map((one) => request(frame, model, one, shown))}
         ${more > 0 ? html`<p class="dim more">${frame.t.andMore(more)}</p>` : nothing}`,
     },
   ];
@@ -38,19 +38,20 @@ function request(
   shown: ReadonlySet<Handling>,
 ): TemplateResult {
   const { alike: same, unlike } = frame.t.replies;
-  const word = alike === undefined ? nothing : html`<b class=${alike ? '' : 'bad-words'}>${alike ? same : unlike}</b>`;
-  return html`<p class="request"><span class="mono">${key}</span> ${word}</p>
+  const comparison =
+    alike === undefined ? nothing : html`<b class=${alike ? '' : 'bad-words'}>${alike ? same : unlike}</b>`;
+  return html`<p class="request"><span class="mono">${key}</span> ${comparison}</p>
     <table><tbody>${handlings.filter((one) => shown.has(one)).map((one) => row(frame, model, one))}</tbody></table>`;
 }
 
 function row({ t, at }: Frame, model: RunModel, { process, time, state, reply }: Handling): TemplateResult {
   return html`<tr class="${colourClass(model, process)} ${time > at ? 'later' : ''}"><td class="dim time">${formatTime(time)}</td><td class="who">${process}</td>
-    <td class="mono reply">${reply === undefined ? '–' : replyWords(reply)}</td><td class="dim">${t.replies.states[state]}</td></tr>`;
+    <td class="mono reply">${reply === undefined ? '–' : responseText(reply)}</td><td class="dim">${t.replies.states[state]}</td></tr>`;
 }
 
-/** '201 · charge 1 · amount 2500' */
-function replyWords(reply: unknown): string {
+/** Formats a response, such as '201 · charge 1 · amount 2500'. */
+function responseText(reply: unknown): string {
   const { status, body = reply } = (reply ?? {}) as { readonly status?: unknown; readonly body?: unknown };
-  const words = rowText('', JSON.stringify(body) ?? '');
-  return typeof status === 'number' ? `${status} · ${words}` : words;
+  const text = rowText('', JSON.stringify(body) ?? '');
+  return typeof status === 'number' ? `${status} · ${text}` : text;
 }

@@ -1,10 +1,10 @@
-/** Of a long list in order of time, the part that the playhead stands in. */
+/** Selects the part of a long chronological list that surrounds the playhead. */
 import type { Lanes } from '../state/fit-to-window.ts';
 
-/** So many of a list are shown where it has all the room that it wants, and where the run is to fit the window. */
+/** Maximum number of items shown in each layout. Compact layouts show fewer so that the run fits in the window. */
 const most: Readonly<Record<Lanes, number>> = { story: 14, clients: 5, none: 5, cramped: 3 };
 
-/** @param at where the playhead is, ns */
+/** @param at the playhead time in nanoseconds */
 export function listWindow<T extends { readonly time: number }>(
   items: readonly T[],
   at: number,
@@ -12,7 +12,7 @@ export function listWindow<T extends { readonly time: number }>(
 ): readonly T[] {
   const count = most[lanes];
   const last = items.findLastIndex(({ time }) => time <= at);
-  // What was last, with one that came before it and those that follow.
+  // Show the latest item at the playhead, one earlier item, and the items that follow.
   const begin = Math.min(Math.max(0, last - 1), Math.max(0, items.length - count));
   return items.slice(begin, begin + count);
 }

@@ -1,4 +1,4 @@
-/** What was measured of each client's code in this session, side by side: shown where a verdict has figures. */
+/** Charts that compare this session's measurements across client implementations. Shown if a verdict has figures. */
 import { html, nothing, svg, type TemplateResult } from 'lit';
 import { codeChoices } from '../../src/protocol/client-choices.ts';
 import { formatDuration } from '../../src/protocol/duration.ts';
@@ -7,13 +7,13 @@ import type { Card } from '../parts/card.ts';
 import { type Frame, say } from '../state/frame.ts';
 import type { Figure } from '../strings/strings.ts';
 
-/** A figure that is drawn, and how it is written. */
+/** A charted metric and its number format. */
 interface Chart {
   readonly name: Figure;
-  /** Of the figure that the bar is long for, and of one that goes beyond it. */
+  /** The figure that sets the bar's length. `beyond` adds a longer, lighter bar, such as p99 behind p50. */
   readonly figure: string;
   readonly beyond?: string;
-  /** What the axis ends with where that is known; else the longest bar does. */
+  /** The axis maximum. Defaults to the longest bar. */
   readonly full?: number;
   written(value: number): string;
 }
@@ -32,9 +32,9 @@ type Figures = Readonly<Record<string, number>>;
 
 interface Row {
   readonly title: string;
-  /** Of the run that is shown. */
+  /** Whether this is the displayed run's client. */
   readonly current: boolean;
-  /** undefined: it was not run. */
+  /** The measurements, or undefined if this client has not run. */
   readonly figures: Figures | undefined;
 }
 
@@ -42,23 +42,23 @@ export function metricsView(frame: Frame, model: RunModel): Card[] {
   const rows = rowsOf(frame, model);
   const shown = charts.filter(({ figure }) => rows.some(({ figures }) => figures?.[figure] !== undefined));
   if (shown.length === 0) return [];
-  const words = frame.t.comparison;
+  const text = frame.t.comparison;
   const measured = rows.filter(({ figures }) => figures);
   const others = rows.filter(({ figures }) => !figures).map(({ title }) => title);
   return [
     {
       id: 'comparison',
       isAsked: true,
-      title: words.title,
+      title: text.title,
       now: measured.map(({ title }) => title).join(' · '),
       aside: nothing,
       body: () => html`<div class="charts">${shown.map((chart) => chartOf(frame, chart, measured))}</div>
-        ${others.length > 0 ? html`<p class="dim not-run">${frame.t.speaksOf(words.notRun, others.join(' · '))}</p>` : nothing}`,
+        ${others.length > 0 ? html`<p class="dim not-run">${frame.t.speaksOf(text.notRun, others.join(' · '))}</p>` : nothing}`,
     },
   ];
 }
 
-/** All code that the lab's clients can run; what is measured in several scenes is together. */
+/** Returns one row per client implementation, merging its measurements from all scenes. */
 function rowsOf(frame: Frame, { header, verdict }: RunModel): Row[] {
   const { lab, results } = frame.view;
   if (!lab) return [];
@@ -67,7 +67,7 @@ function rowsOf(frame: Frame, { header, verdict }: RunModel): Row[] {
     const measured = results.filter(({ client }) => client === id).map(({ figures }) => figures ?? {});
     const figures = Object.assign({}, ...measured, current ? verdict?.figures : {}) as Figures;
     const any = Object.keys(figures).length > 0;
-    // Whoever has not written anything is not reminded of it here.
+    // The learner's code and libraries are listed only once they have measurements.
     return any || lab.clients.some((client) => client.id === id)
       ? [{ title: say(frame, title), current, figures: any ? figures : undefined }]
       : [];
@@ -75,10 +75,10 @@ function rowsOf(frame: Frame, { header, verdict }: RunModel): Row[] {
 }
 
 function chartOf(frame: Frame, chart: Chart, rows: readonly Row[]): TemplateResult {
-  const words = frame.t.comparison;
+  const text = frame.t.comparison;
   const values = rows.flatMap(({ figures }) => [figures?.[chart.figure] ?? 0, figures?.[chart.beyond ?? ''] ?? 0]);
   const full = chart.full ?? Math.max(...values);
-  return html`<div class="chart"><h5>${words.charts[chart.name]}<span class="dim">${words.better[chart.name]}</span></h5>
+  return html`<div class="chart"><h5>${text.charts[chart.name]}<span class="dim">${text.better[chart.name]}</span></h5>
     <dl>${rows.map((row) => bar(frame, chart, row, full))}</dl></div>`;
 }
 
@@ -86,10 +86,10 @@ function bar(frame: Frame, chart: Chart, { title, current, figures }: Row, full:
   const value = figures?.[chart.figure];
   const beyond = figures?.[chart.beyond ?? ''];
   const share = (part: number | undefined): string => `${((part ?? 0) / full) * 100}%`;
-  const words = value === undefined ? frame.t.comparison.notRun : chart.written(value);
+  const text = value === undefined ? frame.t.comparison.notRun : chart.written(value);
   return html`<div class="bar ${current ? 'is-current' : ''}"><dt>${title}</dt>
     <dd><svg width="100%" height="10" aria-hidden="true"><rect class="bar-ground" width="100%" height="10" rx="2"></rect>
       ${beyond === undefined ? nothing : svg`<rect class="bar-far" width=${share(beyond)} height="10" rx="2"></rect>`}
       ${value === undefined ? nothing : svg`<rect class="bar-value" width=${share(value)} height="10" rx="2"></rect>`}
-    </svg><span class=${value === undefined ? 'dim' : 'figure'}>${words}${beyond === undefined ? nothing : html`<span class="dim"> · ${chart.written(beyond)}</span>`}</span></dd></div>`;
+    </svg><span class=${value === undefined ? 'dim' : 'figure'}>${text}${beyond === undefined ? nothing : html`<span class="dim"> · ${chart.written(beyond)}</span>`}</span></dd></div>`;
 }

@@ -1,4 +1,4 @@
-/** Independent masters as a dial: their votes at the playhead, the line of the majority, and the validity that runs out. */
+/** A dial of the Redlock masters, with their votes at the playhead, the quorum and the lock's remaining validity. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -7,33 +7,33 @@ import type { Frame } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
 import { type Candidate, type Master, mastersAt, type VoteState } from './models/redlock-votes.ts';
 
-/** Of the dial, px. */
+/** Dial size in pixels. */
 const size = 208;
 const centre = size / 2;
-/** Of the middle of the masters' ring, and of the ring of the validity. */
+/** Geometry of the masters' ring and the inner validity ring. Radii are measured to the middle of the stroke. */
 const ring = { radius: 84, width: 26, gap: 5 } as const;
 const inner = { radius: 57, width: 4 } as const;
-/** Of a candidate's bar: a slot for each vote. */
+/** Size of one vote's slot in a candidate's bar. */
 const slot = { width: 22, height: 12, gap: 3 } as const;
 
 export function mastersView(frame: Frame, model: RunModel): Card[] {
   const moment = mastersAt(model, frame.at);
   if (!moment) return [];
-  const words = frame.t.masters;
-  // Figures change less often than the picture while a run is live.
+  const labels = frame.t.masters;
+  // During a live run, numbers update less often than the dial.
   const written = mastersAt(model, frame.clock) ?? moment;
   const body = (): TemplateResult => html`<div class="ballot">${dial(frame, model, moment, written)}
       <div class="candidates">
         <ul>${moment.candidates.map((one, i) => candidate(frame, model, moment, one, written.candidates[i] ?? one))}</ul>
-        <ul class="ailing">${moment.masters.flatMap((master) => ailments(frame, master))}</ul>
+        <ul class="ailing">${moment.masters.flatMap((master) => faultNotes(frame, master))}</ul>
       </div>
     </div>`;
   return [
-    { id: 'masters', isAsked: true, title: words.title(moment.masters.length), now: resultOf(frame, moment), body },
+    { id: 'masters', isAsked: true, title: labels.title(moment.masters.length), now: resultOf(frame, moment), body },
   ];
 }
 
-/** Who has a majority, if anybody has. */
+/** Describes which client, if any, has a majority. */
 function resultOf({ t }: Frame, { masters, candidates }: VoteState): string {
   const winner = candidates.find(({ validity }) => validity);
   if (!winner) return t.masters.noMajorityOf(masters.length);
@@ -41,7 +41,7 @@ function resultOf({ t }: Frame, { masters, candidates }: VoteState): string {
 }
 
 function dial(frame: Frame, model: RunModel, moment: VoteState, written: VoteState): TemplateResult {
-  const words = frame.t.masters;
+  const labels = frame.t.masters;
   const { masters, candidates } = moment;
   const winner = candidates.find(({ validity }) => validity);
   const left = written.candidates.find(({ process }) => process === winner?.process)?.validity?.left ?? 0;
@@ -55,15 +55,15 @@ function dial(frame: Frame, model: RunModel, moment: VoteState, written: VoteSta
       winner
         ? svg`<g class=${colourClass(model, winner.process)}>
             <text class="winner" x=${centre} y=${centre - 17} dy=".35em">${winner.process}</text>
-            <text class="tally" x=${centre} y=${centre + 9}>${words.tally(winner.votes, masters.length)}</text>
+            <text class="tally" x=${centre} y=${centre + 9}>${labels.tally(winner.votes, masters.length)}</text>
             <text class="left" x=${centre} y=${centre + 27}>${Number.isFinite(left) ? formatDuration(Math.max(0, left)) : ''}</text></g>`
-        : svg`<text class="nobody" x=${centre} y=${centre - 4}>${words.nobody}</text>
-            <text class="left" x=${centre} y=${centre + 14}>${words.quorum(moment.quorum, masters.length)}</text>`
+        : svg`<text class="nobody" x=${centre} y=${centre - 4}>${labels.nobody}</text>
+            <text class="left" x=${centre} y=${centre + 14}>${labels.quorum(moment.quorum, masters.length)}</text>`
     }
   </svg>`;
 }
 
-/** One master: its place on the ring in the colour that it has voted for, which shrinks with the lease. */
+/** Draws a master's ring segment, filled with the color of the client it voted for. The fill shrinks with the lease. */
 function segment(
   model: RunModel,
   { ballot, down, forgot, service, unheard }: Master,
@@ -88,7 +88,7 @@ function segment(
   </g>`;
 }
 
-/** In place of the number of one that does not serve: a cross where it is down, a snowflake where it is frozen. */
+/** Draws the icon that replaces an unavailable master's number: a cross if it is down, a snowflake if it is frozen. */
 function sign(kind: string, x: number, y: number): SVGTemplateResult {
   const d = kind === 'freeze' ? 'M0 -6V6M-5.2 -3L5.2 3M-5.2 3L5.2 -3' : 'M-4.5 -4.5L4.5 4.5M4.5 -4.5L-4.5 4.5';
   return svg`<g transform="translate(${x} ${y})"><circle class="sign-ground" r="9"></circle><path class="down-sign" d=${d}></path></g>`;
@@ -106,23 +106,23 @@ function candidate(
   { process, votes, belief, validity: valid }: Candidate,
   written: Candidate,
 ): TemplateResult {
-  const words = frame.t.masters;
+  const labels = frame.t.masters;
   const width = masters.length * (slot.width + slot.gap) - slot.gap;
   const line = quorum * (slot.width + slot.gap) - slot.gap / 2;
   const unfounded = (belief === 'holds' || belief === 'believes') && !valid;
   const left = written.validity?.left;
   const note = unfounded
-    ? words.believesWith(votes, masters.length)
+    ? labels.believesWith(votes, masters.length)
     : valid
       ? left !== undefined && Number.isFinite(left)
-        ? words.validFor(formatDuration(Math.max(0, left)))
+        ? labels.validFor(formatDuration(Math.max(0, left)))
         : ''
       : votes > 0
-        ? words.tally(votes, masters.length)
+        ? labels.tally(votes, masters.length)
         : frame.t.beliefs[belief];
   return html`<li class="candidate ${colourClass(model, process)}">
     <b class="chip-html">${process.slice(0, 2)}</b>
-    <svg class="votes" width=${width} height=${slot.height + 8} role="img" aria-label=${words.votesFor(process, votes, masters.length)}>
+    <svg class="votes" width=${width} height=${slot.height + 8} role="img" aria-label=${labels.votesFor(process, votes, masters.length)}>
       ${masters.map((_, i) => svg`<rect class=${i < votes ? 'cast' : 'open'} x=${i * (slot.width + slot.gap)} y="4" width=${slot.width} height=${slot.height} rx="2"></rect>`)}
       <path class="quorum" d="M${line} 0V${slot.height + 8}"></path>
     </svg>
@@ -130,19 +130,19 @@ function candidate(
   </li>`;
 }
 
-/** What is wrong with a master, in words. */
-function ailments(frame: Frame, { service, down, forgot, unheard }: Master): TemplateResult[] {
+/** Describes a master's faults. */
+function faultNotes(frame: Frame, { service, down, forgot, unheard }: Master): TemplateResult[] {
   const { t } = frame;
-  const words = [
+  const labels = [
     ...(down && down.kind !== 'pause' ? [t.serverFaults[down.kind]] : forgot ? [t.masters.forgot] : []),
     ...unheard.map(({ process, kind }) => t.speaksOf(process, t.linkFaults[kind])),
   ];
-  return words.length > 0
-    ? [html`<li><span class="mono">${service}</span> <span class="warn">${words.join(' · ')}</span></li>`]
+  return labels.length > 0
+    ? [html`<li><span class="mono">${service}</span> <span class="warn">${labels.join(' · ')}</span></li>`]
     : [];
 }
 
-/** A point of the dial; degrees clockwise from the top. */
+/** Returns a point on the dial. Degrees are measured clockwise from the top. */
 function at(degrees: number, radius: number): readonly [x: number, y: number] {
   const angle = ((degrees - 90) * Math.PI) / 180;
   return [centre + radius * Math.cos(angle), centre + radius * Math.sin(angle)];

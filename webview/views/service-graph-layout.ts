@@ -1,4 +1,4 @@
-/** Where the nodes and arrows of a flow stand in its picture, px. */
+/** Positions the service graph's nodes and arrows, in pixels. */
 import type { Arrow, Flow } from './models/service-graph.ts';
 
 export interface Box {
@@ -23,12 +23,12 @@ export interface DrawnArrow {
 }
 
 const node = { height: 42, gap: 14, least: 106, most: 210 } as const;
-/** Between columns, at the least. */
+/** Minimum gap between columns. */
 const gap = 48;
-/** What an arrow that goes past a column needs above it. */
+/** Space needed above the nodes for each arrow that skips a column. */
 const passing = 14;
 
-/** Places for the nodes; undefined: the columns do not fit into the width. */
+/** Positions the nodes, or returns undefined if the columns do not fit within the width. */
 export function layoutNodes(flow: Flow, width: number): GraphLayout | undefined {
   const { columns } = flow;
   const each = Math.min(node.most, Math.floor((width - (columns.length - 1) * gap) / columns.length));
@@ -48,13 +48,13 @@ export function layoutNodes(flow: Flow, width: number): GraphLayout | undefined 
   return { width, height: top + inner + 4, boxes };
 }
 
-/** Whether an arrow goes past a column that it has nothing to do with. */
+/** Returns whether an arrow skips a column. */
 function passes({ columns }: Flow, { from, to }: Arrow): boolean {
   const column = (name: string): number => columns.findIndex((nodes) => nodes.some((one) => one.name === name));
   return column(to) - column(from) > 1;
 }
 
-/** The arrows between boxes. Several at one side of a box part, in the order of where they go. */
+/** Routes the arrows. Arrows on the same side of a box are spread out in the order of their other endpoints. */
 export function layoutArrows(flow: Flow, boxes: ReadonlyMap<string, Box>): DrawnArrow[] {
   const ends = flow.arrows.flatMap((arrow) => {
     const [a, b] = [boxes.get(arrow.from), boxes.get(arrow.to)];
@@ -62,7 +62,7 @@ export function layoutArrows(flow: Flow, boxes: ReadonlyMap<string, Box>): Drawn
   });
   let lane = 0;
   return ends.map(({ arrow, a, b, over }): DrawnArrow => {
-    // One that passes over goes out and comes in above the others.
+    // An arrow that skips a column attaches above the other arrows at both ends.
     const leaving = ends.filter((one) => one.a === a).sort((p, q) => rank(p.over, p.b) - rank(q.over, q.b));
     const coming = ends.filter((one) => one.b === b).sort((p, q) => rank(p.over, p.a) - rank(q.over, q.a));
     const [y1, y2] = [port(a, leaving, arrow), port(b, coming, arrow)];
@@ -74,7 +74,7 @@ export function layoutArrows(flow: Flow, boxes: ReadonlyMap<string, Box>): Drawn
       const path = `M${x1} ${y1}C${x1 + bend} ${y1} ${x1} ${y} ${x1 + gap} ${y}H${x2 - gap}C${x2} ${y} ${x2 - bend} ${y2} ${x2} ${y2}`;
       return { arrow, path, tip, middle: [(x1 + x2) / 2, y + 3] };
     }
-    // Within a column it bulges out; two that ask each other do not lie on one another.
+    // An arrow within a column curves outward. The curve depends on its direction, so mutual calls do not overlap.
     const pull = b.column > a.column ? (x2 - x1) / 2 : b.y > a.y ? gap : gap / 2;
     const path = `M${x1} ${y1}C${x1 + pull} ${y1} ${x2 + (b.column > a.column ? -pull : pull)} ${y2} ${x2} ${y2}`;
     const bulge = b.column > a.column ? 0 : pull * 0.75;

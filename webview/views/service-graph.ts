@@ -1,4 +1,4 @@
-/** Who asks whom in a run of services at the playhead: a graph where there is room for its columns, else a list. */
+/** Service calls at the playhead, drawn as a graph or, if the columns do not fit, as a list. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import { replyState, taskText, truncate } from '../model/format.ts';
@@ -14,7 +14,7 @@ import { type Arrow, type ArrowState, type Flow, type FlowNode, flowAt } from '.
 import { type BranchesState, branchesAt, isOpen } from './models/transaction-branches.ts';
 import { type Box, type GraphLayout, layoutArrows, layoutNodes } from './service-graph-layout.ts';
 
-/** What the card has beside the picture, px. */
+/** The card's horizontal padding and borders in pixels. */
 const padding = 26;
 
 export function flowView(frame: Frame, model: RunModel): Card[] {
@@ -29,18 +29,18 @@ export function flowView(frame: Frame, model: RunModel): Card[] {
     branches: branchesAt(model, meanings, frame.at),
     messages: messagesAt(model, frame.at, meanings),
   };
-  const places = layoutNodes(flow, frame.width - padding);
+  const layout = layoutNodes(flow, frame.width - padding);
   return [
     {
       id: 'flow',
       title: frame.t.flow.title,
       now: lastSent(scene),
-      body: () => html`${places ? graph(scene, places) : list(scene)} ${legend(scene)} ${notes(scene)}`,
+      body: () => html`${layout ? graph(scene, layout) : list(scene)} ${legend(scene)} ${notes(scene)}`,
     },
   ];
 }
 
-/** What was sent last, along whatever link, and what became of it. */
+/** Describes the most recent command on any link, and its outcome. */
 function lastSent({ frame, flow }: Scene): string {
   const [last] = flow.arrows.toSorted((a, b) => (b.command?.from ?? -1) - (a.command?.from ?? -1));
   if (!last?.command) return frame.t.flow.states.none;
@@ -88,13 +88,13 @@ function figure(scene: Scene, node: FlowNode, box: Box | undefined): SVGTemplate
   </g>`;
 }
 
-interface Words {
+interface Status {
   readonly words: string;
   readonly style: '' | 'warn' | 'bad';
 }
 
-/** What is to be said of a process or a server, in a few words: what is wrong with it before what it does. */
-function about(scene: Scene, node: FlowNode): Words {
+/** Returns a short status for a process or server. Faults take priority over its current activity. */
+function about(scene: Scene, node: FlowNode): Status {
   const { frame, doubt } = scene;
   const { t } = frame;
   const { name, state, operation, operationState, fault } = node;
@@ -117,15 +117,15 @@ function about(scene: Scene, node: FlowNode): Words {
   }
   const waiting = doubt?.waiting.find(({ process }) => process === name);
   if (waiting) return { words: t.flow.waitsFor(waiting.target), style: 'warn' };
-  // What the server itself says is the better word, unless one is to be told that nobody heard it.
+  // The server's own state is more informative than its last command, unless that command got no response.
   const kept = node.isServer && operationState !== 'unknown' ? keptAt(scene, name) : undefined;
   if (kept) return kept;
   if (!operation) return { words: node.isServer ? '' : t.beliefs.idle, style: '' };
   return outcome(frame, operation, operationState);
 }
 
-/** What a server keeps that has no end yet: half messages, messages to be sent or answered, or its branch of the transaction that it told of last. */
-function keptAt({ frame, branches, messages }: Scene, server: string): Words | undefined {
+/** Describes a server's pending half messages, outbox rows or notifications, or else its latest transaction branch. */
+function keptAt({ frame, branches, messages }: Scene, server: string): Status | undefined {
   const { t } = frame;
   const halves =
     messages?.halves.filter(({ service }) => service === server).flatMap(({ undecided }) => undecided) ?? [];
@@ -145,17 +145,17 @@ function keptAt({ frame, branches, messages }: Scene, server: string): Words | u
   return { words, style: last.branch.times > 1 ? 'bad' : isOpen(last.branch) ? 'warn' : '' };
 }
 
-/** A command or an operation, and what became of it: 'charge → done'. */
-function outcome({ t }: Frame, operation: NonNullable<Arrow['command']>, state: ArrowState): Words {
+/** Describes a command or operation and its outcome, such as 'charge → done'. */
+function outcome({ t }: Frame, operation: NonNullable<Arrow['command']>, state: ArrowState): Status {
   const task = taskText(operation);
   if (state === 'way') return { words: `${task} …`, style: '' };
   if (state === 'refused') return { words: t.speaksOf(task, t.flow.states.refused), style: 'bad' };
   if (state === 'unknown') return { words: t.speaksOf(task, t.noReply), style: 'warn' };
-  const told = replyState(operation);
-  return { words: told === undefined ? `${task} ✓` : `${task} → ${told}`, style: '' };
+  const result = replyState(operation);
+  return { words: result === undefined ? `${task} ✓` : `${task} → ${result}`, style: '' };
 }
 
-/** The same where there is no room for columns: each process, and below it those whom it asks. */
+/** Renders the graph as a list for narrow panels, with each process followed by its outgoing links. */
 function list(scene: Scene): TemplateResult {
   const { flow, frame, model } = scene;
   const nodes = flow.columns.flat();
@@ -164,8 +164,8 @@ function list(scene: Scene): TemplateResult {
     return html`<span class="flow-line"><b>${node.name}</b><span class="flow-words ${style}">${truncate(words, most)}</span></span>`;
   };
   const link = (arrow: Arrow): TemplateResult => {
-    const said = arrow.command ? outcome(frame, arrow.command, arrow.state) : { words: '', style: '' };
-    return html`<li class="flow-link is-${arrow.state}" data-link="${arrow.from}>${arrow.to}"><span>→ ${arrow.to}</span><span class="flow-words ${said.style}">${truncate(said.words, most)}</span></li>`;
+    const status = arrow.command ? outcome(frame, arrow.command, arrow.state) : { words: '', style: '' };
+    return html`<li class="flow-link is-${arrow.state}" data-link="${arrow.from}>${arrow.to}"><span>→ ${arrow.to}</span><span class="flow-words ${status.style}">${truncate(status.words, most)}</span></li>`;
   };
   return html`<ul class="flow-list">${nodes.map((node) => {
     const links = flow.arrows.filter(({ from }) => from === node.name);
@@ -173,12 +173,12 @@ function list(scene: Scene): TemplateResult {
   })}</ul>`;
 }
 
-/** Characters of a command that the list tells. */
+/** Maximum number of characters shown for a command in the list. */
 const most = 48;
 
 const shown: readonly ArrowState[] = ['way', 'answered', 'refused', 'unknown', 'none'];
 
-/** The states that the picture has, in words. */
+/** Renders a legend for the arrow states that appear in the graph. */
 function legend({ frame, flow }: Scene): TemplateResult {
   const states = shown.filter((state) => flow.arrows.some((arrow) => arrow.state === state));
   return html`<ul class="flow-legend">${states.map(
@@ -187,7 +187,7 @@ function legend({ frame, flow }: Scene): TemplateResult {
   )}</ul>`;
 }
 
-/** Where processes stand, and what is wrong with links: too long for the picture. */
+/** Lists crash points and link faults, whose descriptions are too long for the graph. */
 function notes({ frame, flow }: Scene): TemplateResult | typeof nothing {
   const { t } = frame;
   const lines = [

@@ -1,4 +1,4 @@
-/** Each transaction at the playhead, and how it stands at each service: a table where there is room, else a list. */
+/** Each transaction's state in each service at the playhead, as a table or, in a narrow panel, as a list. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { TransactionState } from '../../src/protocol/lab-data-annotations.ts';
@@ -13,10 +13,10 @@ import {
   type Transaction,
 } from './models/transaction-branches.ts';
 
-/** So many transactions are told, the latest. */
+/** Number of most recent transactions shown. */
 const most = 10;
 
-/** Which way it went, for those who do not read: nothing for what is on its way. */
+/** Symbols that show the outcome at a glance. States that are still in progress have no entry. */
 const signs: Partial<Record<TransactionState, string>> = {
   committed: '✓',
   confirmed: '✓',
@@ -31,17 +31,17 @@ export function branchesView(frame: Frame, model: RunModel): Card[] {
   const moment = branchesAt(model, frame.view.lab?.meanings, frame.at);
   if (!moment) return [];
   const { transactions } = moment;
-  const words = frame.t.branches;
+  const labels = frame.t.branches;
   const earlier = transactions.length - most;
   const body =
-    (): TemplateResult => html`<table><thead><tr><td></td>${moment.hasWhole ? html`<th scope="col">${words.whole}</th>` : nothing}${moment.services.map((service) => html`<th scope="col" class="mono">${service}</th>`)}</tr></thead>
+    (): TemplateResult => html`<table><thead><tr><td></td>${moment.hasWhole ? html`<th scope="col">${labels.whole}</th>` : nothing}${moment.services.map((service) => html`<th scope="col" class="mono">${service}</th>`)}</tr></thead>
       <tbody>${transactions.slice(-most).map((one) => line(frame, moment, one))}${aside(frame, moment)}</tbody></table>
-    ${transactions.length === 0 ? html`<p class="dim branches-none">${words.nothing}</p>` : nothing}
+    ${transactions.length === 0 ? html`<p class="dim branches-none">${labels.nothing}</p>` : nothing}
     ${earlier > 0 ? html`<p class="dim more">${frame.t.andMore(earlier)}</p>` : nothing}`;
-  return [{ id: 'branches', title: words.title, now: lastOf(frame, transactions), body }];
+  return [{ id: 'branches', title: labels.title, now: lastOf(frame, transactions), body }];
 }
 
-/** How the latest transaction stands at each service. */
+/** Summarizes the latest transaction's state in each service. */
 function lastOf({ t }: Frame, transactions: readonly Transaction[]): string {
   const last = transactions.findLast(({ branches }) => branches.size > 0);
   if (!last) return t.branches.nothing;
@@ -50,12 +50,12 @@ function lastOf({ t }: Frame, transactions: readonly Transaction[]): string {
 }
 
 function line(frame: Frame, { services, hasWhole }: BranchesState, one: Transaction): TemplateResult {
-  const words = frame.t.branches;
+  const labels = frame.t.branches;
   const cells = services.map((service) => cell(frame, service, one.branches.get(service)));
-  return html`<tr data-transaction=${one.name}><th scope="row" class="mono">${one.name}</th>${hasWhole ? cell(frame, words.whole, one.whole) : nothing}${cells}</tr>`;
+  return html`<tr data-transaction=${one.name}><th scope="row" class="mono">${one.name}</th>${hasWhole ? cell(frame, labels.whole, one.whole) : nothing}${cells}</tr>`;
 }
 
-/** @param of what the column is called, which a narrow panel says in each cell */
+/** @param of the column name, which a narrow panel shows in each cell */
 function cell(frame: Frame, of: string, branch: Branch | undefined): TemplateResult {
   if (!branch) return html`<td data-of=${of} class="is-nothing">–</td>`;
   const { state, since, times } = branch;
@@ -65,7 +65,7 @@ function cell(frame: Frame, of: string, branch: Branch | undefined): TemplateRes
   return html`<td data-of=${of} class="is-${open ? 'open' : state}"><span class="sign" aria-hidden="true">${signs[state] ?? '◌'}</span> ${frame.t.branches.states[state]}${age}${often}</td>`;
 }
 
-/** What is set aside is not of a transaction by its name. */
+/** Renders reservations in a separate row, because they are not stored per transaction. */
 function aside({ t }: Frame, { services, hasWhole, aside: all }: BranchesState): TemplateResult | typeof nothing {
   if (all.length === 0) return nothing;
   return html`<tr class="aside"><th scope="row">${t.branches.aside}</th>${hasWhole ? html`<td class="is-nothing"></td>` : nothing}${services.map(

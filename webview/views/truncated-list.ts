@@ -1,8 +1,11 @@
-/** The beginning of a list that may be long. */
+/** Truncates long lists. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { Frame } from '../state/frame.ts';
 
-/** The first items as they are drawn, and how many more there are. @param most at least 1 */
+/**
+ * Renders the first items, followed by the number of items omitted.
+ * @param most the maximum number of items to render, at least 1
+ */
 export function truncatedList<T>(
   frame: Frame,
   items: readonly T[],

@@ -1,4 +1,4 @@
-/** Pictures that only some kinds of lab have; each shows itself when the history has what it draws. */
+/** Lab-specific diagrams. Each appears only if the history contains the data that it draws. */
 
 import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';
@@ -33,7 +33,7 @@ const views: readonly ViewPart[] = [
   flowView,
 ];
 
-/** The cards that a run has, those of few labs before those of many. */
+/** Returns a run's diagram cards, from the most specialized to the most general. */
 export function cardsOf(frame: Frame, model: RunModel): Card[] {
   return views.flatMap((view) => view(frame, model));
 }

@@ -1,4 +1,4 @@
-/** The queue for a lock at the playhead: its znodes in order, who watches what, and whose session is running out. */
+/** A lock's queue at the playhead, with its znodes in order, their watchers and any expiring sessions. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import { formatDuration } from '../../src/protocol/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -15,14 +15,14 @@ import {
   type Watch,
 } from './models/znode-queue.ts';
 
-/** Of a slot and of the box in it, px. */
+/** Sizes of a slot and the box inside it, in pixels. */
 const slot = { width: 46, height: 62 } as const;
 const box = { width: 26, height: 22 } as const;
-/** What the card has beside the picture, px. */
+/** Horizontal space around the diagram in pixels. */
 const padding = 40;
 
-/** One that stands in the picture: a znode, or a client that watches without a znode of its own. */
-interface Standing {
+/** An item in the diagram: a znode, or a client that is watching without a znode of its own. */
+interface Item {
   readonly process: string | null;
   readonly node: Node | undefined;
   readonly x: number;
@@ -34,39 +34,39 @@ export function queueView(frame: Frame, model: RunModel): Card[] {
 }
 
 function card(frame: Frame, model: RunModel, queue: QueueState): Card {
-  const words = frame.t.queue;
+  const labels = frame.t.queue;
   const { nodes, watches, woken } = queue;
   const notes = [
-    ...(nodes[0] ? [words.first(nodes[0].owner ?? frame.t.ownerUnknown)] : [words.empty]),
-    ...(watches.length > 0 ? [words.watches(watches.length)] : []),
-    ...(woken.size > 0 ? [words.woke(woken.size)] : []),
+    ...(nodes[0] ? [labels.first(nodes[0].owner ?? frame.t.ownerUnknown)] : [labels.empty]),
+    ...(watches.length > 0 ? [labels.watches(watches.length)] : []),
+    ...(woken.size > 0 ? [labels.woke(woken.size)] : []),
   ];
   const now = notes.join(' · ');
   const body = (): TemplateResult => html`${picture(frame, model, queue)}
     <p class="dim queue-notes">${now}</p>
     ${sessions(frame, model, sessionsAt(model, queue.service, frame.at))}`;
-  return { id: 'queue', isAsked: true, title: words.title(queue.key), now, body };
+  return { id: 'queue', isAsked: true, title: labels.title(queue.key), now, body };
 }
 
 function picture(frame: Frame, model: RunModel, queue: QueueState): TemplateResult {
   const width = frame.width - padding;
   const perRow = Math.max(3, Math.floor(width / slot.width));
-  const standing = stand(queue, perRow);
-  // The picture keeps the height of the longest queue of the run, so that nothing below it jumps.
-  const rows = Math.max(1, Math.ceil(model.clients.length / perRow), Math.ceil(standing.length / perRow));
+  const items = layoutItems(queue, perRow);
+  // Reserve enough height for all clients, so that the content below does not move as the queue changes.
+  const rows = Math.max(1, Math.ceil(model.clients.length / perRow), Math.ceil(items.length / perRow));
   const height = rows * slot.height;
   const label = frame.t.queue.picture(queue.nodes.length, queue.watches.length);
   return html`<svg class="queue-picture" width=${width} height=${height} role="img" aria-label=${label}>
-    ${queue.watches.map((watch) => arrow(model, queue, watch, standing))}
-    ${standing.map((one) => figure(model, queue, one))}
+    ${queue.watches.map((watch) => arrow(model, queue, watch, items))}
+    ${items.map((one) => figure(model, queue, one))}
   </svg>`;
 }
 
-/** Znodes in their order, then the clients that only watch. */
-function stand({ nodes, watches }: QueueState, perRow: number): Standing[] {
+/** Positions the znodes in queue order, followed by the clients that are only watching. */
+function layoutItems({ nodes, watches }: QueueState, perRow: number): Item[] {
   const owners = new Set(nodes.map(({ owner }) => owner));
   const others = watches.filter(({ process }) => !owners.has(process)).map(({ process }) => process);
-  const all: Pick<Standing, 'process' | 'node'>[] = [
+  const all: Pick<Item, 'process' | 'node'>[] = [
     ...nodes.map((node) => ({ process: node.owner, node })),
     ...others.sort().map((process) => ({ process, node: undefined })),
   ];
@@ -77,11 +77,11 @@ function stand({ nodes, watches }: QueueState, perRow: number): Standing[] {
   }));
 }
 
-function figure(model: RunModel, { nodes, woken }: QueueState, one: Standing): SVGTemplateResult {
+function figure(model: RunModel, { nodes, woken }: QueueState, one: Item): SVGTemplateResult {
   const { process, node, x, y } = one;
   const first = node !== undefined && node === nodes[0];
-  const stirred = process !== null && woken.has(process);
-  const style = `${colourClass(model, process)} ${first ? 'is-first' : ''} ${stirred ? 'is-woken' : ''}`;
+  const isWoken = process !== null && woken.has(process);
+  const style = `${colourClass(model, process)} ${first ? 'is-first' : ''} ${isWoken ? 'is-woken' : ''}`;
   const [left, top] = [x - box.width / 2, y - box.height / 2];
   const shape = node
     ? svg`<rect class="znode" x=${left} y=${top} width=${box.width} height=${box.height} rx="4"></rect>`
@@ -93,16 +93,16 @@ function figure(model: RunModel, { nodes, woken }: QueueState, one: Standing): S
   </g>`;
 }
 
-/** From who watches to what is watched; a client that stands twice watches from its last place. */
+/** Draws an arrow from a watcher to the watched znode. If a client has several znodes, it starts at the last one. */
 function arrow(
   model: RunModel,
   { key }: QueueState,
   { process, path }: Watch,
-  standing: readonly Standing[],
+  items: readonly Item[],
 ): SVGTemplateResult | typeof nothing {
-  const from = standing.findLast((one) => one.process === process);
-  const isWhole = path === key && standing[0]?.node?.path !== key;
-  const to = isWhole ? standing[0] : standing.find(({ node }) => node?.path === path);
+  const from = items.findLast((one) => one.process === process);
+  const isWhole = path === key && items[0]?.node?.path !== key;
+  const to = isWhole ? items[0] : items.find(({ node }) => node?.path === path);
   if (!from || !to || from === to) return nothing;
   const style = `watch ${colourClass(model, process)} ${isWhole ? 'is-whole' : ''}`;
   const beside = from.y === to.y && Math.abs(from.x - to.x) <= slot.width;
@@ -110,7 +110,7 @@ function arrow(
     const [a, b] = [from.x - box.width / 2 - 2, to.x + box.width / 2 + 3];
     return svg`<g class=${style}><path d="M${a} ${from.y}H${b + 3}"></path><path class="tip" d="M${b} ${from.y}l6 -3.5v7Z"></path></g>`;
   }
-  // Over the heads of those between.
+  // Curve over the znodes in between.
   const [y1, y2] = [from.y - box.height / 2 - 1, to.y - box.height / 2 - 2];
   const over = Math.min(y1, y2) - (from.y === to.y ? 14 : 10);
   return svg`<g class=${style}><path d="M${from.x} ${y1}C${from.x} ${over} ${to.x + 18} ${over} ${to.x} ${y2 - 4}"></path>
@@ -123,13 +123,13 @@ function sessions(frame: Frame, model: RunModel, all: readonly SessionState[]): 
 }
 
 function session(frame: Frame, model: RunModel, { process, silent, ended }: SessionState): TemplateResult {
-  const words = frame.t.queue;
+  const labels = frame.t.queue;
   const left = silent && !ended ? silent.since + silent.timeout - frame.at : 0;
   const share = silent ? Math.max(0, left / silent.timeout) : 0;
   const shown = silent ? Math.max(0, silent.since + silent.timeout - frame.clock) : 0;
-  const state = ended ? words.ended : shown > 0 ? words.silent(formatDuration(shown)) : words.ending;
+  const state = ended ? labels.ended : shown > 0 ? labels.silent(formatDuration(shown)) : labels.ending;
   return html`<li class="session ${colourClass(model, process)}">
-    <b class="chip-html">${process}</b><span class="dim">${words.session(process)}</span>
+    <b class="chip-html">${process}</b><span class="dim">${labels.session(process)}</span>
     <svg class="lease" height="4" aria-hidden="true"><rect class="lease-ground" width="100%" height="4" rx="2"></rect>
       <rect class="lease-left" width="${share * 100}%" height="4" rx="2"></rect></svg>
     <span class=${ended ? 'ended' : 'dim'}>${state}</span>

@@ -1,4 +1,4 @@
-/** Gives each client a lasting colour, avoiding the colours of connected clients where possible. */
+/** Gives each client a stable color, avoiding the colors of connected clients where possible. */
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { changeOf } from '../../../src/protocol/inspector/state.ts';
 import { colours } from '../../timeline/drawing-context.ts';

@@ -34,7 +34,7 @@ export class CommandLog {
     for (const { invoke } of this.#commands.splice(0, limit / 10)) this.#pending.delete(invoke.op);
   }
 
-  /** The matching commands nearest to `time`, at most `earlier` before it and `later` after it. */
+  /** Returns the matching commands nearest to `time`: at most `earlier` before it and `later` after it. */
   around(
     time: number,
     earlier: number,

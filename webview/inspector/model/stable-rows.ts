@@ -8,7 +8,7 @@ export interface Row<T> {
 
 export interface RowPolicy {
   readonly limit: number;
-  /** ms */
+  /** Current time in milliseconds. */
   readonly now: number;
   /** How long the row of an ended item remains, ms. */
   readonly linger: number;

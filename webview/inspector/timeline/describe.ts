@@ -1,4 +1,4 @@
-/** The timeline's lanes and spans in words. */
+/** Text descriptions of the timeline's lanes and spans. */
 import { formatDuration } from '../../../src/protocol/duration.ts';
 import { changeCauses, labels, lockKinds, warningTitles } from '../../../src/protocol/inspector/labels.ts';
 import type { ChangeCause } from '../../../src/protocol/inspector/state.ts';

@@ -4,7 +4,7 @@ import type { Filter } from '../model/filter.ts';
 import type { Span } from '../model/spans.ts';
 import { type Lane, lanesOf, minimumWidth, sharedLaneId } from './lanes.ts';
 
-/** The lanes are rebuilt after the timeline has advanced by this share of its length. */
+/** The lanes are rebuilt after the timeline has advanced by this fraction of its length. */
 const rebuildAfter = 1 / 30;
 
 export class LaneCache {
@@ -12,12 +12,12 @@ export class LaneCache {
   #basis: { readonly inputs: readonly unknown[]; readonly now: number } | undefined;
   #read = 0;
 
-  /** The lanes returned last. */
+  /** The most recently returned lanes. */
   get current(): readonly Lane[] {
     return this.#lanes;
   }
 
-  /** The lanes with every visible span, as selection needs them. */
+  /** Returns the lanes with every visible span, which selection requires. */
   exact(spans: readonly Span[], { start, end }: Scale, matches: Filter): readonly Lane[] {
     const visible = spans.filter((span) => span.to >= start && span.from <= end && matches(span.subject.record));
     this.#lanes = lanesOf(
@@ -28,7 +28,7 @@ export class LaneCache {
     return this.#lanes;
   }
 
-  /** The lanes without spans that others would cover. `spans` may only grow at its end, or be replaced. */
+  /** Returns the lanes without spans that other spans would cover. `spans` may only be appended to or replaced. */
   live(spans: readonly Span[], scale: Scale, matches: Filter, now: number): readonly Lane[] {
     const length = Math.round(scale.end - scale.start);
     const inputs = [spans, matches, length, scale.right];

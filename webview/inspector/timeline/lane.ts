@@ -8,7 +8,7 @@ import type { Span } from '../model/spans.ts';
 import { barText, laneText } from './describe.ts';
 import { type Bar, barOf, barsOf, type Lane, minimumWidth } from './lanes.ts';
 
-/** px from the top of a lane */
+/** Lane geometry in pixels, measured from the top of the lane. */
 export const laneHeight = 27;
 export const waitTop = 18;
 const [barTop, barHeight] = [2, 15];

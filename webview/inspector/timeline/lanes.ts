@@ -20,7 +20,7 @@ const limits: readonly (readonly [Group, number])[] = [
 
 export const sharedLaneId = (group: Group): string => `${group}-others`;
 
-/** Even the shortest span is this wide, px. */
+/** Minimum width of a span in pixels. */
 export const minimumWidth = 3;
 
 /** @param previous the lanes drawn last, which keep their order while they have visible spans */
@@ -58,7 +58,7 @@ export function barOf(span: Span, scale: Scale, end: number): Bar {
   return { span, left, right: Math.max(Math.floor(scale.x(Math.min(span.to, end))) - 1, left + minimumWidth) };
 }
 
-/** The visible pieces of overlapping spans. Short spans cover long ones, so a long neighbour cannot hide them. */
+/** Returns the visible pieces of overlapping spans. Short spans go on top, so a long neighbor cannot hide them. */
 export function barsOf(spans: readonly Span[], scale: Scale, end: number): Bar[] {
   if (spans.length === 0) return [];
   const pixels = new Int32Array(scale.right).fill(-1);
@@ -81,7 +81,7 @@ export function barsOf(spans: readonly Span[], scale: Scale, end: number): Bar[]
   return bars;
 }
 
-/** The span drawn at `x`, or within a few pixels of it. */
+/** Returns the span drawn at `x` or within a few pixels of it. */
 export function spanNear(bars: readonly Bar[], x: number): Span | undefined {
   const distance = ({ left, right }: Bar): number => Math.max(left - x, x - right, 0);
   return bars.filter((bar) => distance(bar) <= 6).sort((a, b) => distance(a) - distance(b))[0]?.span;

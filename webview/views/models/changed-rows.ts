@@ -1,4 +1,4 @@
-/** Rows of the services' databases, as a history tells them: what each held first, what it holds now, and who wrote it last. */
+/** Derives each database row's initial value, current value and last writer from a history. */
 
 import type { ServerState } from '../../../src/protocol/history.ts';
 import { isDatabase } from '../../../src/protocol/server-kinds.ts';
@@ -9,22 +9,22 @@ import type { RunModel } from '../../model/run-model.ts';
 
 interface Version {
   readonly time: number;
-  /** null: there is none. */
+  /** The row, or null if it does not exist. */
   readonly row: Row | null;
   readonly text: string | null;
   by: string | undefined;
 }
 
-interface Told {
+interface RowHistory {
   readonly service: string;
   readonly key: string;
-  /** The first is what the row held before anything was changed. */
+  /** The row's versions, starting with its state before any change. */
   readonly versions: Version[];
 }
 
 export interface Column {
   readonly name: string;
-  /** Empty: it was not there. */
+  /** The initial value, or '' if there was none. */
   readonly before: string;
   readonly now: string;
 }
@@ -33,37 +33,37 @@ export interface ChangedRow {
   readonly service: string;
   readonly key: string;
   readonly change: 'inserted' | 'updated' | 'deleted';
-  /** Those that differ; of a row that came or went, all but its key. */
+  /** The changed columns or, for an inserted or deleted row, all nonempty columns except the key. */
   readonly columns: readonly Column[];
-  /** The process that wrote last. */
+  /** The process that last wrote the row. */
   readonly by: string | undefined;
 }
 
 export interface ChangedRows {
   readonly changed: readonly ChangedRow[];
-  /** Rows that are as they were. */
+  /** Number of unchanged rows. */
   readonly same: number;
 }
 
 const modelOf = memoizeByRun((model) => (model.header.parts ? rowsOf(model) : []));
 
-/** The rows at `t`, ns, against the first word of them; undefined: the run has none. */
+/** Compares the rows at `t` nanoseconds with their initial state. Returns undefined if the run has no rows. */
 export function changedRowsAt(model: RunModel, t: number): ChangedRows | undefined {
   const rows = modelOf(model);
   if (rows.length === 0) return undefined;
   const changed: ChangedRow[] = [];
   let same = 0;
-  for (const told of rows) {
-    const version = told.versions.findLast(({ time }) => time <= t);
+  for (const rowHistory of rows) {
+    const version = rowHistory.versions.findLast(({ time }) => time <= t);
     if (!version) continue;
-    const row = momentOf(told, version);
+    const row = momentOf(rowHistory, version);
     if (row) changed.push(row);
     else if (version.row) same++;
   }
   return { changed, same };
 }
 
-function momentOf({ service, key, versions }: Told, { row: now, text, by }: Version): ChangedRow | undefined {
+function momentOf({ service, key, versions }: RowHistory, { row: now, text, by }: Version): ChangedRow | undefined {
   const [first] = versions;
   const before = first?.row ?? null;
   if (first?.text === text) return undefined;
@@ -71,31 +71,31 @@ function momentOf({ service, key, versions }: Told, { row: now, text, by }: Vers
   const id = key.slice(key.indexOf('/') + 1).split(',');
   const columns = Object.keys({ ...before, ...now })
     .map((name): Column => ({ name, before: fieldText(before?.[name]), now: fieldText(now?.[name]) }))
-    .filter((column) => (change === 'updated' ? column.before !== column.now : isTold(column, id)));
+    .filter((column) => (change === 'updated' ? column.before !== column.now : isShown(column, id)));
   return { service, key, change, columns, by };
 }
 
-/** What the key says need not be said again. */
-function isTold({ before, now }: Column, id: readonly string[]): boolean {
+/** Returns whether a column has a value that is not already part of the row's key. */
+function isShown({ before, now }: Column, id: readonly string[]): boolean {
   const value = before || now;
   return value !== '' && !id.includes(value);
 }
 
-function rowsOf(model: RunModel): Told[] {
+function rowsOf(model: RunModel): RowHistory[] {
   const databases = new Set(model.services.filter(({ kind }) => isDatabase(kind)).map(({ service }) => service));
-  const rows = new Map<string, Told>();
+  const rows = new Map<string, RowHistory>();
   for (const event of model.events) {
     if (event.type !== 'state' || !databases.has(event.service) || /^(prepared|waiting)\//.test(event.key)) continue;
     const version = versionOf(event);
     if (!version) continue;
     const id = `${event.service} ${event.key}`;
-    const told = rows.get(id) ?? { service: event.service, key: event.key, versions: [] };
-    rows.set(id, told);
-    const last = told.versions.at(-1);
-    // A look may have shown the change before the journal told of it, and who made it.
+    const rowHistory = rows.get(id) ?? { service: event.service, key: event.key, versions: [] };
+    rows.set(id, rowHistory);
+    const last = rowHistory.versions.at(-1);
+    // A sample may reveal a change before the journal reports the change and its writer.
     if (last?.text === version.text) last.by ??= version.by;
-    else if (last || event.cause !== 'insert') told.versions.push(version);
-    else told.versions.push({ time: -1, row: null, text: null, by: undefined }, version);
+    else if (last || event.cause !== 'insert') rowHistory.versions.push(version);
+    else rowHistory.versions.push({ time: -1, row: null, text: null, by: undefined }, version);
   }
   return [...rows.values()];
 }

@@ -1,4 +1,4 @@
-/** Requests that came several times, by the key that makes them one, and how each of them was answered. */
+/** Groups duplicate requests by idempotency key, with the response to each copy. */
 import type { DataAnnotations } from '../../../src/protocol/lab-data-annotations.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { Operation } from '../../model/run-types.ts';
@@ -6,39 +6,44 @@ import { stateOf } from './service-graph.ts';
 
 export interface Handling {
   readonly process: string;
-  /** When it was asked, ns. */
+  /** When the request arrived, in nanoseconds. */
   readonly time: number;
   /**
-   * way: at work; unheard: answered, but whoever asked did not hear it; refused: it would not do it; failed: its code threw;
-   * unknown: it ended without an answer.
+   * The request's status:
+   * - way: in progress
+   * - answered: the handler responded
+   * - unheard: the handler responded, but the caller did not receive the response
+   * - refused: the handler rejected the request
+   * - failed: the handler threw an error
+   * - unknown: the handler ended without responding
    */
   readonly state: 'way' | 'answered' | 'unheard' | 'refused' | 'failed' | 'unknown';
-  /** undefined: none was given. */
+  /** The response, or undefined if there was none. */
   readonly reply: unknown;
 }
 
 export interface Request {
   readonly key: string;
   readonly handlings: readonly Handling[];
-  /** Whether all that said it was done said the same; undefined: fewer than two did. */
+  /** Whether all successful responses are identical, or undefined if there are fewer than two. */
   readonly alike: boolean | undefined;
 }
 
-/** The requests that were heard of by `t`, ns, in the order in which they came. */
+/** Returns the requests received by `t` nanoseconds, in order of arrival. */
 export function repliesAt(model: RunModel, { requests = [] }: DataAnnotations, t: number): Request[] {
   const found = requests.flatMap(({ operation, key }) => {
-    const asked = [...model.operations.values()].filter(
+    const received = [...model.operations.values()].filter(
       ({ name, parent, service, from }) =>
         name === operation && parent !== undefined && service === undefined && from <= t,
     );
-    return [...Map.groupBy(asked, ({ args }) => String((args as Record<string, unknown> | null)?.[key] ?? ''))];
+    return [...Map.groupBy(received, ({ args }) => String((args as Record<string, unknown> | null)?.[key] ?? ''))];
   });
   return found.map(([key, operations]) => {
     const handlings = operations.sort((a, b) => a.from - b.from).map((operation) => handlingOf(model, operation, t));
-    const said = handlings.flatMap(({ state, reply }) =>
+    const responses = handlings.flatMap(({ state, reply }) =>
       state === 'answered' || state === 'unheard' ? JSON.stringify(reply) : [],
     );
-    return { key, handlings, alike: said.length < 2 ? undefined : new Set(said).size === 1 };
+    return { key, handlings, alike: responses.length < 2 ? undefined : new Set(responses).size === 1 };
   });
 }
 
@@ -47,11 +52,11 @@ function handlingOf(model: RunModel, operation: Operation, t: number): Handling 
   const state = stateOf(model, operation, t);
   const about = { process, time, reply: undefined };
   if (state === 'way') return { ...about, state };
-  // What its code throws is told to whoever asked, too.
+  // An error that the handler throws is also returned to the caller.
   if (state !== 'answered') return { ...about, state: operation.error === undefined ? 'unknown' : 'failed' };
   const { reply } = operation;
   const { status } = (reply ?? {}) as { readonly status?: unknown };
-  const heard = stateOf(model, model.operations.get(parent ?? -1), t);
+  const callerState = stateOf(model, model.operations.get(parent ?? -1), t);
   const refused = typeof status === 'number' && status >= 400;
-  return { ...about, reply, state: refused ? 'refused' : heard === 'unknown' ? 'unheard' : 'answered' };
+  return { ...about, reply, state: refused ? 'refused' : callerState === 'unknown' ? 'unheard' : 'answered' };
 }

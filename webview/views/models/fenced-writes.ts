@@ -1,12 +1,12 @@
-/** A row that a lock protects, as a history tells it: what it holds, and what became of each write that was asked for. */
+/** Derives a lock-protected row's value and the outcome of each attempted write from a history. */
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { parseRow } from '../../model/json-rows.ts';
 import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { Operation } from '../../model/run-types.ts';
 
-/** One word of the store about the row; times are ns of the run. */
-interface Word {
+/** A version of the row that the store reported. Times are nanoseconds on the run's clock. */
+interface Version {
   readonly time: number;
   readonly values: readonly string[];
   readonly fence: number;
@@ -15,21 +15,21 @@ interface Word {
 export interface Row {
   readonly service: string;
   readonly key: string;
-  readonly words: readonly Word[];
+  readonly words: readonly Version[];
   readonly writes: readonly Write[];
 }
 
 interface Write {
   readonly operation: Operation;
-  /** The token that its client was told with the lock. */
+  /** The fencing token that the client received with the lock. */
   readonly token: string | undefined;
-  /** Whether it sent anything to the store. */
+  /** Whether the client sent anything to the store. */
   readonly sent: boolean;
-  /** When the store took it. */
+  /** When the store accepted the write. */
   readonly taken: number | undefined;
 }
 
-/** 'way': asked for, and not heard of yet. 'unsent': its client knew better, and sent nothing. */
+/** A write's outcome. 'way' means in flight. 'unsent' means that the client detected the lost lock and sent nothing. */
 export type WriteOutcome = 'way' | 'taken' | 'refused' | 'unsent' | 'unknown';
 
 export interface WriteState {
@@ -37,43 +37,43 @@ export interface WriteState {
   readonly value: string;
   readonly token: string | undefined;
   readonly outcome: WriteOutcome;
-  /** When that was, ns. */
+  /** Time of the outcome in nanoseconds. */
   readonly at: number;
-  /** What the row holds is this write's. */
+  /** Whether the row's current value came from this write. */
   readonly isLast: boolean;
-  /** The verdict has found that it came late and was taken all the same. */
+  /** Whether the verdict identifies this as a stale write that was accepted. */
   readonly isStale: boolean;
 }
 
 export interface RowState {
   readonly service: string;
   readonly key: string;
-  /** The highest token that it was written with, as it says; 0: none. */
+  /** The highest fencing token stored in the row, or 0 if there is none. */
   readonly fence: number;
-  /** In the order in which the store took them; the others where they were asked for. */
+  /** The writes, sorted by the time of their outcome or, if still in flight, by their start time. */
   readonly writes: readonly WriteState[];
 }
 
 const modelOf = memoizeByRun(rowsOf);
 
-/** The rows of a run at `t`, ns. */
+/** Returns a run's protected rows at `t` nanoseconds. */
 export function rowsAt(model: RunModel, t: number): RowState[] {
   return modelOf(model).map((row) => momentOf(model, row, t));
 }
 
 function momentOf(model: RunModel, { service, key, words, writes }: Row, t: number): RowState {
-  const word = words.findLast(({ time }) => time <= t);
+  const version = words.findLast(({ time }) => time <= t);
   const stale = model.verdict?.outcome === 'violated' ? model.verdict.operations.at(-1) : undefined;
   const shown = writes.filter(({ operation }) => operation.from <= t);
   const moments = shown.map((write): WriteState => {
     const { operation, token } = write;
     const value = String(operation.args);
     const [outcome, at] = outcomeOf(write, t);
-    const isLast = outcome === 'taken' && word !== undefined && word.values.includes(value);
+    const isLast = outcome === 'taken' && version !== undefined && version.values.includes(value);
     const isStale = outcome === 'taken' && operation.op === stale;
     return { process: operation.process, value, token, outcome, at, isLast, isStale };
   });
-  return { service, key, fence: word?.fence ?? 0, writes: moments.sort((a, b) => a.at - b.at) };
+  return { service, key, fence: version?.fence ?? 0, writes: moments.sort((a, b) => a.at - b.at) };
 }
 
 function outcomeOf({ operation, taken, sent }: Write, t: number): readonly [WriteOutcome, number] {
@@ -85,26 +85,26 @@ function outcomeOf({ operation, taken, sent }: Write, t: number): readonly [Writ
 }
 
 function rowsOf(model: RunModel): Row[] {
-  const words = new Map<string, { service: string; words: Word[] }>();
+  const words = new Map<string, { service: string; words: Version[] }>();
   for (const event of model.events) {
-    const word = event.type === 'state' && event.value !== null ? wordOf(event.value, event.time) : undefined;
-    if (!word || event.type !== 'state') continue;
+    const version = event.type === 'state' && event.value !== null ? versionOf(event.value, event.time) : undefined;
+    if (!version || event.type !== 'state') continue;
     const row = words.get(event.key) ?? { service: event.service, words: [] };
     words.set(event.key, row);
-    row.words.push(word);
+    row.words.push(version);
   }
   return [...words].map(([key, row]) => ({ key, ...row, writes: writesTo(model, key, row.words, row.service) }));
 }
 
-/** A row has its token beside its values. */
-function wordOf(value: string, time: number): Word | undefined {
+/** Parses a row that stores a fencing token alongside its values. */
+function versionOf(value: string, time: number): Version | undefined {
   if (!value.startsWith('{')) return undefined;
   const { fence, ...values } = parseRow(value) ?? {};
   return typeof fence === 'number' ? { time, fence, values: Object.values(values).map(String) } : undefined;
 }
 
-/** Writes under the lock that has the row's name: 'order-42' for 'orders/order-42'. */
-function writesTo(model: RunModel, row: string, words: readonly Word[], service: string): Write[] {
+/** Returns the writes made under the lock named after the row, such as 'order-42' for 'orders/order-42'. */
+function writesTo(model: RunModel, row: string, words: readonly Version[], service: string): Write[] {
   const sent = new Set<number>();
   const tokens = new Map<string, string | undefined>();
   const writes: Write[] = [];
@@ -115,8 +115,8 @@ function writesTo(model: RunModel, row: string, words: readonly Word[], service:
     const operation = model.operations.get(event.op);
     if (!operation || (event.key !== undefined && !row.endsWith(lastPart(event.key)))) continue;
     const value = String(event.value);
-    // What the store says of itself at a look was told before.
-    const taken = words.find((word) => word.time >= event.time && word.values.includes(value))?.time;
+    // Use the first report of the value, because later samples only repeat it.
+    const taken = words.find((version) => version.time >= event.time && version.values.includes(value))?.time;
     writes.push({ operation, token: tokens.get(event.process), sent: false, taken });
   }
   return writes.map((write) => ({ ...write, sent: sent.has(write.operation.op) }));

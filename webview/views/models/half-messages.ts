@@ -1,4 +1,4 @@
-/** Half messages that nobody has decided about, by the broker's word. */
+/** Half messages that the broker reports as neither committed nor rolled back. */
 import * as v from 'valibot';
 import type { DataAnnotations } from '../../../src/protocol/lab-data-annotations.ts';
 import { fieldOf, parseRow } from '../../model/json-rows.ts';
@@ -10,14 +10,14 @@ type Meaning = NonNullable<DataAnnotations['halfMessages']>[number];
 
 export interface HalfMessage {
   readonly service: string;
-  /** Its name at the broker. */
+  /** The broker's message ID. */
   readonly id: string;
   readonly transaction: string;
-  /** When it came, ns. */
+  /** When the message arrived, in nanoseconds. */
   readonly since: number;
-  /** How often its producer was asked. */
+  /** Number of transaction status checks sent to the producer. */
   readonly checks: number;
-  /** Nobody asks for it any more. */
+  /** Whether the broker has stopped checking the transaction's status. */
   readonly parked: boolean;
 }
 
@@ -25,12 +25,12 @@ export interface HalfMessages {
   readonly service: string;
   readonly stream: string;
   readonly undecided: readonly HalfMessage[];
-  /** How many there were so far that are decided by now. */
+  /** Number of half messages resolved so far. */
   readonly decided: number;
 }
 
-/** What a group has handed out, of the summary that a server gives of a stream. */
-const handedOut = v.pipe(
+/** Schema for the consumer groups' pending entries in a stream summary. */
+const pendingEntries = v.pipe(
   v.string(),
   v.parseJson(),
   v.object({
@@ -38,7 +38,7 @@ const handedOut = v.pipe(
   }),
 );
 
-/** The half messages of each stream at `t`, ns, that has had one by then. */
+/** Returns the half messages at `t` nanoseconds for each stream that has had any by then. */
 export function halfMessagesAt(
   { services }: RunModel,
   { halfMessages = [] }: DataAnnotations,
@@ -73,14 +73,14 @@ function halvesOf({ service, keys }: ServiceLane, meaning: Meaning, t: number): 
   return { service, stream, undecided, decided: entries.length - undecided.length };
 }
 
-/** The most that was told of each by `t`: what is parked is handed out no more, and no longer told of. */
+/** Returns each message's highest check count up to `t`. Parked messages disappear from later stream summaries. */
 function checksOf(stream: KeyLane | undefined, t: number): Map<string, number> {
   const checks = new Map<string, number>();
   for (const { from, value } of stream?.spans ?? []) {
     if (from > t) break;
-    const word = v.safeParse(handedOut, value);
-    for (const { pending } of word.success ? word.output.groups : []) {
-      // The first time it is received, not checked.
+    const summary = v.safeParse(pendingEntries, value);
+    for (const { pending } of summary.success ? summary.output.groups : []) {
+      // The first delivery is the initial receipt, not a status check.
       for (const { id, deliveries } of pending) checks.set(id, Math.max(checks.get(id) ?? 0, deliveries - 1));
     }
   }

@@ -1,4 +1,4 @@
-/** Messages on their way, as the servers of a run tell of them: rows that wait to be sent, streams with what is not acknowledged, and what was put aside. */
+/** Derives messages in flight from server state: unsent outbox rows, unacknowledged stream entries and dead letters. */
 
 import * as v from 'valibot';
 import type { DataAnnotations } from '../../../src/protocol/lab-data-annotations.ts';
@@ -9,12 +9,12 @@ import { keyAt } from '../../model/state-at-time.ts';
 import { type HalfMessages, halfMessagesAt } from './half-messages.ts';
 import { type Notifications, notificationsAt } from './notifications.ts';
 
-/** A table of messages to be sent: its rows say when each was. */
+/** An outbox table, whose rows record when each message was sent. */
 export interface Outbox {
   readonly service: string;
   readonly table: string;
   readonly rows: number;
-  /** Keys of those that were not sent yet. */
+  /** Keys of the rows that are not yet marked as sent. */
   readonly unsent: readonly string[];
 }
 
@@ -30,14 +30,14 @@ export interface Stream {
   readonly length: number;
   readonly groups: readonly {
     readonly name: string;
-    /** Entries that the group has not been handed yet. */
+    /** Number of entries not yet delivered to the group. */
     readonly waiting: number;
-    /** Handed out, and not acknowledged. */
+    /** Entries that were delivered but not acknowledged. */
     readonly pending: readonly Pending[];
   }[];
 }
 
-/** A message that could not be handled, and was put aside. */
+/** A message that could not be processed and was dead-lettered. */
 export interface Parked {
   readonly service: string;
   readonly key: string;
@@ -53,7 +53,7 @@ export interface MessagesState {
   readonly parked: readonly Parked[];
 }
 
-const streamWord = v.pipe(
+const streamSummary = v.pipe(
   v.string(),
   v.parseJson(),
   v.object({
@@ -75,7 +75,7 @@ const parkedRow = v.pipe(
   v.object({ parked: v.literal(true), tries: v.optional(v.number()), error: v.optional(v.nullable(v.string())) }),
 );
 
-/** What is on its way at `t`, ns; undefined: no message was heard of until then. */
+/** Returns the messages at `t` nanoseconds, or undefined if there are none yet. */
 export function messagesAt(model: RunModel, t: number, meanings: DataAnnotations = {}): MessagesState | undefined {
   if (!model.header.parts) return undefined;
   const databases = model.services.filter(({ kind }) => isDatabase(kind));
@@ -113,17 +113,17 @@ function parkedOf({ service, keys }: ServiceLane, t: number): Parked[] {
 function streamsOf({ service, kind, keys }: ServiceLane, t: number): Stream[] {
   if (kind !== 'redis') return [];
   return keys.flatMap((lane): Stream[] => {
-    const word = v.safeParse(streamWord, keyAt(lane, t)?.value);
-    if (!word.success) return [];
+    const summary = v.safeParse(streamSummary, keyAt(lane, t)?.value);
+    if (!summary.success) return [];
     const entries = entriesOf(keys, lane.key, t);
-    const groups = word.output.groups.map(({ name, delivered, pending }) => {
+    const groups = summary.output.groups.map(({ name, delivered, pending }) => {
       return { name, waiting: entries.filter((id) => isAfter(id, delivered)).length, pending };
     });
-    return [{ service, key: lane.key, length: word.output.length, groups }];
+    return [{ service, key: lane.key, length: summary.output.length, groups }];
   });
 }
 
-/** Ids of the entries of a stream, each of which is a key of its own. */
+/** Returns a stream's entry IDs. The history records each entry as a separate key. */
 function entriesOf(keys: readonly KeyLane[], stream: string, t: number): string[] {
   return keys.flatMap((lane) => {
     const id = lane.key.startsWith(`${stream}/`) ? lane.key.slice(stream.length + 1) : '';
@@ -131,7 +131,7 @@ function entriesOf(keys: readonly KeyLane[], stream: string, t: number): string[
   });
 }
 
-/** Ids are a time in ms and a number within it. */
+/** Compares stream IDs, which consist of a timestamp in milliseconds and a sequence number. */
 function isAfter(id: string, other: string): boolean {
   const [[a = 0, b = 0], [c = 0, d = 0]] = [id.split('-').map(Number), other.split('-').map(Number)];
   return a === c ? b > d : a > c;

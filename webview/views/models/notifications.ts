@@ -1,4 +1,4 @@
-/** Notices that are sent until they are answered or given up, by the rows of their table. */
+/** Reads notifications from their table. Each is retried until it is acknowledged or abandoned. */
 import type { DataAnnotations } from '../../../src/protocol/lab-data-annotations.ts';
 import { fieldOf, parseRow, tableOf } from '../../model/json-rows.ts';
 import type { RunModel } from '../../model/run-model.ts';
@@ -8,11 +8,11 @@ import { keyAt } from '../../model/state-at-time.ts';
 type Meaning = NonNullable<DataAnnotations['notices']>[number];
 
 export interface OpenNotification {
-  /** Of its row, without the table. */
+  /** The row's key without the table name. */
   readonly name: string;
   readonly state: 'pending' | 'given-up';
   readonly tries: number;
-  /** What came of the last try; empty: nothing. */
+  /** The error from the last attempt, or '' if there was none. */
   readonly problem: string;
 }
 
@@ -20,11 +20,11 @@ export interface Notifications {
   readonly service: string;
   readonly table: string;
   readonly rows: number;
-  /** Those that were not answered. */
+  /** Notifications that have not been acknowledged. */
   readonly unanswered: readonly OpenNotification[];
 }
 
-/** The notices of each table that has one at `t`, ns. */
+/** Returns the notifications of each table that has any at `t` nanoseconds. */
 export function notificationsAt({ services }: RunModel, { notices = [] }: DataAnnotations, t: number): Notifications[] {
   return services.flatMap((service) => notices.flatMap((meaning) => noticesOf(service, meaning, t) ?? []));
 }

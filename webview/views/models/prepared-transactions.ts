@@ -1,4 +1,4 @@
-/** Prepared transactions and those that wait for locks, as the servers of a run tell of them. */
+/** Derives prepared transactions and lock waits from the state that a run's servers report. */
 
 import * as v from 'valibot';
 import type { ServerState } from '../../../src/protocol/history.ts';
@@ -7,24 +7,24 @@ import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';
 
-interface Told {
+interface Observation {
   readonly service: string;
-  /** From when on it is told, ns. */
+  /** When the state was first reported, in nanoseconds. */
   readonly from: number;
-  /** Since when it is so, by the server's word, ns. */
+  /** When the state began according to the server, in nanoseconds. */
   readonly since: number;
   to: number | undefined;
 }
 
-export interface Prepared extends Told {
+export interface Prepared extends Observation {
   readonly gid: string;
-  /** The server's word for what became of it: 'committed', 'aborted'; undefined: it is in doubt to the end of the run. */
+  /** The reported outcome ('committed' or 'aborted'), or undefined if it is still in doubt at the end of the run. */
   end: string | undefined;
 }
 
-export interface Waiting extends Told {
+export interface Waiting extends Observation {
   readonly process: string;
-  /** A row, 'accounts/ann', a table, or the kind of lock. */
+  /** A row such as 'accounts/ann', a table, or a lock type. */
   readonly target: string;
   readonly statement: string;
   readonly blockers: readonly Blocker[];
@@ -32,12 +32,12 @@ export interface Waiting extends Told {
 
 export interface Blocker {
   readonly kind: 'prepared' | 'session';
-  /** The gid, or the process; empty: the server does not know it. */
+  /** The global transaction ID or process name, or '' if the server does not report it. */
   readonly name: string;
 }
 
 export interface PreparedState {
-  /** All that were prepared so far: those in doubt first. */
+  /** All transactions prepared so far, with in-doubt transactions first. */
   readonly prepared: readonly (Prepared & { readonly inDoubt: boolean })[];
   readonly waiting: readonly Waiting[];
 }
@@ -64,7 +64,7 @@ interface Known {
 
 const modelOf = memoizeByRun(foldOf);
 
-/** What is in doubt at `t`, ns, and who waits; undefined: nothing was ever prepared or waited for in the run. */
+/** Returns prepared transactions and lock waits at `t` nanoseconds, or undefined if the whole run has neither. */
 export function preparedAt(model: RunModel, t: number): PreparedState | undefined {
   const fold = modelOf(model);
   if (fold.prepared.length + fold.waiting.length === 0) return undefined;
@@ -78,15 +78,15 @@ export function preparedAt(model: RunModel, t: number): PreparedState | undefine
 function foldOf(model: RunModel): Known {
   const prepared: Prepared[] = [];
   const waiting: Waiting[] = [];
-  const isTold = model.services.some(({ kind }) => isDatabase(kind));
-  for (const event of isTold ? model.events : []) {
+  const hasDatabase = model.services.some(({ kind }) => isDatabase(kind));
+  for (const event of hasDatabase ? model.events : []) {
     if (event.type !== 'state') continue;
     const { service, key, value, time } = event;
     const name = key.slice(key.indexOf('/') + 1);
     if (key.startsWith('prepared/')) {
       const open = prepared.find((one) => one.service === service && one.gid === name && one.to === undefined);
       if (value === null && open) [open.to, open.end] = [time, event.cause];
-      else if (value !== null && !open) prepared.push({ ...told(event), gid: name, end: undefined });
+      else if (value !== null && !open) prepared.push({ ...observationOf(event), gid: name, end: undefined });
     } else if (key.startsWith('waiting/')) {
       const open = waiting.filter((one) => one.service === service && one.process === name && one.to === undefined);
       for (const one of open) one.to = time;
@@ -95,13 +95,13 @@ function foldOf(model: RunModel): Known {
         const blockers = blockedBy.map(({ prepared: gid, name: process }): Blocker => {
           return gid === undefined ? { kind: 'session', name: process ?? '' } : { kind: 'prepared', name: gid };
         });
-        waiting.push({ ...told(event), process: name, target, statement, blockers });
+        waiting.push({ ...observationOf(event), process: name, target, statement, blockers });
       }
     }
   }
   return { prepared, waiting };
 }
 
-function told({ service, time, since }: ServerState): Told {
+function observationOf({ service, time, since }: ServerState): Observation {
   return { service, from: time, since: since ?? time, to: undefined };
 }

@@ -1,21 +1,21 @@
-/** Independent masters at one moment: whom each has voted for, who has a majority, and for how long. */
+/** Redlock state at a given time: each master's vote, the client with a majority, and how long that majority lasts. */
 import type { FaultKind } from '../../../src/protocol/faults.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { FaultSpan, ServiceLane } from '../../model/run-types.ts';
 import { type Belief, clientAt, covers, type KeyState, keyAt } from '../../model/state-at-time.ts';
 
-/** Fewer servers of a kind have no majority that outlives one of them. */
+/** The smallest number of masters for which a majority can survive one failure. */
 const fewest = 3;
 
 export interface Master {
   readonly service: string;
   /** This master's vote. */
   readonly ballot: KeyState | undefined;
-  /** Why it does not serve. */
+  /** The fault that makes this master unavailable. */
   readonly down: FaultSpan | undefined;
-  /** It has come back without its data, and has not voted since. */
+  /** Whether the master restarted without its data and has not voted since. */
   readonly forgot: boolean;
-  /** Faults on the links of clients to it. */
+  /** Active faults on the clients' links to this master. */
   readonly unheard: readonly { readonly process: string; readonly kind: FaultKind }[];
 }
 
@@ -23,7 +23,7 @@ export interface Candidate {
   readonly process: string;
   readonly votes: number;
   readonly belief: Belief;
-  /** For how long its votes still make a majority, and for how long they did at most, ns; undefined: they do not. */
+  /** Remaining and total duration of the client's majority in nanoseconds, or undefined if it has no majority. */
   readonly validity: { readonly left: number; readonly length: number } | undefined;
 }
 
@@ -31,11 +31,11 @@ export interface VoteState {
   readonly key: string;
   readonly masters: readonly Master[];
   readonly candidates: readonly Candidate[];
-  /** Votes that are a majority. */
+  /** Number of votes needed for a majority. */
   readonly quorum: number;
 }
 
-/** undefined: the run has no such masters. */
+/** Returns the votes at `t` nanoseconds, or undefined if the run has too few Redis servers. */
 export function mastersAt(model: RunModel, t: number): VoteState | undefined {
   const lanes = model.services.filter(({ kind }) => kind === 'redis');
   if (lanes.length < fewest) return undefined;
@@ -60,7 +60,7 @@ function leftOf({ lease }: KeyState): number {
 function masterAt(model: RunModel, lane: ServiceLane, key: string, t: number): Master {
   const row = lane.keys.find((one) => one.key === key);
   const now = row && keyAt(row, t);
-  // A master that is down does not tell that a lease is over.
+  // A master that is down cannot report that a lease has expired.
   const ballot = now && (now.lease === undefined || now.lease.left > 0) ? now : undefined;
   const emptied = lane.down.findLast(({ kind, to }) => kind === 'restart-empty' && to !== undefined && to <= t);
   const voted = row?.spans.findLast(({ from }) => from <= t);

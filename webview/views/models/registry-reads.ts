@@ -1,30 +1,30 @@
-/** Servers of an ensemble and what they have answered, as a history tells it: who leads by whose word, who was right. */
+/** Derives each registry server's role, its lookup responses and their staleness from a history. */
 import type { FaultKind } from '../../../src/protocol/faults.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';
 
 export interface Member {
   readonly service: string;
-  /** What it took itself for when it was heard last. */
+  /** The role that the server last reported. */
   readonly role: string;
-  /** What it has. */
+  /** The value stored on the server. */
   readonly value: string | undefined;
-  /** What is done to it. */
+  /** Active faults on the server. */
   readonly faults: readonly FaultKind[];
 }
 
 export interface RegistryRead {
   readonly process: string;
   readonly service: string;
-  /** When it was asked for, ns; of several refusals in a row, the first. */
+  /** When the lookup started, in nanoseconds. For consecutive failures, this is the first lookup's time. */
   readonly time: number;
-  /** What the server took itself for then. */
+  /** The server's reported role at that time. */
   readonly role: string | undefined;
-  /** undefined: it was not answered with any. */
+  /** The returned address, or undefined if there was none. */
   readonly value: string | undefined;
-  /** For how long another had been there, ns; undefined: it was right. */
+  /** How long a newer value had existed, in nanoseconds, or undefined if the response was up to date. */
   readonly outdated: number | undefined;
-  /** How often the same was heard in a row. */
+  /** Number of consecutive lookups merged into this entry. */
   readonly times: number;
 }
 
@@ -33,15 +33,15 @@ export interface RegistryState {
   readonly answers: readonly RegistryRead[];
 }
 
-/** Whom an answer came from, and what the servers had told by `t`, ns; undefined: none tells of its place in an ensemble. */
+/** Returns the lookups and server states up to `t` nanoseconds, or undefined if no server reports a cluster role. */
 export function readsAt(model: RunModel, t: number): RegistryState | undefined {
   if (model.services.length < 2) return undefined;
   const roles = new Map<string, string>();
   const values = new Map<string, string>();
-  /** When a value was told first, by any server. */
+  /** When each value was first reported by any server. */
   const first = new Map<string, number>();
   const answers: RegistryRead[] = [];
-  const asked = new Map<number, Pick<RegistryRead, 'service' | 'role' | 'time'>>();
+  const lookups = new Map<number, Pick<RegistryRead, 'service' | 'role' | 'time'>>();
   for (const event of model.events) {
     if (event.time > t) break;
     if (event.type === 'state' && event.key === 'standing') {
@@ -51,21 +51,21 @@ export function readsAt(model: RunModel, t: number): RegistryState | undefined {
       if (!first.has(event.value)) first.set(event.value, event.time);
     } else if (event.type === 'invoke' && event.operation === 'lookup') {
       const service = model.linksOf(event.process)[0]?.split('>')[1] ?? '';
-      asked.set(event.op, { service, role: roles.get(service), time: event.time });
+      lookups.set(event.op, { service, role: roles.get(service), time: event.time });
     } else if (event.type === 'ok' || event.type === 'fail' || event.type === 'info') {
-      const question = asked.get(event.op);
-      if (!question) continue;
+      const lookup = lookups.get(event.op);
+      if (!lookup) continue;
       const value = event.type === 'ok' ? addressIn(event.value) : undefined;
       const newer = [...first].find(([other, since]) => {
-        return value !== undefined && other !== value && since < question.time && since > (first.get(value) ?? -1);
+        return value !== undefined && other !== value && since < lookup.time && since > (first.get(value) ?? -1);
       });
       const outdated = newer && event.time - newer[1];
-      add(answers, { ...question, process: event.process, value, outdated, times: 1 });
+      add(answers, { ...lookup, process: event.process, value, outdated, times: 1 });
     }
   }
   if (roles.size === 0) return undefined;
   const members = model.services.flatMap(({ service }): Member[] => {
-    // Servers that are equals have none.
+    // Peer-to-peer servers have no role.
     const role = roles.get(service) ?? (values.has(service) ? '' : undefined);
     const faults = model.faults.filter((fault) => fault.target === service && covers(fault, t));
     const kinds = faults.map(({ kind }) => kind).filter((kind) => kind !== 'pause');
@@ -74,7 +74,7 @@ export function readsAt(model: RunModel, t: number): RegistryState | undefined {
   return { members, answers };
 }
 
-/** Who asks again and again until it is answered is told of once. */
+/** Adds a lookup, merging a client's consecutive failures into one entry. */
 function add(answers: RegistryRead[], answer: RegistryRead): void {
   const last = answers.findLastIndex(({ process }) => process === answer.process);
   const before = answers[last];

@@ -1,52 +1,52 @@
-/** Servers of which one leads, as a history tells them: who, how far the others are behind, and who was promoted. */
+/** Derives replication roles, replica lag and promotions from a history. */
 
 import { parseRow } from '../../model/json-rows.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';
 
-/** What a server says of its replication, at its latest word. */
+/** A server's most recently reported replication state. */
 export interface MemberState {
   readonly service: string;
   readonly role: 'primary' | 'replica';
-  /** Bytes of changes that it has sent, or taken in. */
+  /** The replication offset: bytes sent by a primary, or received by a replica. */
   readonly offset: number;
-  /** It is down, so this was its last word. */
+  /** Whether the server is down, in which case this is its last known state. */
   readonly isDown: boolean;
-  /** Nothing passes between it and the others. */
+  /** Whether the server is partitioned from the other servers. */
   readonly isCut: boolean;
-  /** Since when it leads in place of another, ns; undefined: it does not. */
+  /** When the server was promoted, in nanoseconds, or undefined if it was not. */
   readonly promoted: number | undefined;
-  /** Bytes of changes that it has not taken in of the latest that a primary has told; undefined: it leads, or none told. */
+  /** Lag behind the primary's latest offset in bytes. Undefined for a primary, or if no primary has reported one. */
   readonly behind: number | undefined;
 }
 
-/** The members of a group at `t`, ns, in the lab's order; none, when no server has told of its replication. */
+/** Returns the servers that have reported replication state by `t` nanoseconds, in the lab's order. */
 export function membersAt(model: RunModel, t: number): MemberState[] {
   if (model.services.length < 2) return [];
-  const told = new Map<string, Pick<MemberState, 'role' | 'offset'>>();
+  const reports = new Map<string, Pick<MemberState, 'role' | 'offset'>>();
   for (const event of model.events) {
     if (event.time > t) break;
     if (event.type !== 'state' || event.key !== 'replication' || event.value === null) continue;
     const { role, offset } = parseRow(event.value) ?? {};
     const isRole = role === 'primary' || role === 'replica';
-    if (isRole && typeof offset === 'number') told.set(event.service, { role, offset });
+    if (isRole && typeof offset === 'number') reports.set(event.service, { role, offset });
   }
   const faults = model.faults.filter((fault) => covers(fault, t));
   const under = (service: string, ...kinds: string[]) =>
     faults.find(({ target, kind }) => target === service && kinds.includes(kind));
-  const sent = [...told].find(([service, { role }]) => role === 'primary' && !under(service, 'promote'))?.[1].offset;
+  const sent = [...reports].find(([service, { role }]) => role === 'primary' && !under(service, 'promote'))?.[1].offset;
   return model.services.flatMap(({ service }): MemberState[] => {
-    const word = told.get(service);
-    if (!word) return [];
+    const report = reports.get(service);
+    if (!report) return [];
     const promoted = under(service, 'promote')?.from;
     return [
       {
         service,
-        ...word,
+        ...report,
         isDown: under(service, 'kill', 'restart', 'restart-empty') !== undefined,
         isCut: under(service, 'cut') !== undefined,
         promoted,
-        behind: word.role === 'replica' && sent !== undefined ? Math.max(0, sent - word.offset) : undefined,
+        behind: report.role === 'replica' && sent !== undefined ? Math.max(0, sent - report.offset) : undefined,
       },
     ];
   });

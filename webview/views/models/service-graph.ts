@@ -1,4 +1,4 @@
-/** Who asks whom in a run of services, as a history tells it: processes and servers in columns, and what became of the last command along each link. */
+/** Derives the service call graph from a history: processes and servers in columns, and each link's last command. */
 
 import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
@@ -6,29 +6,29 @@ import type { FaultSpan, Operation } from '../../model/run-types.ts';
 import { latestAt } from '../../model/sorted-lists.ts';
 import { clientAt, covers } from '../../model/state-at-time.ts';
 
-/** none: nothing was sent yet; way: under way; unknown: it ended without a reply, and may have happened. */
+/** A link's state. 'none' means unused and 'way' in flight. An 'unknown' command got no response but may have run. */
 export type ArrowState = 'none' | 'way' | 'answered' | 'refused' | 'unknown';
 
 export interface Arrow {
   readonly from: string;
   readonly to: string;
   readonly state: ArrowState;
-  /** The last that was sent along it. */
+  /** The last command sent over the link. */
   readonly command: Operation | undefined;
-  /** What is wrong with the link. */
+  /** Active faults on the link. */
   readonly faults: readonly FaultSpan[];
 }
 
 export interface FlowNode {
   readonly name: string;
   readonly isServer: boolean;
-  /** 0: those whom nobody calls; the last: servers. */
+  /** The column index. Processes without callers are in column 0, and servers are in the last column. */
   readonly column: number;
-  /** ready: lives or serves. */
+  /** The node's state. 'ready' means running normally. */
   readonly state: 'ready' | 'killed' | 'done' | 'down' | 'frozen' | 'stopped';
-  /** The fault that it is in. */
+  /** The active fault. */
   readonly fault: FaultSpan | undefined;
-  /** What the process does or did last; of a server the last command that was sent to it. */
+  /** A process's current or last operation, or the last command sent to a server. */
   readonly operation: Operation | undefined;
   readonly operationState: ArrowState;
 }
@@ -39,15 +39,15 @@ export interface Flow {
 }
 
 interface Known {
-  /** Commands by link, 'coordinator>accounts', in the order of their beginning. */
+  /** Commands by link name, such as 'coordinator>accounts', sorted by start time. */
   readonly sent: ReadonlyMap<string, readonly Operation[]>;
-  /** What each process was asked for. */
+  /** The requests that each process received. */
   readonly asked: ReadonlyMap<string, readonly Operation[]>;
 }
 
 const commandsOf = memoizeByRun(foldOf);
 
-/** The flow at `t`, ns; undefined: the run is none of services. */
+/** Returns the graph at `t` nanoseconds, or undefined if the run has no service processes. */
 export function flowAt(model: RunModel, t: number): Flow | undefined {
   if (!model.header.parts) return undefined;
   const { sent, asked } = commandsOf(model);
@@ -76,7 +76,7 @@ export function flowAt(model: RunModel, t: number): Flow | undefined {
   return { columns: columns.map((names, column) => names.map((name) => node(name, column))), arrows };
 }
 
-/** What became of a command by `t`, ns. Of one whose process died on the way nobody knows. */
+/** Returns a command's state at `t` nanoseconds. It is unknown if the sender exited while the command was in flight. */
 export function stateOf(model: RunModel, command: Operation | undefined, t: number): ArrowState {
   if (!command) return 'none';
   if (command.to !== undefined && command.to <= t) {
@@ -106,10 +106,10 @@ function foldOf(model: RunModel): Known {
   };
 }
 
-/** Names in columns: each process one behind those that call it, the servers last; in a column so that few arrows cross. */
+/** Assigns each process to the column after its callers. Servers go last, ordered so that few arrows cross. */
 function columnsOf(model: RunModel, arrows: readonly Arrow[]): string[][] {
   const depths = new Map(model.clients.map(({ process }) => [process, 0]));
-  // Processes that call each other in a circle would go deeper for ever.
+  // Limit the rounds, because a call cycle would increase the depths forever.
   for (let round = 1; round < depths.size; round++) {
     for (const { from, to } of arrows) {
       const [caller, called] = [depths.get(from), depths.get(to)];
@@ -119,13 +119,13 @@ function columnsOf(model: RunModel, arrows: readonly Arrow[]): string[][] {
   const deepest = Math.max(...depths.values());
   const isProcess = (name: string): boolean => depths.has(name);
   const asking = new Set(arrows.filter(({ to }) => isProcess(to)).flatMap(({ from, to }) => [from, to]));
-  // Who has to do with servers alone stands beside them.
+  // Processes that connect only to servers go in the column next to the servers.
   for (const name of depths.keys()) if (!asking.has(name)) depths.set(name, deepest);
   const last = deepest + 1;
   const columns: string[][] = Array.from({ length: last + 1 }, () => []);
   for (const [process, depth] of depths) columns[depth]?.push(process);
   columns[last] = model.services.map(({ service }) => service);
-  // Servers stand where those stand that reach them; the reach of one from farther off counts less.
+  // Align each server with its clients, preferring the clients in the adjacent column.
   const place = (server: string): number => {
     const rows = arrows.flatMap(({ from, to }) => {
       if (to !== server) return [];

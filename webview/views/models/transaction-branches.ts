@@ -1,4 +1,4 @@
-/** How each transaction of a run stands at each service, by the rows that the servers tell of and what the lab says they mean. */
+/** Derives each transaction's state in each service from database rows and the lab's annotations for them. */
 
 import type { BranchRows, DataAnnotations, TransactionState } from '../../../src/protocol/lab-data-annotations.ts';
 import { isDatabase } from '../../../src/protocol/server-kinds.ts';
@@ -10,17 +10,17 @@ import { latestAt, startTime } from '../../model/sorted-lists.ts';
 
 export interface Branch {
   readonly state: TransactionState;
-  /** Since when it stands so, ns. */
+  /** When the branch entered this state, in nanoseconds. */
   readonly since: number;
-  /** How often, by the rows that say so by being there. */
+  /** How many times the effect was applied, counted from rows whose existence indicates the state. */
   readonly times: number;
 }
 
 export interface Transaction {
   readonly name: string;
-  /** By the word of whoever coordinates it. */
+  /** The overall state in the coordinator's log. */
   readonly whole: Branch | undefined;
-  /** By service. */
+  /** The transaction's branches by service. */
   readonly branches: ReadonlyMap<string, Branch>;
 }
 
@@ -31,17 +31,17 @@ export interface Reservation {
 }
 
 export interface BranchesState {
-  /** Those that have a database. */
+  /** The services that have a database. */
   readonly services: readonly string[];
-  /** Whether a coordinator keeps a log of them. */
+  /** Whether a coordinator keeps a transaction log. */
   readonly hasWhole: boolean;
-  /** In the order in which they were first heard of. */
+  /** The transactions in order of first appearance. */
   readonly transactions: readonly Transaction[];
-  /** What is set aside for some transaction. */
+  /** Amounts reserved by any transaction. */
   readonly aside: readonly Reservation[];
 }
 
-/** The states of a transaction that is on its way. */
+/** The states of a transaction that is still in progress. */
 const open: ReadonlySet<TransactionState> = new Set([
   'running',
   'trying',
@@ -54,26 +54,26 @@ export function isOpen({ state }: Branch): boolean {
   return open.has(state);
 }
 
-/** What a row has said of a transaction, from a moment on. */
-interface Said {
+/** The transaction state that a row indicates from a given time. */
+interface StateChange {
   readonly from: number;
-  /** null: the row has gone, or says nothing. */
+  /** The state, or null if the row was deleted or indicates no state. */
   readonly state: TransactionState | null;
 }
 
-interface Told {
+interface RowHistory {
   readonly service: string;
   readonly table: string;
   readonly transaction: string;
   readonly whole: boolean;
-  /** It says so by being there. */
+  /** Whether the row's existence, rather than a column, indicates the state. */
   readonly isEffect: boolean;
-  readonly said: readonly Said[];
+  readonly changes: readonly StateChange[];
 }
 
-const cacheOf = memoizeByRun(() => new Map<DataAnnotations, readonly Told[]>());
+const cacheOf = memoizeByRun(() => new Map<DataAnnotations, readonly RowHistory[]>());
 
-/** The transactions at `t`, ns; undefined: none was heard of in the run, and nothing was set aside. */
+/** Returns the transactions at `t` nanoseconds, or undefined if there are no transactions or reservations to show. */
 export function branchesAt(
   model: RunModel,
   meanings: DataAnnotations | undefined,
@@ -81,30 +81,30 @@ export function branchesAt(
 ): BranchesState | undefined {
   if (!model.header.parts || !meanings) return undefined;
   const cache = cacheOf(model);
-  const told = cache.get(meanings) ?? modelOf(model, meanings.branches ?? []);
-  cache.set(meanings, told);
+  const histories = cache.get(meanings) ?? modelOf(model, meanings.branches ?? []);
+  cache.set(meanings, histories);
   const aside = asideAt(model, meanings, t);
-  if (told.length === 0 && aside.length === 0) return undefined;
+  if (histories.length === 0 && aside.length === 0) return undefined;
   const named = Map.groupBy(
-    told.filter(({ said }) => (said[0]?.from ?? t) <= t),
+    histories.filter(({ changes }) => (changes[0]?.from ?? t) <= t),
     ({ transaction }) => transaction,
   );
   return {
-    // A service that has no row of a transaction yet has a column nevertheless: that it has none is what matters.
+    // Every database gets a column, because a missing row for a transaction is significant too.
     services: model.services.filter(({ kind }) => isDatabase(kind)).map(({ service }) => service),
-    hasWhole: told.some(({ whole }) => whole),
+    hasWhole: histories.some(({ whole }) => whole),
     transactions: [...named].map(([name, rows]) => transactionAt(name, rows, t)),
     aside,
   };
 }
 
-function transactionAt(name: string, told: readonly Told[], t: number): Transaction {
+function transactionAt(name: string, histories: readonly RowHistory[], t: number): Transaction {
   const whole = branchAt(
-    told.filter((one) => one.whole),
+    histories.filter((one) => one.whole),
     t,
   );
   const own = Map.groupBy(
-    told.filter((one) => !one.whole),
+    histories.filter((one) => !one.whole),
     ({ service }) => service,
   );
   const branches = new Map<string, Branch>();
@@ -115,16 +115,16 @@ function transactionAt(name: string, told: readonly Told[], t: number): Transact
   return { name, whole, branches };
 }
 
-/** What is done in a transaction that turns back is to be undone. */
+/** Shows a completed branch as compensating while the overall transaction is compensating. */
 function asPartOf(whole: Branch, branch: Branch): Branch {
   if (whole.state !== 'compensating' || branch.state !== 'done') return branch;
   return { ...branch, state: 'compensating', since: Math.max(whole.since, branch.since) };
 }
 
-/** How it stands by the row that has changed last. */
-function branchAt(told: readonly Told[], t: number): Branch | undefined {
-  const now = told.flatMap(({ table, isEffect, said }) => {
-    const last = latestAt(said, t);
+/** Returns a branch's state according to its most recently changed row. */
+function branchAt(histories: readonly RowHistory[], t: number): Branch | undefined {
+  const now = histories.flatMap(({ table, isEffect, changes }) => {
+    const last = latestAt(changes, t);
     return last && last.state !== null ? [{ table, isEffect, state: last.state, from: last.from }] : [];
   });
   const last = now.toSorted((a, b) => a.from - b.from).at(-1);
@@ -138,28 +138,28 @@ function branchAt(told: readonly Told[], t: number): Branch | undefined {
   return { state: last.state, since: Math.min(...alike.map(startTime)), times };
 }
 
-function modelOf(model: RunModel, meanings: readonly BranchRows[]): Told[] {
-  const told = model.services.flatMap(({ keys }) =>
-    keys.flatMap((lane) => meanings.flatMap((meaning) => rowTold(lane, meaning) ?? [])),
+function modelOf(model: RunModel, meanings: readonly BranchRows[]): RowHistory[] {
+  const histories = model.services.flatMap(({ keys }) =>
+    keys.flatMap((lane) => meanings.flatMap((meaning) => rowHistory(lane, meaning) ?? [])),
   );
-  return told.sort((a, b) => (a.said[0]?.from ?? 0) - (b.said[0]?.from ?? 0));
+  return histories.sort((a, b) => (a.changes[0]?.from ?? 0) - (b.changes[0]?.from ?? 0));
 }
 
-function rowTold({ service, key, spans }: KeyLane, meaning: BranchRows): Told | undefined {
+function rowHistory({ service, key, spans }: KeyLane, meaning: BranchRows): RowHistory | undefined {
   if (tableOf(key) !== meaning.table || meaning.services?.includes(service) === false) return undefined;
-  const said: Said[] = [];
+  const changes: StateChange[] = [];
   let transaction = '';
   for (const span of spans) {
     const row = parseRow(span.value);
     transaction ||= fieldOf(row, meaning.transaction);
     const state = stateIn(row, meaning);
-    if (said.at(-1)?.state !== state) said.push({ from: span.from, state });
-    // Between two spans without a gap the row was changed, and did not go.
-    if (span.to !== undefined && span.end?.value === null) said.push({ from: span.to, state: null });
+    if (changes.at(-1)?.state !== state) changes.push({ from: span.from, state });
+    // A span that is immediately followed by another ended with an update, not a delete.
+    if (span.to !== undefined && span.end?.value === null) changes.push({ from: span.to, state: null });
   }
   if (transaction === '') return undefined;
   const isEffect = typeof meaning.state === 'string';
-  return { service, table: meaning.table, transaction, whole: meaning.whole === true, isEffect, said };
+  return { service, table: meaning.table, transaction, whole: meaning.whole === true, isEffect, changes };
 }
 
 function stateIn(row: Row | undefined, { state }: BranchRows): TransactionState | null {

@@ -1,10 +1,10 @@
-/** Queues of znodes, as a history tells them: who stands where, who watches what, and whose session is running out. */
+/** Derives znode queues, watches and expiring sessions from a history. */
 import type { HistoryEvent } from '../../../src/protocol/history.ts';
 import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';
 
-/** Times are ns of the run; `to` is undefined while it lasts. */
+/** An interval in nanoseconds on the run's clock. `to` is undefined until the interval ends. */
 interface Lasting {
   readonly from: number;
   to: number | undefined;
@@ -18,7 +18,7 @@ export interface Node extends Lasting {
 export interface Watch extends Lasting {
   readonly process: string;
   readonly path: string;
-  /** It has told of a change, rather than died with its client. */
+  /** Whether the watch fired, rather than ending with its client. */
   told: boolean;
 }
 
@@ -27,27 +27,27 @@ interface Queue {
   readonly key: string;
   readonly nodes: Node[];
   readonly watches: Watch[];
-  /** When something in it went, by the server's word. */
+  /** The times at which the server reported a znode's deletion. */
   readonly ends: number[];
 }
 
 export interface QueueState {
   readonly service: string;
   readonly key: string;
-  /** In the order in which they were made. */
+  /** The znodes in creation order. */
   readonly nodes: readonly Node[];
-  /** One a client: the latest that it has set. */
+  /** Each client's latest active watch. */
   readonly watches: readonly Watch[];
-  /** Clients whose watches the last end of a node has set off. */
+  /** Clients whose watches fired when the last znode was deleted. */
   readonly woken: ReadonlySet<string>;
 }
 
-/** What is told of one change arrives within this time of it, ns. */
+/** Maximum delay between a change and its watch notifications, in nanoseconds. */
 const wave = 400e6;
 
 const modelOf = memoizeByRun(queuesOf);
 
-/** The queues of a run at `t`, ns. */
+/** Returns a run's queues at `t` nanoseconds. */
 export function queuesAt(model: RunModel, t: number): QueueState[] {
   return modelOf(model).map(({ service, key, nodes, watches, ends }) => {
     const set = new Map<string, Watch>();
@@ -74,11 +74,11 @@ function queuesOf(model: RunModel): Queue[] {
     queues.set(key, queue);
     return queue;
   };
-  const isTold = model.services.some(({ kind }) => kind === 'zookeeper');
-  for (const event of isTold ? model.events : []) {
+  const hasZooKeeper = model.services.some(({ kind }) => kind === 'zookeeper');
+  for (const event of hasZooKeeper ? model.events : []) {
     if (event.type !== 'state') continue;
     if (event.queue !== undefined) place(queueOf(event.service, event.queue), event);
-    // A lock that is one node is a queue of one.
+    // A single-znode lock is treated as a queue of length one.
     else if (typeof event.session === 'string' && !event.value?.startsWith(`${event.key}/`))
       place(queueOf(event.service, event.key), event);
   }
@@ -87,16 +87,16 @@ function queuesOf(model: RunModel): Queue[] {
 }
 
 function place(queue: Queue, { key: path, value, owner, time }: Extract<HistoryEvent, { type: 'state' }>): void {
-  const standing = queue.nodes.findLast((node) => node.path === path && node.to === undefined);
-  if (value === null && standing) {
-    standing.to = time;
+  const existing = queue.nodes.findLast((node) => node.path === path && node.to === undefined);
+  if (value === null && existing) {
+    existing.to = time;
     queue.ends.push(time);
-  } else if (value !== null && !standing) {
+  } else if (value !== null && !existing) {
     queue.nodes.push({ path, owner, from: time, to: undefined });
   }
 }
 
-/** Watches that clients have set on the queue or on what stands in it, until they told or their client ended. */
+/** Adds the watches on a queue and its znodes. Each lasts until it fires or its client stops waiting. */
 function addWatches(model: RunModel, queue: Queue): void {
   const told = new Map<number, number>();
   for (const event of model.events) if (event.type === 'watch') told.set(event.setBy, event.time);
@@ -104,7 +104,7 @@ function addWatches(model: RunModel, queue: Queue): void {
     for (const { op, parent, key, args, reply, outcome, from } of commands) {
       if (key !== queue.key && !key?.startsWith(`${queue.key}/`)) continue;
       if (outcome !== 'ok' || reply === null || !Array.isArray(args) || !args.includes('watch')) continue;
-      // Who is in does not wait any more, whatever it has still set.
+      // A client that has acquired the lock is no longer waiting, even if it still has a watch.
       const ends = [told.get(op), exit?.time, acquires.find((acquire) => acquire.op === parent)?.to];
       const to = Math.min(...ends.map((end) => end ?? Number.POSITIVE_INFINITY));
       const over = Number.isFinite(to) ? to : undefined;
@@ -116,13 +116,13 @@ function addWatches(model: RunModel, queue: Queue): void {
 
 export interface SessionState {
   readonly process: string;
-  /** The client cannot be heard: since when, and for how long a server waits, ns; undefined: it can. */
+  /** When the client's heartbeats stopped, and the session timeout, in nanoseconds. Undefined for a healthy client. */
   readonly silent: { readonly since: number; readonly timeout: number } | undefined;
-  /** The server has ended the session, and with it the client's nodes. */
+  /** Whether the server has ended the session and deleted the client's znodes. */
   readonly ended: boolean;
 }
 
-/** The sessions at `service` that are in doubt or over at `t`, ns, in the order of the clients. */
+/** Returns the sessions on `service` that are missing heartbeats or have ended at `t` nanoseconds, in client order. */
 export function sessionsAt(model: RunModel, service: string, t: number): SessionState[] {
   const timeout = model.header.services.find(({ id }) => id === service)?.sessionTimeout;
   if (timeout === undefined) return [];
@@ -139,7 +139,7 @@ export function sessionsAt(model: RunModel, service: string, t: number): Session
   });
 }
 
-/** Clients whose latest session, of those that a node told of, was over by `t`. */
+/** Returns the clients whose latest session that owned a znode had ended by `t`. */
 function sessionEnds(model: RunModel, t: number): ReadonlySet<string> {
   const processes = new Map<string, string>();
   const ended = new Set<string>();

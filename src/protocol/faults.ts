@@ -1,57 +1,60 @@
-/** The faults, an entry each: whom it strikes, how it ends, and its words. How each is done: `src/engine/faults/effects.ts`. */
+/** Defines each fault's targets, duration and display text. `src/engine/faults/effects.ts` implements the faults. */
 import { type Language, type Text, text } from './text.ts';
 
-/** Whom a fault can strike: 'A', 'redis', 'A>redis'. */
+/** The kinds of fault target: a client ('A'), a server ('redis') or a link ('A>redis'). */
 export const targetKinds = ['client', 'server', 'link'] as const;
 export type TargetKind = (typeof targetKinds)[number];
 
-/** Who is struck, as a story names them. */
+/** The names of a fault's targets, as shown in the list of steps. */
 export interface TargetNames {
-  /** A client; servers; of links, the process that they begin at. */
+  /** A client, one or more servers, or the source process of one or more links. */
   readonly who: string;
-  /** Where links lead. */
+  /** The links' destinations. */
   readonly to: string;
-  /** Whether `who` are several. */
+  /** Whether there are several targets. */
   readonly many: boolean;
 }
 
-/** What a fault is to one kind of victim. */
+/** A fault's behavior for one kind of target. */
 export interface FaultBehavior {
-  /** For the manual. */
+  /** The description used in the documentation's fault tables. */
   readonly about: string;
-  /** heals: it lasts until it is undone. instant: it is over as soon as it has struck. stays: one cannot count on undoing it. */
+  /** 'heals' lasts until healed, 'instant' ends as soon as it is injected, and 'stays' may be permanent. */
   readonly duration: 'heals' | 'instant' | 'stays';
-  /** What it needs beside its victim; a lab of a workspace has neither. */
+  /** A prerequisite besides the target. Workspace labs support neither option. */
   readonly needs?: 'group' | 'crash-point';
-  /** A client stands still meanwhile; a server cannot be counted on to answer. */
+  /** Set if the fault pauses a client or may prevent a server from responding. */
   readonly silences?: true;
-  /** It makes a run slow, and is seldom what breaks it. */
+  /** Set if the fault slows a run down but is rarely the cause of a failure. */
   readonly mild?: true;
-  /** On the timeline. */
+  /** The label on the timeline. */
   readonly label: Text;
-  /** As a moment of a story. */
+  /** Describes the fault for the list of steps. */
   describe(names: TargetNames): Text;
 }
 
 interface FaultDefinition extends Partial<Readonly<Record<TargetKind, FaultBehavior>>> {
-  /** As a search says what it does. */
+  /** Describes the fault for search output, as an imperative such as 'Freeze A'. */
   action(target: Text): Text;
 }
 
-/** What 'delay' adds to each byte's way, ms. */
+/** The latency that 'delay' adds to a link, in milliseconds. */
 export const linkDelay = 200;
-/** How far a wrong clock is from the right one, minutes. */
+/** The offset applied by 'clock-ahead' and 'clock-behind'. */
 export const clockSkewMinutes = 5;
 
 const are = (many: boolean): string => (many ? 'are' : 'is');
 const does = (verb: string, many: boolean): string => (many ? verb : `${verb}s`);
 
-function wrongClock(en: string, zh: string): Required<Pick<FaultDefinition, 'action' | 'client'>> {
+function clockSkew(en: string, zh: string): Required<Pick<FaultDefinition, 'action' | 'client'>> {
   return {
     action: (t) =>
-      text(`${t.en}'s clock is ${clockSkewMinutes} minutes ${en}`, `${t['zh-cn']}的时钟${zh}了${clockSkewMinutes}分钟`),
+      text(
+        `Set ${t.en}'s clock ${clockSkewMinutes} minutes ${en}`,
+        `把${t['zh-cn']}的时钟调${zh}${clockSkewMinutes}分钟`,
+      ),
     client: {
-      about: `what it takes for the time is ${clockSkewMinutes} minutes ${en}`,
+      about: `Sets the client's clock ${clockSkewMinutes} minutes ${en}.`,
       duration: 'heals',
       label: text(`clock ${clockSkewMinutes} min ${en}`, `时钟${zh} ${clockSkewMinutes} 分钟`),
       describe: ({ who }) =>
@@ -64,14 +67,14 @@ const entries = {
   freeze: {
     action: (t) => text(`Freeze ${t.en}`, `冻结${t['zh-cn']}`),
     client: {
-      about: 'its main thread stands still',
+      about: "Pauses the client's main thread.",
       duration: 'heals',
       silences: true,
       label: text('frozen', '冻结'),
-      describe: ({ who }) => text(`${who} stands still`, `${who} 卡住不动`),
+      describe: ({ who }) => text(`${who} freezes`, `${who} 卡住不动`),
     },
     server: {
-      about: 'it stands still',
+      about: 'Pauses the server.',
       duration: 'heals',
       silences: true,
       label: text('frozen', '冻结'),
@@ -81,13 +84,13 @@ const entries = {
   kill: {
     action: (t) => text(`Kill ${t.en}`, `杀死${t['zh-cn']}`),
     client: {
-      about: 'it is ended without warning; only one that runs a part of its own can be started again',
+      about: 'Kills the client without warning. Only a client that runs a named part can be restarted.',
       duration: 'stays',
       label: text('killed', '被杀掉'),
       describe: ({ who }) => text(`${who} is killed`, `${who} 被杀掉`),
     },
     server: {
-      about: 'it is ended without warning, and is back when the fault is over',
+      about: 'Kills the server without warning. Healing restarts it.',
       duration: 'heals',
       silences: true,
       label: text('down', '宕机'),
@@ -95,47 +98,47 @@ const entries = {
     },
   },
   cut: {
-    action: (t) => text(`Cut ${t.en}`, `切断${t['zh-cn']}`),
+    action: (t) => text(`Cut off ${t.en}`, `切断${t['zh-cn']}`),
     server: {
-      about: 'nothing passes between it and the others of its group; its clients reach it as before',
+      about: 'Partitions the server from the rest of its group. Clients can still reach it.',
       duration: 'heals',
       needs: 'group',
       silences: true,
       label: text('cut off', '断开'),
       describe: ({ who, many }) =>
-        text(`${who} ${are(many)} cut off from the other servers`, `${who} 与其他服务器断开`),
+        text(`${who} ${are(many)} partitioned from the other servers`, `${who} 与其他服务器断开`),
     },
     link: {
-      about: 'nothing passes',
+      about: 'Blocks all traffic.',
       duration: 'heals',
       label: text('link cut', '链路断开'),
       describe: ({ who, to }) => text(`${who} cannot reach ${to}`, `${who} 连不上 ${to}`),
     },
   },
   hold: {
-    action: (t) => text(`Hold the replies on ${t.en}`, `扣住${t['zh-cn']}上的回复`),
+    action: (t) => text(`Hold back responses on ${t.en}`, `拦截${t['zh-cn']}上的响应`),
     link: {
-      about: 'no reply passes until the end, then all of them',
+      about: 'Holds back all responses and delivers them when the fault is healed.',
       duration: 'heals',
       mild: true,
       label: text('link held', '链路阻塞'),
-      describe: ({ who, to }) => text(`${who} gets no answers from ${to}`, `${who} 收不到 ${to} 的回复`),
+      describe: ({ who, to }) => text(`${who} gets no response from ${to}`, `${who} 收不到 ${to} 的响应`),
     },
   },
   delay: {
     action: (t) => text(`Slow down ${t.en}`, `拖慢${t['zh-cn']}`),
     link: {
-      about: `everything passes ${linkDelay} ms late`,
+      about: `Delays all traffic by ${linkDelay} ms.`,
       duration: 'heals',
       mild: true,
       label: text('link slow', '链路延迟'),
-      describe: ({ who, to }) => text(`${who} gets late answers from ${to}`, `${to} 给 ${who} 的回复变慢`),
+      describe: ({ who, to }) => text(`Responses from ${to} to ${who} are delayed`, `${to} 给 ${who} 的响应变慢`),
     },
   },
   restart: {
     action: (t) => text(`Kill and restart ${t.en}`, `杀死并重启${t['zh-cn']}`),
     server: {
-      about: 'it is ended and started again at once, with its data',
+      about: 'Kills the server and immediately restarts it with its data.',
       duration: 'instant',
       silences: true,
       label: text('restarting', '重启中'),
@@ -145,51 +148,52 @@ const entries = {
   'restart-empty': {
     action: (t) => text(`Restart ${t.en} without its data`, `清空并重启${t['zh-cn']}`),
     server: {
-      about: 'it is ended and started again at once, without its data',
+      about: 'Kills the server and immediately restarts it without its data.',
       duration: 'instant',
       silences: true,
       label: text('restarting empty', '清空重启中'),
-      describe: ({ who, many }) => text(`${who} ${does('restart', many)} without data`, `${who} 重启，数据全丢`),
+      describe: ({ who, many }) =>
+        text(`${who} ${does('restart', many)} and ${does('lose', many)} all data`, `${who} 重启，数据全丢`),
     },
   },
   sever: {
-    action: (t) => text(`Break ${t.en}`, `断开${t['zh-cn']}`),
+    action: (t) => text(`Reset ${t.en}`, `断开${t['zh-cn']}`),
     link: {
-      about: 'its connections break',
+      about: "Drops the link's open connections.",
       duration: 'instant',
-      label: text('link broken off', '连接中断'),
-      describe: ({ who, to }) => text(`The connection from ${who} to ${to} breaks`, `${who} 到 ${to} 的连接断开`),
+      label: text('disconnected', '连接中断'),
+      describe: ({ who, to }) => text(`The connection from ${who} to ${to} drops`, `${who} 到 ${to} 的连接断开`),
     },
   },
   promote: {
-    action: (t) => text(`Promote ${t.en}`, `把${t['zh-cn']}提升为主`),
+    action: (t) => text(`Promote ${t.en}`, `把${t['zh-cn']}提升为主节点`),
     server: {
-      about: 'one that follows another leads, and clients are led to it; undone, it follows again, without what it had',
+      about: 'Promotes a follower to leader and routes clients to it. Healing restarts it as an empty follower.',
       duration: 'heals',
       needs: 'group',
-      label: text('leads from here', '由它做主'),
-      describe: ({ who, many }) => text(`${who} ${does('lead', many)} from now on`, `${who} 成为主节点`),
+      label: text('promoted', '升为主节点'),
+      describe: ({ who, many }) => text(`${who} ${are(many)} promoted to leader`, `${who} 成为主节点`),
     },
   },
-  // A crash point, by the name that histories have for it.
+  // Histories record a wait at a crash point as 'stop'.
   stop: {
-    action: (t) => text(`Have ${t.en} stand between two commands`, `让${t['zh-cn']}停在两条命令之间`),
+    action: (t) => text(`Pause ${t.en} between two commands`, `让${t['zh-cn']}停在两条命令之间`),
     client: {
-      about: 'it stands at a crash point between two commands. Only what came there stands; it serves others meanwhile',
+      about: 'Pauses one operation at a crash point between two commands. The client keeps serving other requests.',
       duration: 'heals',
       needs: 'crash-point',
       silences: true,
       mild: true,
       label: text('stopped', '停住'),
-      describe: ({ who }) => text(`${who} stands still between two commands`, `${who} 停在两条命令之间`),
+      describe: ({ who }) => text(`${who} pauses between two commands`, `${who} 停在两条命令之间`),
     },
   },
-  'clock-ahead': wrongClock('ahead', '快'),
-  'clock-behind': wrongClock('behind', '慢'),
+  'clock-ahead': clockSkew('ahead', '快'),
+  'clock-behind': clockSkew('behind', '慢'),
 } as const satisfies Readonly<Record<string, FaultDefinition>>;
 
 export type FaultKind = keyof typeof entries;
-/** The faults that can strike this kind of victim. */
+/** The faults that apply to this kind of target. */
 export type FaultOn<V extends TargetKind> = {
   [Kind in FaultKind]: V extends keyof (typeof entries)[Kind] ? Kind : never;
 }[FaultKind];
@@ -201,15 +205,17 @@ export function appliesTo<V extends TargetKind>(kind: FaultKind, targetKind: V):
   return faults[kind][targetKind] !== undefined;
 }
 
-/** What a fault of a history is. Where that names a victim which it cannot strike, it is told as of one that it can. */
+/**
+ * Returns a recorded fault's behavior. If the fault does not support the target kind, uses a kind that it does support.
+ */
 export function faultBehavior(kind: FaultKind, targetKind: TargetKind): FaultBehavior {
   const [behavior] = [targetKind, ...targetKinds].flatMap((one) => faults[kind][one] ?? []);
-  if (!behavior) throw new Error(`The fault ${kind} strikes nobody.`);
+  if (!behavior) throw new Error(`The fault ${kind} has no supported targets.`);
   return behavior;
 }
 
-/** What each fault is called on the timeline. */
+/** Returns each fault's timeline label. */
 export function faultLabels(targetKind: TargetKind, language: Language): Readonly<Record<FaultKind, string>> {
-  const words = faultKinds.map((kind) => [kind, faultBehavior(kind, targetKind).label[language]]);
-  return Object.fromEntries(words);
+  const labels = faultKinds.map((kind) => [kind, faultBehavior(kind, targetKind).label[language]]);
+  return Object.fromEntries(labels);
 }

@@ -6,24 +6,29 @@ import { publishedCaseNames, publishedNames } from './published-faults.ts';
 import { type Text, text } from './text.ts';
 import { bilingual } from './text-schema.ts';
 
-/** A place between two commands, and what came of each trial there. */
+/** An injection point and the outcome of each fault case tested there. */
 export const pointResult = v.object({
   process: v.string(),
   /** The operation that issues the command: 'release'. */
   during: v.string(),
-  /** Before the command is sent, or after its reply has come. */
+  /** Either before the command is sent or after its response arrives. */
   side: v.picklist(['before', 'after']),
-  /** As people call it: 'COMMIT'. */
+  /** The command's display name, such as 'COMMIT'. */
   command: v.string(),
   line: v.optional(sourceLine),
-  /** The fault without which the code does not come here, in words; each trial here follows it. */
+  /**
+   * A description of the earlier fault that leads the code to this point. Each case here is injected after that fault.
+   */
   behind: v.optional(bilingual),
   trials: v.array(
     v.object({
       name: v.picklist(publishedCaseNames),
-      /** untried: the time was over before. unknown: the run proved nothing. unreached: the code took another way in it. */
+      /**
+       * 'untried': the search ran out of time. 'unknown': the run was inconclusive. 'unreached': the code took a
+       * different path.
+       */
       outcome: v.picklist(['holds', 'broke', 'unknown', 'untried', 'unreached']),
-      /** What broke, as its verdict says. */
+      /** The verdict's sentence, if the case failed. */
       sentence: v.optional(bilingual),
     }),
   ),
@@ -40,7 +45,7 @@ export function countOutcomes(places: readonly PointResult[]): Readonly<Tally> {
   return tally;
 }
 
-/** The places at which nothing has struck, in any process that runs their line: the code took another way in every trial. */
+/** Returns the injection points that no fault case reached in any process that runs the same line. */
 export function unreachedPoints(places: readonly PointResult[]): readonly PointResult[] {
   const isInjected = ({ trials }: PointResult): boolean => trials.some(({ outcome }) => outcome !== 'unreached');
   return places.filter(
@@ -48,19 +53,19 @@ export function unreachedPoints(places: readonly PointResult[]): readonly PointR
   );
 }
 
-/** The same place of the code in two processes. */
+/** Returns whether two points are the same code location in different processes. */
 function isSameCode(a: PointResult, b: PointResult): boolean {
   const isSameLine = a.line !== undefined && a.line.file === b.line?.file && a.line.line === b.line.line;
   return a.process !== b.process && isSameLine && describePoint(a).en === describePoint(b).en;
 }
 
-/** Whether every place was tried, as an exercise needs it. What has proved nothing has not held. */
+/** Returns whether every injection point was tested, as an exercise requires. Inconclusive cases count as untested. */
 export function isFullyTested(places: readonly PointResult[]): boolean {
   const { unknown, untried } = countOutcomes(places);
   return unknown + untried + unreachedPoints(places).length === 0;
 }
 
-/** 'death, pause and a wrong clock' */
+/** Lists the cases' categories, as in 'crashes, pauses and clock skew'. */
 export function listFaultGroups(trials: PointResult['trials']): Text {
   const ids = faultCaseIds.filter((id) => trials.some(({ name }) => name === publishedNames[id]));
   const kinds = [...new Set(ids.map((id) => faultCases[id].group))];
@@ -68,12 +73,12 @@ export function listFaultGroups(trials: PointResult['trials']): Text {
   return text(en, kinds.map((kind) => kind['zh-cn']).join('、'));
 }
 
-/** How the code comes to a place that is behind a fault. */
+/** Describes the earlier fault that leads the code to an injection point. */
 export function describePrecondition(behind: Text): Text {
-  return text(`Reached only after a fault. ${behind.en}`, `出了这个故障才会走到这里：${behind['zh-cn']}`);
+  return text(`Reached only after this fault: ${behind.en}`, `出了这个故障才会走到这里：${behind['zh-cn']}`);
 }
 
-/** Where a place is, in a few words. */
+/** Returns a short description of an injection point's location. */
 export function describePoint({ during, side, command }: Pick<PointResult, 'during' | 'side' | 'command'>): Text {
   if (side === 'before') return text(`${during}, before ${command}`, `${during}：发出 ${command} 之前`);
   return text(`${during}, after ${command}`, `${during}：${command} 之后`);

@@ -1,4 +1,4 @@
-/** What comes of a search for faults that break a client's code. */
+/** The result of a fault search, and the text that summarizes it. */
 import * as v from 'valibot';
 import type { SceneInfo } from './catalogue.ts';
 import { verdict } from './history.ts';
@@ -16,33 +16,36 @@ import { bilingual } from './text-schema.ts';
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 
-/** The scene that a search makes of what it has found. */
+/** The ID of the scene that replays a search result. */
 export const searchSceneId = 'break';
 
-/** Longest that a search may be asked to take, and how long it takes unless it is said, s. */
+/** The maximum and default time budgets for a search, in seconds. */
 export const searchSeconds = { most: 3600, usual: 60 } as const;
 
 /**
- * How far a search goes, where that is not as far as its time does. whole: it takes more time if that is needed to try every place.
- * complete: like whole, and it also takes the time to run every interleaving.
- * brief: it ends with the first run that breaks the code, which is kept as it is, and leaves nothing to chance.
+ * Alternatives to searching until the time budget is used up.
+ * - whole: exceeds the budget if necessary to test every injection point.
+ * - complete: like whole, but also runs every interleaving.
+ * - brief: stops at the first failure without shrinking it, and runs no random schedules.
  */
 export const searchExtents = ['whole', 'complete', 'brief'] as const;
 export type SearchExtent = (typeof searchExtents)[number];
 
 const common = {
-  /** What was tried at each place; absent where the lab or an earlier find leaves no room for that. */
+  /**
+   * The results at each injection point. Absent if the lab has no fault cases or an earlier failure ended the search.
+   */
   places: v.optional(v.array(pointResult)),
   /**
-   * The orders of the first `commands` of each of two rivals; absent where a lab has none. Those that are neither `played` nor
-   * `untried` come to the same as one that was played.
+   * Counts of the interleavings of two concurrent clients' first `commands` commands. Absent if the lab defines no
+   * race. Interleavings that are neither `played` nor `untried` are equivalent to one that ran.
    */
   orders: v.optional(v.object({ commands: count, all: count, played: count, untried: count })),
-  /** With it, the search tries the same schedules in the same order. */
+  /** The seed that reproduces the same schedules in the same order. */
   seed: count,
-  /** Schedules that were run until the code broke, or until the time was over. */
+  /** The number of schedules run until the code failed or the search ended. */
   tries: count,
-  /** ms; without what shrinking and playing back took. */
+  /** The search duration in milliseconds, excluding shrinking and replays. */
   ms: v.number(),
 };
 
@@ -50,134 +53,151 @@ export const searchResult = v.variant('found', [
   v.object({
     found: v.literal(false),
     ...common,
-    /** Those of the lab's situations that no run has brought about, in words; absent where there is none. */
+    /** Descriptions of the scripted scenarios that did not run as intended. Absent if there are none. */
     untriedSituations: v.optional(v.array(bilingual)),
   }),
   v.object({
     found: v.literal(true),
     ...common,
-    /** The schedule that broke the code, and the fewest of its faults that still do; each fault in words. None: it breaks by itself. */
+    /**
+     * Descriptions of the faults in the failing schedule, before and after shrinking. Empty if the code fails without
+     * faults.
+     */
     schedule: v.array(bilingual),
     shrunk: v.array(bilingual),
-    /** The shrunk schedule for a program; `src/engine/search/fault-schedule.ts` says what it is made of. */
+    /** The shrunk schedule in machine-readable form. See `src/engine/search/fault-schedule.ts` for the fields. */
     faults: v.array(v.looseObject({ kind: v.string(), target: v.string() })),
-    /** How often it was played back, and how often it broke the code then. It stops at the first. */
+    /** The number of replays, and how many reproduced the failure. Replaying stops at the first failure. */
     playbacks: v.object({ of: count, failed: count }),
     verdict,
-    /** The history of what the verdict is on: an absolute path. */
+    /** The absolute path of the history that the verdict refers to. */
     file: v.string(),
   }),
 ]);
 export type SearchResult = v.InferOutput<typeof searchResult>;
 
-/** Whether the search found a failure, or tested every injection point, scripted scenario and interleaving. */
+/** Returns whether the search found a failure, or tested every injection point, scripted scenario and interleaving. */
 export function isComplete(result: SearchResult): boolean {
   if (result.found) return true;
   const { places, orders, untriedSituations } = result;
   return places !== undefined && isFullyTested(places) && !orders?.untried && !untriedSituations?.length;
 }
 
-/** What came of a search, in a few sentences. Of what was found, its verdict comes first. */
+/** Summarizes a search in a few sentences. If the search found a failure, its verdict comes first. */
 export function searchSummary(result: SearchResult): Text {
   const { tries } = result;
   const seconds = Math.round(result.ms / 1000);
   if (!result.found) {
-    const held = result.places ? coverageSummary(result.places, result, seconds) : randomSummary(tries, seconds);
+    const summary = result.places ? coverageSummary(result.places, result, seconds) : randomSummary(tries, seconds);
     const left = result.untriedSituations;
-    if (!left) return held;
+    if (!left) return summary;
     return text(
-      `${held.en} Not tried, since no run came to it: ${joinSentences(left, 'en')}`,
-      `${held['zh-cn']}下面的情形没能跑出来，不算试过：${joinSentences(left, 'zh-cn')}`,
+      `${summary.en} ${left.length === 1 ? 'This scenario' : 'These scenarios'} could not be tested: ${joinSentences(left, 'en')}`,
+      `${summary['zh-cn']}以下预设场景未能测试：${joinSentences(left, 'zh-cn')}`,
     );
   }
   const { verdict, shrunk, playbacks } = result;
-  const en = shrunk.length === 0 ? 'It breaks without any fault.' : `This is enough: ${joinSentences(shrunk, 'en')}`;
-  const zh = shrunk.length === 0 ? '不加任何故障就会出错。' : `只需：${joinSentences(shrunk, 'zh-cn')}`;
+  const en =
+    shrunk.length === 0
+      ? 'The code fails even without faults.'
+      : `Minimal reproduction: ${joinSentences(shrunk, 'en')}`;
+  const zh = shrunk.length === 0 ? '不注入任何故障也会出错。' : `最小复现：${joinSentences(shrunk, 'zh-cn')}`;
   const seen = replaySummary(playbacks);
   return text(
-    [terminated(verdict.sentence.en, '.'), `Found after ${schedulesOf(tries)}.`, en, seen.en].filter(Boolean).join(' '),
-    [terminated(verdict.sentence['zh-cn'], '。'), `试了 ${tries} 种故障组合后找到。`, zh, seen['zh-cn']].join(''),
+    [terminated(verdict.sentence.en, '.'), `Found after ${counted(tries, 'run')}.`, en, seen.en]
+      .filter(Boolean)
+      .join(' '),
+    [terminated(verdict.sentence['zh-cn'], '。'), `运行 ${tries} 次后找到。`, zh, seen['zh-cn']].join(''),
   );
 }
 
-/** A verdict can end with an error message that has no final punctuation. */
+/** Adds a final period if needed, because a verdict can end with an unpunctuated error message. */
 function terminated(sentence: string, period: string): string {
   return /[.!?。！？]$/.test(sentence) ? sentence : sentence + period;
 }
 
-function schedulesOf(tries: number): string {
-  return `${tries} ${tries === 1 ? 'schedule' : 'schedules'}`;
+function counted(amount: number, noun: string): string {
+  return `${amount} ${noun}${amount === 1 ? '' : 's'}`;
 }
 
 function randomSummary(tries: number, seconds: number): Text {
   return text(
-    `${schedulesOf(tries)} in ${seconds} s, none broke it. That is no proof.`,
-    `${seconds} 秒内试了 ${tries} 种故障组合，都没有攻破。但这不是证明。`,
+    `No failure found after ${counted(tries, 'run')} in ${seconds} s. This does not prove that the code is correct.`,
+    `${seconds} 秒内运行了 ${tries} 次，都没有攻破。但这不能证明代码正确。`,
   );
 }
 
-/** What was tried, and what not: whoever reads 'it holds' is to know how far. */
+/** Summarizes what was and was not tested, so that the reader knows how much a pass covers. */
 function coverageSummary(places: readonly PointResult[], { tries, orders }: SearchResult, seconds: number): Text {
   const { trials, unknown, untried, unreached } = countOutcomes(places);
   const count = places.length;
-  const where = `${count} ${count === 1 ? 'place' : 'places'} between two commands`;
+  const where = counted(count, 'injection point');
+  const cases = counted(trials, 'fault case');
   const all = places.flatMap((point) => point.trials);
   if (untried > 0) {
     const done = trials - untried;
     const left = listFaultGroups(all.filter(({ outcome }) => outcome === 'untried'));
     return text(
-      `Nothing broke it so far: ${done} of ${trials} trials at ${where} were over after ${seconds} s. Not yet tried everywhere: ${left.en}. Give it more time for the rest.`,
-      `目前还没有攻破：两条命令之间共 ${count} 处、${trials} 项试验，${seconds} 秒内做完了 ${done} 项。还没试完的有：${left['zh-cn']}。时间给长一些，才能试完。`,
+      `No failure found so far: ran ${done} of ${cases} at ${where} in ${seconds} s. Not yet fully tested: ${left.en}. Increase the time limit to test the rest.`,
+      `目前还没有攻破：共 ${count} 个注入点、${trials} 个故障用例，${seconds} 秒内完成了 ${done} 个。尚未测完的有：${left['zh-cn']}。请增加时间上限，以测完其余用例。`,
     );
   }
-  const [unstruck, ...more] = unreachedPoints(places);
-  if (unstruck) {
-    const { en, 'zh-cn': zh } = describePoint(unstruck);
-    const others = more.length > 0 ? text(` and ${more.length} more`, `等 ${more.length + 1} 处`) : text('', '');
+  const [firstUnreached, ...more] = unreachedPoints(places);
+  if (firstUnreached) {
+    const { en, 'zh-cn': zh } = describePoint(firstUnreached);
+    const others = more.length > 0 ? text(` or ${counted(more.length, 'other point')}`, `等位置`) : text('', '');
     return text(
-      `Nothing broke it so far, but not all ${where} were tried: '${en}'${others.en} did not come up again when a fault was waiting there. That is a matter of timing; search once more.`,
-      `目前还没有攻破，但两条命令之间的 ${count} 处没有试全：故障等在“${zh}”${others['zh-cn']}时，代码没有再经过那里。这取决于时机，请再搜索一次。`,
+      `No failure found so far, but ${more.length + 1} of ${where} could not be tested: the code did not reach '${en}'${others.en} during fault injection. This depends on timing, so run the search again.`,
+      `目前还没有攻破，但 ${count} 个注入点中有 ${more.length + 1} 个未能测试：注入故障时，代码没有经过“${zh}”${others['zh-cn']}。这取决于时序，请再搜索一次。`,
     );
   }
   const kinds = listFaultGroups(all);
-  // One run had no fault.
+  // Do not count the fault-free run.
   const others = Math.max(0, tries - trials - 1);
+  const additional =
+    others > 0 ? text(`, or in ${counted(others, 'additional run')}`, `，另外运行了 ${others} 次`) : text('', '');
   const ordered = orders ? interleavingSummary(orders) : text('', '');
-  const open = unknown > 0 ? text(` ${unknown} proved nothing.`, `其中 ${unknown} 项没有得出结论。`) : text('', '');
+  const open =
+    unknown > 0
+      ? text(
+          ` ${counted(unknown, 'case')} ${unknown === 1 ? 'was' : 'were'} inconclusive.`,
+          `有 ${unknown} 个用例没有得出结论。`,
+        )
+      : text('', '');
   const missed =
     unreached > 0
       ? text(
-          ` In ${unreached} the code took another way, and was not struck.`,
-          `有 ${unreached} 项试验里代码走了别的分支，故障没有触发。`,
+          ` In ${counted(unreached, 'case')}, the code took a different path, so the fault was not injected.`,
+          `有 ${unreached} 个用例中代码走了别的分支，故障没有触发。`,
         )
       : text('', '');
   return text(
-    `It holds: ${where}, tried with ${kinds.en}. None of these ${trials} trials broke it, nor did ${others} more runs.${open.en}${missed.en}${ordered.en}`,
-    `守住了：两条命令之间共 ${count} 处，试过了${kinds['zh-cn']}。一共 ${trials} 项试验，另外又跑了 ${others} 次，都没有攻破。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}`,
+    `Passed: no failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.${open.en}${missed.en}${ordered.en}`,
+    `守住了：在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}`,
   );
 }
 
 function interleavingSummary({ commands, all, untried }: NonNullable<SearchResult['orders']>): Text {
   const some =
-    untried > 0 ? text(`${all - untried} of the`, `试了其中 ${all - untried} 种`) : text('all', '全都试过了');
+    untried > 0 ? text(`${all - untried} of the`, `已覆盖其中 ${all - untried} 种`) : text('all', '已全部覆盖');
   return text(
-    ` That covers ${some.en} ${all} orders in which two can send their first ${commands} commands.`,
-    `两边同时开工，各自的前 ${commands} 条命令有 ${all} 种先后顺序，${some['zh-cn']}。`,
+    ` The search covered ${some.en} ${all} interleavings of two concurrent clients (the first ${counted(commands, 'command')} of each).`,
+    `两个并发客户端各自的前 ${commands} 条命令共有 ${all} 种交错顺序，${some['zh-cn']}。`,
   );
 }
 
-/** How often what was found was seen again; nothing where that was at once. */
+/** Describes how reliably the failure reproduced. Returns empty text if the first replay reproduced it. */
 function replaySummary({ of, failed }: { readonly of: number; readonly failed: number }): Text {
   if (of === failed) return text('', '');
   if (failed === 0) {
     return text(
-      `It depends on timing: none of ${of} playbacks broke it again, so the run in which it broke is shown.`,
-      `这取决于时机：重放 ${of} 次都没有再次出错，因此显示的是当时出错的那次运行。`,
+      `The failure depends on timing and did not recur in ${counted(of, 'replay')}, so the original run is shown.`,
+      `这个问题取决于时序：重放 ${of} 次都没有复现，因此显示的是最初出错的那次运行。`,
     );
   }
   return text(
-    `It depends on timing: ${failed} of ${of} playbacks broke it.`,
-    `这取决于时机：重放 ${of} 次，其中 ${failed} 次出错。`,
+    `The failure depends on timing: it recurred in ${failed} of ${of} replays.`,
+    `这个问题取决于时序：重放 ${of} 次，复现了 ${failed} 次。`,
   );
 }
 
@@ -186,8 +206,8 @@ export function joinSentences(sentences: readonly Text[], language: keyof Text):
 }
 
 /**
- * The scene of a schedule that was found, for the list of a lab's scenes.
- * @param faults in words; undefined where only the timeline tells them
+ * Returns the scene list entry for a failing schedule.
+ * @param faults The fault descriptions, or undefined if the faults are shown only on the timeline.
  */
 export function failureSceneInfo(processes: readonly string[], faults?: readonly Text[]): SceneInfo {
   return {
@@ -198,18 +218,25 @@ export function failureSceneInfo(processes: readonly string[], faults?: readonly
   };
 }
 
-/** The same scene where it is one trial of a search, which need not break anything. */
+/** Returns the scene list entry for replaying a single fault case, whether it passed or failed. */
 export function faultCaseSceneInfo(processes: readonly string[], faults: readonly Text[]): SceneInfo {
   return {
     ...failureSceneInfo(processes),
-    title: text('What was tried', '试过的故障'),
+    title: text('Fault replay', '故障重放'),
     text: text(joinSentences(faults, 'en'), joinSentences(faults, 'zh-cn')),
   };
 }
 
 function sceneText(faults: readonly Text[] | undefined): Text {
-  if (!faults) return text('Found by a search. Its faults are on the timeline.', '由搜索找到，故障见时间线。');
+  if (!faults)
+    return text('Found by the fault search. The timeline shows the injected faults.', '由搜索找到，故障见时间线。');
   if (faults.length > 0)
-    return text(`Found by a search. ${joinSentences(faults, 'en')}`, `由搜索找到。${joinSentences(faults, 'zh-cn')}`);
-  return text('All do their work, and nothing disturbs them.', '所有客户端各做各的事，没有任何干扰。');
+    return text(
+      `Found by the fault search. ${joinSentences(faults, 'en')}`,
+      `由搜索找到。${joinSentences(faults, 'zh-cn')}`,
+    );
+  return text(
+    'All clients run their normal workload, with no faults injected.',
+    '所有客户端正常运行，不注入任何故障。',
+  );
 }

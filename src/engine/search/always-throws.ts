@@ -5,8 +5,9 @@ import { isWaitTimeout } from '../recording/wait-timeout.ts';
 import type { Stage } from '../stage/stage.ts';
 
 /**
- * Runs a workload. A fault, or a command without a response, excuses all errors in it.
- * @throws ClientError 'threw' if an operation was called several times and threw every time
+ * Runs a workload and checks for operations that always throw. Skips the check if a fault was injected or a command
+ * received no response.
+ * @throws ClientError 'threw' if an operation was called several times and threw every time.
  */
 export async function failIfAlwaysThrows(stage: Pick<Stage, 'listen'>, run: () => Promise<void>): Promise<void> {
   const calls: string[] = [];

@@ -3,6 +3,7 @@
 import { commandName } from '../../checkers/core/message-formatting.ts';
 import { isStatement, verbOf } from '../../protocol/command-classification.ts';
 import { faults } from '../../protocol/faults.ts';
+import { serverName } from '../../protocol/server-kinds.ts';
 import { type Text, text } from '../../protocol/text.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import type { InjectionPoint } from './injection-points.ts';
@@ -10,96 +11,93 @@ import type { Race, Step } from './interleavings.ts';
 import { isCacheFlush } from './script-cache.ts';
 import type { Trigger } from './triggers.ts';
 
-/** What a fault does, when it begins and when it ends, in a sentence. */
+/** Returns a sentence that describes what a fault does, when it begins and when it ends. */
 export function describeFault(fault: PlannedFault): Text {
   if (fault.from.at) return describeAtPoint(fault, fault.from.at);
   if (isCacheFlush(fault)) {
     return text(
-      `${fault.target} has just restarted, and knows no script.`,
-      `${fault.target} 刚刚重启，缓存的脚本都没了。`,
+      `${serverName(fault.target)} has just restarted, so its script cache is empty.`,
+      `${serverName(fault.target)} 刚刚重启，脚本缓存为空。`,
     );
   }
   const what = faults[fault.kind].action(targetName(fault.target));
   if (fault.from.when === 'start' && !fault.until) return spaced(`${what.en}.`, `${what['zh-cn']}。`);
   const from = describeTrigger(fault.from);
-  if (!fault.until) return spaced(`${what.en} when ${from.en}.`, `${from['zh-cn']}时，${what['zh-cn']}。`);
+  const opening = `When ${from.en}, ${what.en.charAt(0).toLowerCase()}${what.en.slice(1)}`;
+  if (!fault.until) return spaced(`${opening}.`, `${from['zh-cn']}时，${what['zh-cn']}。`);
   const { en, 'zh-cn': zh } = finalStep(fault);
+  const lasting = fault.kind === 'kill' ? `${opening} and leave it down` : opening;
   const most = fault.until.most / 1000;
   if (!fault.until.moment) {
-    return spaced(
-      `${what.en} for ${most} s when ${from.en}${en}.`,
-      `${from['zh-cn']}时，${what['zh-cn']}，持续${most}秒${zh}。`,
-    );
+    return spaced(`${lasting} for ${most} s${en}.`, `${from['zh-cn']}时，${what['zh-cn']}，持续${most}秒${zh}。`);
   }
   const until = describeTrigger(fault.until.moment);
   return spaced(
-    `${what.en} from when ${from.en} until ${until.en} (${most} s at most)${en}.`,
+    `${lasting} until ${until.en} (at most ${most} s)${en}.`,
     `${from['zh-cn']}时，${what['zh-cn']}，直到${until['zh-cn']}（最长${most}秒）${zh}。`,
   );
 }
 
-/** 'The commands go in this order: A GET, B GET, A SET, B SET.' */
+/** Returns a sentence such as 'The commands run in this order: A GET, B GET, A SET, B SET.' */
 export function describeInterleaving({ contenders }: Race, steps: readonly Step[]): Text {
   const phrases = steps.map(({ contender, operation, words }) => {
     const command = isStatement(operation) ? verbOf(words) : commandName(operation);
     return `${contenders[contender][contenders[0].process === contenders[1].process ? 'during' : 'process']} ${command}`;
   });
-  return text(`The commands go in this order: ${phrases.join(', ')}.`, `命令按这个顺序发出：${phrases.join('、')}。`);
+  return text(`The commands run in this order: ${phrases.join(', ')}.`, `命令按这个顺序发出：${phrases.join('、')}。`);
 }
 
-/** A fault that strikes at a place between two commands. */
+/** Describes a fault at an injection point. */
 function describeAtPoint(
   { kind, target, until }: PlannedFault,
   { process, during, side, command, service }: InjectionPoint,
 ): Text {
-  const where = text(`${side} ${command} in ${during}`, `${during}的${command}${side === 'before' ? '之前' : '之后'}`);
+  const call = `${command} in ${during}()`;
+  const where = text(`${side} ${call}`, `${during}的${command}${side === 'before' ? '之前' : '之后'}`);
   const [seconds, end] = [(until?.most ?? 0) / 1000, until?.moment && describeTrigger(until.moment)];
   const length = end
-    ? text(` until ${end.en} (${seconds} s at most)`, `，直到${end['zh-cn']}（最长${seconds}秒）`)
+    ? text(` until ${end.en} (at most ${seconds} s)`, `，直到${end['zh-cn']}（最长${seconds}秒）`)
     : text(` for ${seconds} s`, `${seconds}秒`);
   if (kind === 'kill') {
-    const again = until ? text(`, and starts again after ${seconds} s`, `，${seconds}秒后重启`) : text('', '');
-    return spaced(`${process} dies ${where.en}${again.en}.`, `${process}在${where['zh-cn']}宕机${again['zh-cn']}。`);
+    const again = until ? text(` and restarts ${seconds} s later`, `，${seconds}秒后重启`) : text('', '');
+    return spaced(`${process} crashes ${where.en}${again.en}.`, `${process}在${where['zh-cn']}宕机${again['zh-cn']}。`);
   }
   if (kind === 'freeze') {
     return spaced(
-      `${process} stands still ${where.en}${length.en}.`,
-      `${process}在${where['zh-cn']}卡住${length['zh-cn']}。`,
+      `${process} freezes ${where.en}${length.en}.`,
+      `${process}在${where['zh-cn']}停顿${length['zh-cn']}。`,
     );
   }
   if (kind === 'hold' && until?.sever) {
     if ((until.replies ?? 1) > 1) {
       return spaced(
-        `From ${command} in ${during} on, ${until.replies} replies to ${process} are lost in a row.`,
-        `从${during}的${command}起，给${process}的回复连续丢了${until.replies}次。`,
+        `${until.replies} consecutive responses to ${process} are lost, starting with ${call}.`,
+        `从${during}的${command}起，发给${process}的响应连续丢失${until.replies}次。`,
       );
     }
-    return spaced(
-      `The reply to ${process}'s ${command} in ${during} is lost.`,
-      `${process}在${during}中发出${command}，回复丢失。`,
-    );
+    return spaced(`The response to ${process}'s ${call} is lost.`, `${process}在${during}中发出${command}，响应丢失。`);
   }
   if (until?.sever) {
     if (until.tries) {
       return spaced(
-        `${process} cannot reach ${service} with its ${command} in ${during}: up to ${until.tries} tries fail.`,
+        `${process} cannot reach ${service} for up to ${until.tries} ${until.tries === 1 ? 'attempt' : 'attempts'}, starting with ${call}.`,
         `从${during}的${command}起，${process}连不上${service}，最多连续失败${until.tries}次。`,
       );
     }
     return spaced(
-      `${process}'s ${command} in ${during} is lost on its way, and so is all that follows it${length.en}.`,
-      `${process}在${during}中发出的${command}没有送到，随后${length['zh-cn']}内的请求也都丢了。`,
+      `All requests from ${process} to ${service} are lost${length.en}, starting with ${call}.`,
+      `从${during}的${command}起，${process}发往${service}的请求全部丢失${end ? '' : '，持续'}${length['zh-cn']}。`,
     );
   }
   if (!target.includes('>')) {
     return spaced(
-      `${target} is cut off from the others${length.en}, ${where.en}.`,
-      `${process}在${where['zh-cn']}，${target}与其他节点断开${length['zh-cn']}。`,
+      `${target} is partitioned from the other servers${length.en}, starting ${side} ${process}'s ${call}.`,
+      `在${process}执行${where['zh-cn']}，${target}与其他节点断开${length['zh-cn']}。`,
     );
   }
   return spaced(
-    `${process} gets no answer from ${service}${length.en}, from ${command} in ${during} on.`,
-    `从${during}的${command}起，${process}收不到${service}的回复${length['zh-cn']}。`,
+    `${process} gets no response from ${service}${length.en}, starting with ${call}.`,
+    `从${during}的${command}起，${process}收不到${service}的响应${end ? '' : '，持续'}${length['zh-cn']}。`,
   );
 }
 
@@ -108,10 +106,10 @@ function spaced(en: string, zh: string): Text {
   return text(en, zh.replace(/(?<=\w)(?=\p{Script=Han})|(?<=\p{Script=Han})(?=\w)/gu, ' '));
 }
 
-/** What happens at the end of a fault, apart from healing it. */
+/** Describes what happens at the end of a fault, other than healing it. */
 function finalStep({ kind, until }: PlannedFault): Text {
-  if (until?.sever) return text(', then break the connection', '，然后断开连接');
-  return kind === 'kill' ? text(', then start it again', '，然后重新启动') : text('', '');
+  if (until?.sever) return text(', then drop the connection', '，然后断开连接');
+  return kind === 'kill' ? text(', then restart it', '，然后重新启动') : text('', '');
 }
 
 function targetName(target: string): Text {
@@ -126,19 +124,22 @@ function describeTrigger({ when, process, operation, nth }: Trigger): Text {
     case 'start':
       return text('the run begins', '运行开始');
     case 'begins':
-      return text(`${process} begins to ${operation}${again.en}`, `${process}${again['zh-cn']}开始${operation}`);
+      return text(`${process} calls ${operation}()${again.en}`, `${process}${again['zh-cn']}开始${operation}`);
     case 'succeeds':
-      return text(`${process}'s ${operation} succeeds${again.en}`, `${process}的${operation}${again['zh-cn']}成功`);
+      return text(`${process}'s ${operation}() succeeds${again.en}`, `${process}的${operation}${again['zh-cn']}成功`);
     case 'sends':
       return text(`${process} sends its ${ordinal(nth)} command`, `${process}发出第${nth}条命令`);
     case 'crash-point':
-      return text(`${process} is at its ${ordinal(nth)} boundary between commands`, `${process}到达第${nth}个命令边界`);
+      return text(`${process} reaches its ${ordinal(nth)} command boundary`, `${process}到达第${nth}个命令边界`);
     case 'granted':
-      return text(`the server gives the key to ${process}${again.en}`, `服务器${again['zh-cn']}把键给${process}`);
+      return text(`the server grants the key to ${process}${again.en}`, `服务器${again['zh-cn']}把键授予${process}`);
     case 'lost':
-      return text(`the key is not ${process}'s any more${again.en}`, `键${again['zh-cn']}不再属于${process}`);
+      return text(`${process} stops owning the key${again.en}`, `键${again['zh-cn']}不再属于${process}`);
     case 'other-succeeds':
-      return text(`another's ${operation} succeeds${again.en}`, `另一个客户端的${operation}${again['zh-cn']}成功`);
+      return text(
+        `another client's ${operation}() succeeds${again.en}`,
+        `另一个客户端的${operation}${again['zh-cn']}成功`,
+      );
   }
 }
 

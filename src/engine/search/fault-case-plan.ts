@@ -8,7 +8,7 @@ import type { Trigger } from './triggers.ts';
 
 export interface FaultCase {
   readonly id: FaultCaseId;
-  /** The processes, servers or links ('A>redis') that it may be injected into. Default: all. */
+  /** The processes, servers or links ('A>redis') that the fault may be injected into. Default: all. */
   readonly targets?: readonly string[];
   /** Excludes injection points where another case has the same effect. */
   appliesAt?(point: InjectionPoint): boolean;
@@ -31,7 +31,7 @@ export interface Injection {
   readonly behind?: PlannedFault;
 }
 
-/** Every case at every point, ordered by case, so that a search that ends early has still visited each point. */
+/** Plans every case at every point, ordered by case, so that a search that ends early has still visited each point. */
 export function injectionsAt(points: readonly InjectionPoint[], { each }: FaultCasePlan): readonly Injection[] {
   const first = points.filter((point, i) => points.findIndex(({ process }) => process === point.process) === i);
   return each.flatMap((faultCase) =>
@@ -42,7 +42,7 @@ export function injectionsAt(points: readonly InjectionPoint[], { each }: FaultC
   );
 }
 
-/** The follow-up cases at points that the code reaches only after the fault `behind`. */
+/** Plans the follow-up cases at points that the code reaches only after the fault `behind`. */
 export function injectionsAfter(
   behind: PlannedFault,
   points: readonly InjectionPoint[],
@@ -52,7 +52,9 @@ export function injectionsAfter(
   return injectionsAt(points, { ...plan, each }).map((attempt) => ({ ...attempt, behind }));
 }
 
-/** The cases that apply to this file. Programs in other languages use the system clock, which cannot be skewed. */
+/**
+ * Returns the cases that apply to this file. Programs in other languages use the system clock, which cannot be skewed.
+ */
 export function casesForFile(plan: FaultCasePlan, file: string): FaultCasePlan {
   return isModule(file) ? plan : { ...plan, each: plan.each.filter(({ id }) => !id.startsWith('clock-')) };
 }

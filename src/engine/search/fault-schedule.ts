@@ -12,58 +12,68 @@ export interface PlannedFault {
   /** A process ('A'), a service ('redis') or a link ('A>redis'). */
   readonly target: string;
   readonly from: Trigger;
-  /** Absent of what is over at once or for good: kill, sever, restart, promote, a wrong clock. A kill that has one is of a process that is started again then. */
+  /**
+   * When the fault ends. Absent for instantaneous or permanent faults: kill, sever, restart, promote and clock skew. If
+   * set for a kill, it specifies when the process restarts.
+   */
   readonly until?: FaultEnd;
 }
 
 export interface FaultEnd {
   readonly moment?: Trigger;
-  /** Of replies that are held: it ends as soon as there have been so many. */
+  /** The number of held responses after which the fault ends. */
   readonly replies?: number;
-  /** Of requests that are dropped: each fails at once. It ends after so many, or when the operation that it struck gives up. */
+  /**
+   * The number of dropped requests after which the fault ends. Each request fails immediately. The fault ends sooner if
+   * the affected operation gives up.
+   */
   readonly tries?: number;
-  /** Ends it at the latest so long after its beginning, ms: what else ends it may never come. */
+  /** Maximum duration in milliseconds, in case no other end condition is met. */
   readonly most: number;
   /** Severs the connection before healing, so the traffic that a hold or cut has blocked is lost. */
   readonly sever?: true;
 }
 
 export interface Schedule {
-  /** What it was made from; what else is random in a run follows from it too. */
+  /** The seed that generated the schedule. It also determines the workload's random choices. */
   readonly seed: number;
   readonly faults: readonly PlannedFault[];
-  /** The workload's race is played in this order, in the place of its usual work. */
+  /** An interleaving of the workload's race, to run instead of the normal workload. */
   readonly order?: Interleaving;
-  /** Or this is. */
+  /** A scripted scenario to run instead of the normal workload. */
   readonly scenario?: Scenario;
 }
 
-/** A moment without its process and its number. */
+/** A trigger whose process and occurrence number are chosen at random. */
 export interface TriggerRange extends Pick<Trigger, 'when' | 'operation'> {
-  /** The n-th of 1 to this. */
+  /** The upper bound for `nth`, inclusive. */
   readonly upTo: number;
 }
 
-/** Faults of one kind that a search may place. */
+/** The faults of one kind that a search may inject. */
 export interface FaultRange {
   readonly kind: FaultKind;
-  /** Each with the processes whose moments it may wait for. */
+  /** The possible targets, each with the processes whose events may trigger the fault. */
   readonly targets: readonly { readonly target: string; readonly processes: readonly string[] }[];
   readonly from: readonly TriggerRange[];
   readonly until?: Pick<FaultEnd, 'most' | 'sever'> & { readonly moments?: readonly TriggerRange[] };
-  /** How often it is chosen, compared with others. */
+  /** The relative probability of choosing this range. */
   readonly weight: number;
 }
 
-/** No schedule has more faults. */
+/** The maximum number of faults in a schedule. */
 export const maxFaults = 4;
-/** How many in a hundred have one fault, two, three: most bugs need one or two, and few faults are told apart more easily. */
+/**
+ * Cumulative percentages of schedules with one, two and three faults. Most bugs need only one or two faults, and short
+ * schedules are easier to diagnose.
+ */
 const sizes = [45, 75, 92] as const;
 
 /**
- * The schedule of a seed. Each of its faults has another target: two on one would undo each other.
- * @param ranges what may be placed; without any the schedule is empty
- * @param faultCount how many faults it has, where there are targets for them; otherwise from 1 to {@link maxFaults}
+ * Generates a schedule from a seed. Each fault has a different target, because two faults on one target would cancel
+ * each other out.
+ * @param ranges The faults to choose from. If there are none, the schedule is empty.
+ * @param faultCount The number of faults, if there are enough targets. Defaults to between 1 and {@link maxFaults}.
  */
 export function randomSchedule(seed: number, ranges: readonly FaultRange[], faultCount?: number): Schedule {
   const random = randomFrom(seed);
@@ -81,7 +91,7 @@ export function randomSchedule(seed: number, ranges: readonly FaultRange[], faul
   return { seed, faults };
 }
 
-/** The same faults have the same name, whatever seed they come from. */
+/** Returns a key that is equal for schedules with the same faults, regardless of their seeds. */
 export function scheduleKey({ faults }: Pick<Schedule, 'faults'>): string {
   return JSON.stringify(faults.map((fault) => JSON.stringify(fault)).sort());
 }

@@ -18,36 +18,38 @@ interface Run {
 
 type CaseResult = PointResult['trials'][number];
 
-/** A trial is played so many times more when it has not struck, and when it has proved nothing. */
+/** Retry limits for a fault case whose injection point was not reached or whose run was inconclusive. */
 const retries = { unreached: 5, unknown: 2 } as const;
 
 interface Entry extends Omit<Injection, 'behind'> {
-  /** The fault that was to lead to the place at first, and the one that is to now. */
+  /**
+   * The fault originally planned to lead to this injection point. `behind` is the fault used in the current attempt.
+   */
   readonly planned: PlannedFault | undefined;
   behind?: PlannedFault | undefined;
   schedule: Schedule;
-  /** It has struck a command that did nothing. */
+  /** Whether the fault hit a command that had no effect. */
   idle?: boolean;
   end?: Omit<CaseResult, 'name'>;
-  /** The places that the code came by in its run. */
+  /** The injection points that the code reached in this case's run. */
   passed?: readonly InjectionPoint[];
-  /** Those of them that it came by before anything had struck. */
-  unharmed?: readonly InjectionPoint[];
+  /** The injection points reached before the first fault. */
+  beforeFault?: readonly InjectionPoint[];
 }
 
 export class InjectionCoverage {
   readonly #cases: FaultCasePlan;
-  /** By their names: first those of the run without faults, in the order of the code. */
+  /** Injection points by key. Those from the fault-free run come first, in execution order. */
   readonly #points = new Map<string, InjectionPoint>();
   readonly #entries: Entry[] = [];
-  /** The places of a run whose only fault was that Redis had forgotten its scripts. */
-  #forgetful: readonly InjectionPoint[] = [];
+  /** The injection points from the run whose only fault was an empty Redis script cache. */
+  #emptyCachePoints: readonly InjectionPoint[] = [];
 
   constructor(trials: FaultCasePlan = { visited: [], each: [] }) {
     this.#cases = trials;
   }
 
-  /** Takes note of a run: the first one, which had no fault, shows the places. */
+  /** Records a run's outcome. The first run, which has no faults, discovers the injection points. */
   record(schedule: Schedule, run: Run): void {
     const { visited } = this.#cases;
     const entry = this.#entries.find((one) => one.schedule === schedule);
@@ -58,22 +60,28 @@ export class InjectionCoverage {
         !schedule.faults.some(isCacheFlush) &&
         hitUnknownScript(entry.point, run.events);
       entry.passed = findPoints(run.events, visited);
-      entry.unharmed = findPoints(beforeFirstFault(run.events), visited);
+      entry.beforeFault = findPoints(beforeFirstFault(run.events), visited);
     }
     if (!schedule.faults.every(isCacheFlush) || schedule.order || schedule.scenario) return;
-    if (schedule.faults.length > 0) this.#forgetful = findPoints(run.events, visited);
+    if (schedule.faults.length > 0) this.#emptyCachePoints = findPoints(run.events, visited);
     else if (this.#points.size === 0) this.#learn(findPoints(run.events, visited));
   }
 
-  /** A schedule for each trial at each place of the run without faults, and one in which Redis has forgotten the code's scripts. */
+  /**
+   * Returns a schedule for each fault case at each injection point from the fault-free run. Adds a schedule with an
+   * empty Redis script cache if the code depends on that cache.
+   */
   schedules(seed: number): readonly Schedule[] {
     const points = [...this.#points.values()];
     const faults = cacheFlushesAt(points);
-    const forgetting = faults.length > 0 ? [{ seed: seedAt(seed, 0), faults }] : [];
-    return [...forgetting, ...this.#plan(seed, injectionsAt(points, this.#cases))];
+    const cacheFlushes = faults.length > 0 ? [{ seed: seedAt(seed, 0), faults }] : [];
+    return [...cacheFlushes, ...this.#plan(seed, injectionsAt(points, this.#cases))];
   }
 
-  /** The rounds after {@link schedules}: each is asked for when the one before is heard, and is empty once a fault has broken the code. */
+  /**
+   * Returns the rounds that follow {@link schedules}. Call each one after recording the previous round's results. Once
+   * a fault case has failed, the remaining rounds are empty.
+   */
   followUps(seed: number): readonly (() => readonly Schedule[])[] {
     const rounds = [
       () => [...this.#missed(seed), ...this.#behind(seed)],
@@ -82,18 +90,21 @@ export class InjectionCoverage {
     return rounds.map((round) => () => (this.#entries.some(({ end }) => end?.outcome === 'broke') ? [] : round()));
   }
 
-  /** Each trial at the places that the run without faults happened not to come by, and another run did before its fault. */
+  /** Plans the cases at injection points that the fault-free run missed but another run reached before its fault. */
   #missed(seed: number): readonly Schedule[] {
     const known = [...this.#points.values()];
-    const late = this.#learn([...this.#forgetful, ...this.#entries.flatMap(({ unharmed = [] }) => unharmed)]);
-    // Among all, since a clock is set wrong at a process's first place only.
+    const late = this.#learn([
+      ...this.#emptyCachePoints,
+      ...this.#entries.flatMap(({ beforeFault = [] }) => beforeFault),
+    ]);
+    // Plan over all points and then filter, because clock skew is injected only at a process's first point.
     const attempts = injectionsAt([...known, ...late], this.#cases).filter(({ point }) => late.includes(point));
     return this.#plan(seed, attempts);
   }
 
   /**
-   * Schedules for the places that the code came to only after a fault, as those of a recovery or a second try: each has the first
-   * fault that led there, and then its own.
+   * Plans the cases at injection points that the code reaches only after a fault, such as in recovery or retry logic.
+   * Each schedule contains the first fault that led to the point, followed by the case's own fault.
    */
   #behind(seed: number): readonly Schedule[] {
     const attempts = this.#entries.flatMap(({ fault, end, passed = [] }) =>
@@ -103,8 +114,9 @@ export class InjectionCoverage {
   }
 
   /**
-   * For the trials whose run did not come by their place, which is often a matter of timing. Each time they go another way: as they
-   * were planned, or behind one of the faults that led there. One that has proved nothing, as on a busy machine, is played as it was.
+   * Plans retries for cases that did not reach their injection point, which often depends on timing. Retries rotate
+   * between the original plan and the other faults known to lead to the point. A case that was inconclusive, for
+   * example on a busy machine, is retried unchanged.
    */
   #again(seed: number, round: number): readonly Schedule[] {
     const leading = this.#entries.filter(({ behind, end }) => !behind && end?.outcome === 'holds');
@@ -112,7 +124,9 @@ export class InjectionCoverage {
       if (entry.end?.outcome === 'unknown') return round < retries.unknown ? entry.schedule : [];
       const has = (points: readonly InjectionPoint[] = []): boolean =>
         points.some((one) => pointKey(one) === pointKey(entry.point));
-      const leads = leading.filter(({ passed, unharmed }) => has(passed) && !has(unharmed)).map(({ fault }) => fault);
+      const leads = leading
+        .filter(({ passed, beforeFault }) => has(passed) && !has(beforeFault))
+        .map(({ fault }) => fault);
       const others = leads.filter((lead) => lead !== entry.planned);
       const ways = [entry.planned, ...(entry.idle ? [] : shuffled(randomFrom(seed), others))];
       entry.behind = ways[round % ways.length];
@@ -121,7 +135,10 @@ export class InjectionCoverage {
     });
   }
 
-  /** Two trials in one run, each pair once, in an order that follows from the seed; two on the same target would undo each other. */
+  /**
+   * Yields each pair of fault cases once, in an order determined by the seed. Skips pairs with the same target, which
+   * would cancel each other out.
+   */
   *pairs(seed: number): Generator<Schedule, void> {
     const random = randomFrom(seed);
     const faults = this.#entries.flatMap(({ fault, planned }) => (planned ? [] : [fault]));
@@ -129,12 +146,12 @@ export class InjectionCoverage {
     for (const pair of shuffled(random, all)) yield { seed: seedAt(seed, 0), faults: pair };
   }
 
-  /** What was tried at a place, by its number in what is {@link result}. */
+  /** Returns the schedule for a fault case. `point` is the injection point's index in {@link result}. */
   scheduleOf(point: number, name: PublishedCaseName): Schedule | undefined {
     return this.#tried()[point]?.find(({ caseId }) => publishedNames[caseId] === name)?.schedule;
   }
 
-  /** What is told of it; nothing where no place was tried. */
+  /** The coverage to include in the search result. Empty if no fault cases were planned. */
   get result(): Pick<SearchResult, 'places'> {
     const points = this.#tried().map((entries): PointResult => {
       const [{ point }] = entries;
@@ -151,7 +168,7 @@ export class InjectionCoverage {
     return points.length > 0 ? { places: points } : {};
   }
 
-  /** Returns those that are new. */
+  /** Registers injection points and returns the new ones. */
   #learn(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
     const known = this.#points.size;
     for (const point of points) if (!this.#points.has(pointKey(point))) this.#points.set(pointKey(point), point);
@@ -164,7 +181,7 @@ export class InjectionCoverage {
     return entries.map(({ schedule }) => schedule);
   }
 
-  /** What was planned at each place. */
+  /** Returns the planned cases, grouped by injection point. */
   #tried(): readonly (readonly [Entry, ...Entry[]])[] {
     const byPoint = Map.groupBy(this.#entries, ({ point }) => point);
     return [...this.#points.values()].flatMap((point) => {
@@ -174,18 +191,18 @@ export class InjectionCoverage {
   }
 }
 
-/** Whether it was played, and says nothing of the code yet. */
+/** Returns whether a case has run without producing a conclusive result. */
 function isOpen({ end, idle = false }: Entry): boolean {
   return idle || end?.outcome === 'unreached' || end?.outcome === 'unknown';
 }
 
-/** The same work in all of them, so that they differ by their faults. */
+/** Builds a case's schedule. All cases use the same seed, so their runs differ only in their faults. */
 function scheduleFor(seed: number, { point, behind, fault }: Pick<Entry, 'point' | 'behind' | 'fault'>): Schedule {
-  const forgetting = cacheFlushesFor(behind?.from.at ? [behind.from.at, point] : [point]);
-  return { seed: seedAt(seed, 0), faults: [...forgetting, ...(behind ? [behind] : []), fault] };
+  const cacheFlushes = cacheFlushesFor(behind?.from.at ? [behind.from.at, point] : [point]);
+  return { seed: seedAt(seed, 0), faults: [...cacheFlushes, ...(behind ? [behind] : []), fault] };
 }
 
-/** No trial restarts a server: that was done before the run, to make it forget. */
+/** Returns the events before the first fault. Ignores restarts, which here only flush the script cache before a run. */
 function beforeFirstFault(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const first = events.findIndex(
     (event) => isDisruptive(event) && !(event.type === 'fault' && event.fault === 'restart'),
@@ -193,7 +210,7 @@ function beforeFirstFault(events: readonly HistoryEvent[]): readonly HistoryEven
   return first < 0 ? events : events.slice(0, first);
 }
 
-/** @param faults the last is the trial's own */
+/** @param faults The schedule's faults, ending with the one that the case tests. */
 function endOf(faults: readonly PlannedFault[], { verdict, events }: Run): Omit<CaseResult, 'name'> {
   if (isFailure(verdict)) return { outcome: 'broke', sentence: verdict.sentence };
   if (verdict.outcome !== 'holds') return { outcome: 'unknown' };

@@ -1,4 +1,4 @@
-/** The places of a client's code at which a fault can strike: before its first command, and after the reply to each. */
+/** Finds the injection points in a client's code: before an operation's first command, and after each response. */
 import { commandName, commandPhrase } from '../../checkers/core/message-formatting.ts';
 import type { Boundary } from '../../protocol/client-messages.ts';
 import {
@@ -9,31 +9,31 @@ import {
 } from '../../protocol/command-classification.ts';
 import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../protocol/history.ts';
 
-/** How the command begins by which a process asks another. */
-const calling = 'call ';
+/** The prefix of commands that call another process. */
+const callPrefix = 'call ';
 
-export const isCall = (operation: string): boolean => operation.startsWith(calling);
+export const isCall = (operation: string): boolean => operation.startsWith(callPrefix);
 
 export interface InjectionPoint {
   readonly process: string;
   /** The operation that issues the command: 'release'. */
   readonly during: string;
   readonly side: 'before' | 'after';
-  /** Of the command: 'postgres.query'. */
+  /** The command's operation name, such as 'postgres.query'. */
   readonly operation: string;
   readonly service: string;
-  /** As people call it: 'COMMIT'. */
+  /** The command's display name, such as 'COMMIT'. */
   readonly command: string;
   readonly line?: SourceLine;
-  /** The operation was over when the command was sent, as with a watchdog's renewal. */
+  /** Set if the command was sent after its operation completed, such as a watchdog's lease renewal. */
   readonly background?: true;
-  /** A transaction is open after the command, and takes it along when it fails. */
+  /** Set if a transaction is still open after the command, so a rollback would undo the command. */
   readonly uncommitted?: true;
-  /** The code came by only after Redis had answered NOSCRIPT. */
+  /** Set if the code reached this point only after Redis returned NOSCRIPT. */
   readonly scriptUnknown?: true;
 }
 
-/** Whose places are tried, and in which of its operations, and of commands to which servers; all unless it is said. */
+/** Selects a process's injection points by operation and by server. An omitted list matches everything. */
 export interface PointFilter {
   readonly process: string;
   readonly during?: readonly string[];
@@ -41,8 +41,8 @@ export interface PointFilter {
 }
 
 /**
- * The places that these processes have come by in a run, in the order of their commands. One that a loop comes by again is one
- * place: what is the same line, with the same command, in the same operation.
+ * Returns the injection points that the selected processes reached in a run, in command order. Repeated visits, as in a
+ * loop, count as one point if they have the same line, command and operation.
  */
 export function findPoints(
   events: readonly HistoryEvent[],
@@ -53,7 +53,7 @@ export function findPoints(
   const begun = new Set<string>();
   const over = new Set<number>();
   const uncommitted = uncommittedOf(operations.values());
-  /** The operations in which Redis has not known a script, and the places that were passed in others. */
+  /** The operations that received NOSCRIPT, and the injection points that were reached without that error. */
   const [refused, usual] = [new Set<number | undefined>(), new Set<string>()];
   for (const event of events) {
     if (isUnknownScript(event)) refused.add(event.parent);
@@ -79,7 +79,7 @@ export function findPoints(
   return [...points].map(([name, point]) => (usual.has(name) ? point : { ...point, scriptUnknown: true }));
 }
 
-/** The statements after which their operation has a transaction open at that database. */
+/** Returns the IDs of the statements that leave their operation's transaction open. */
 function uncommittedOf(commands: Iterable<Invoke>): ReadonlySet<number> {
   const [open, found] = [new Set<string>(), new Set<number>()];
   for (const { op, operation, value, parent, service } of commands) {
@@ -93,7 +93,7 @@ function uncommittedOf(commands: Iterable<Invoke>): ReadonlySet<number> {
   return found;
 }
 
-/** Whether it tells of a fault; to stand between two commands is no harm. */
+/** Returns whether the event is a fault. Waiting at a crash point is harmless and does not count. */
 export function isDisruptive(event: HistoryEvent): boolean {
   return event.type === 'fault' && event.fault !== 'stop';
 }
@@ -104,25 +104,25 @@ function includes({ process, during, services }: PointFilter, point: InjectionPo
   );
 }
 
-/** Whether this is the command that a place lies before or after. */
+/** Returns whether the injection point is immediately before or after this command. */
 export function isCommandOf(point: InjectionPoint, command: Unrecorded<Invoke>): boolean {
   return pointKey({ ...pointAfter(command, point.during), side: point.side }) === pointKey(point);
 }
 
 function pointAfter(command: Unrecorded<Invoke>, during: string): InjectionPoint {
   const { process, operation, service = '', line } = command;
-  const phrase = isCall(operation) ? operation.slice(calling.length) : commandPhrase(command);
+  const phrase = isCall(operation) ? operation.slice(callPrefix.length) : commandPhrase(command);
   return { process, during, side: 'after', operation, service, command: phrase, ...(line ? { line } : {}) };
 }
 
-/** What a process has to look out for, to stand at a place. */
+/** Returns the command boundary at which a process must wait for this injection point. */
 export function boundaryOf({ side, during, operation, service, command, line }: InjectionPoint): Omit<Boundary, 'nth'> {
-  // Of several statements that one line sends, the statement itself tells which it is.
+  // If one line sends several statements, the statement text distinguishes them.
   const hasVerb = command !== commandName(operation) && !isCall(operation);
   return { side, during, operation, service, ...(line ? { line } : {}), ...(hasVerb ? { words: command } : {}) };
 }
 
-/** Places with the same name are one place. */
+/** Returns a key that uniquely identifies an injection point. */
 export function pointKey({ process, during, side, operation, command, service, line }: InjectionPoint): string {
   return [process, during, side, operation, command, service, line?.file, line?.line].join(' ');
 }

@@ -1,4 +1,4 @@
-/** The orders of a search: which were played, and which are left. */
+/** Tracks which interleavings a search has run and which remain. */
 import type { HistoryEvent, Verdict } from '../../protocol/history.ts';
 import type { SearchResult } from '../../protocol/search-result.ts';
 import type { Schedule } from './fault-schedule.ts';
@@ -17,7 +17,7 @@ export class InterleavingCoverage {
     this.#all = this.#left.size;
   }
 
-  /** One for each order, but for those that a run has covered by the time that they are asked for. */
+  /** Lazily yields a schedule for each interleaving, skipping those that an earlier run has already covered. */
   *schedules(seed: number): Generator<Schedule, void> {
     for (const order of this.#left) yield { seed, faults: [], order };
   }

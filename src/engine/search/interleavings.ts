@@ -1,4 +1,4 @@
-/** Two who are at work at the same time, and the orders in which their commands can reach the servers. Pure. */
+/** Pure functions that enumerate the orders in which two concurrent clients' commands can reach the servers. */
 
 import { effectOf } from '../../protocol/command-classification.ts';
 import type { CommandBoundary } from '../../protocol/history.ts';
@@ -7,34 +7,36 @@ import type { Stage } from '../stage/stage.ts';
 
 export interface Contender {
   readonly process: string;
-  /** Only the commands of this operation are its own. */
+  /** If set, only this operation's commands belong to the contender. */
   readonly during?: string;
 }
 
 export interface Race {
   readonly contenders: readonly [Contender, Contender];
-  /** The bound: so many commands of each are put in order. Those after them go as they come. */
+  /** The number of commands to interleave per contender. The order of later commands is not controlled. */
   readonly commands: number;
-  /** Both are asked for the same, so it does not matter who begins. */
+  /** Whether both contenders do the same work, so that it does not matter which goes first. */
   readonly symmetric?: boolean;
-  /** The first goes alone up to here: before that the second has nothing to do with it. */
+  /** The point up to which the first contender runs alone, because the second cannot interact with it earlier. */
   readonly start?: CrashPointFilter;
   /**
-   * Has both begin, and comes to its end whatever they do.
-   * @param started resolves when the second may begin; never, when the first does not come to the start
+   * Starts both contenders. Must finish regardless of how they behave.
+   * @param started Resolves when the second contender may start. May stay pending if the first never reaches `start`.
    */
   run(stage: Stage, started: Promise<void>): Promise<void>;
 }
 
-/** Whose turn it is, one after the other, by their places in `contenders`. */
+/** The order in which the contenders send commands, as indexes into `contenders`. */
 export type Interleaving = readonly (0 | 1)[];
 
-/** A command that was let go in its turn. */
+/** A command sent as part of an interleaving. */
 export interface Step extends Pick<CommandBoundary, 'operation' | 'service' | 'words'> {
   readonly contender: 0 | 1;
 }
 
-/** All orders of a race; first those in which the turn changes least often, as they are the easiest to understand. */
+/**
+ * Returns all interleavings of a race. Those with the fewest switches come first, as they are easiest to understand.
+ */
 export function allInterleavings({ commands, symmetric }: Pick<Race, 'commands' | 'symmetric'>): Interleaving[] {
   const from = (first: number, second: number): Interleaving[] =>
     first + second === 0
@@ -50,7 +52,8 @@ export function allInterleavings({ commands, symmetric }: Pick<Race, 'commands' 
 }
 
 /**
- * Whether an order comes to the same as these steps did: it swaps only commands that cannot see each other.
+ * Returns whether an interleaving is equivalent to the executed steps, meaning that it reorders only independent
+ * commands.
  * Source: P. Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems", LNCS 1032, chapter 3.
  */
 export function isCovered(order: Interleaving, steps: readonly Step[]): boolean {

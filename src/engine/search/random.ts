@@ -1,9 +1,9 @@
 /** Seeded randomness: the same seed gives the same numbers, on every machine. */
 
-/** Numbers from 0 up to, not including, 1. Source: mulberry32 by Tommy Ettinger, public domain. */
+/** A generator of numbers in [0, 1). Source: mulberry32 by Tommy Ettinger, public domain. */
 export type Random = () => number;
 
-/** @param seed a whole number; its lower 32 bits count */
+/** @param seed An integer. Only its lower 32 bits are used. */
 export function randomFrom(seed: number): Random {
   let state = seed >>> 0;
   return () => {
@@ -14,25 +14,25 @@ export function randomFrom(seed: number): Random {
   };
 }
 
-/** A seed of its own for the n-th of something that has a seed. */
+/** Derives the nth child seed from a seed. */
 export function seedAt(seed: number, n: number): number {
   return Math.floor(randomFrom(seed + Math.imul(n, 0x9e3779b1))() * 2 ** 32);
 }
 
-/** One of a list that is not empty. */
+/** Returns a random element of a non-empty list. */
 export function pick<T>(random: Random, list: readonly T[]): T {
   const one = list[Math.floor(random() * list.length)];
-  if (one === undefined) throw new Error('There is nothing to pick from.');
+  if (one === undefined) throw new Error('Cannot pick from an empty list.');
   return one;
 }
 
-/** A copy in random order. Source: the Fisher–Yates shuffle. */
+/** Returns a shuffled copy of the list. Source: the Fisher–Yates shuffle. */
 export function shuffled<T>(random: Random, list: readonly T[]): T[] {
   const left = [...list];
   return list.map(() => left.splice(Math.floor(random() * left.length), 1)[0] as T);
 }
 
-/** A seed that nobody has chosen; 32 bits. */
+/** Returns a random 32-bit seed. */
 export function newSeed(): number {
   return Math.floor(Math.random() * 2 ** 32);
 }

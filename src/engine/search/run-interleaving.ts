@@ -1,4 +1,4 @@
-/** Plays a race in one order: each command stands before it is sent, and is let go in its turn. */
+/** Runs one interleaving of a race by pausing each command before it is sent and releasing the commands in order. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import type { CrashPoint } from '../stage/crash-point.ts';
@@ -6,15 +6,18 @@ import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';
 import type { Contender, Interleaving, Race, Step } from './interleavings.ts';
 
-/** Who has no command to send after so long, or no reply to one, waits for the other; no event tells that. ms */
+/**
+ * How long to wait for a contender's next command or response, in milliseconds. After that, it is assumed to be blocked
+ * by the other contender, since no event reports blocking.
+ */
 const turnTimeout = 200;
-/** So many commands past the bound stand as well, or one that is sent without waiting would overtake those that stand. */
-const beyond = 4;
-/** So long the first who has a command waits until the other has one, too, ms. */
-const toJoin = 1000;
+/** The number of extra commands to pause beyond the bound, so that pipelined commands cannot overtake paused ones. */
+const extraCommands = 4;
+/** How long the first contender with a command ready waits for the second, in milliseconds. */
+const joinTimeout = 1000;
 
 interface LineUp {
-  /** Where the commands of each will stand. */
+  /** Each contender's remaining crash points. */
   readonly left: readonly [CrashPoint[], CrashPoint[]];
   readonly running: Promise<void>;
 }
@@ -22,7 +25,7 @@ interface LineUp {
 async function lineUp(stage: Stage, { contenders, commands, start, run }: Race): Promise<LineUp> {
   const pointsOf = ({ process, ...where }: Contender): Promise<CrashPoint[]> =>
     Promise.all(
-      Array.from({ length: commands + beyond }, (_, i) =>
+      Array.from({ length: commands + extraCommands }, (_, i) =>
         stage.crashPoint(process, { ...where, side: 'before', nth: i + 1 }),
       ),
     );
@@ -42,14 +45,14 @@ export async function runInterleaving(stage: Stage, race: Race, order: Interleav
   const { left, running } = await lineUp(stage, race);
   const there = left.map(([first]) => first?.hit);
   await Promise.race([running, ...there]);
-  await Promise.race([running, Promise.all(there), delay(toJoin)]);
+  await Promise.race([running, Promise.all(there), delay(joinTimeout)]);
   const turns = [...order];
-  const stands = (contender: 0 | 1): Promise<unknown> =>
+  const isReady = (contender: 0 | 1): Promise<unknown> =>
     Promise.race([running, left[contender][0]?.hit, delay(turnTimeout)]);
   for (let [wanted] = turns; wanted !== undefined; [wanted] = turns) {
-    // Who cannot go keeps its turn, and the other goes before it.
-    const contender = (await stands(wanted)) ? wanted : turns.find((other) => other !== wanted);
-    if (contender === undefined || !(await stands(contender))) break;
+    // A blocked contender keeps its turn, and the other contender goes first.
+    const contender = (await isReady(wanted)) ? wanted : turns.find((other) => other !== wanted);
+    if (contender === undefined || !(await isReady(contender))) break;
     turns.splice(turns.indexOf(contender), 1);
     const answered = nextReply(stage, race.contenders[contender].process);
     left[contender].shift()?.release();
@@ -70,7 +73,7 @@ async function nextReply(stage: Stage, process: string): Promise<void> {
   unlisten();
 }
 
-/** The commands of a race within its bound, in the order in which they were really sent. */
+/** Returns a race's commands, up to its bound, in the order in which they were actually sent. */
 export function stepsOf(events: readonly HistoryEvent[], { contenders, commands }: Race): Step[] {
   const invokes = events.filter((event) => event.type === 'invoke');
   const names = new Map(invokes.map(({ op, operation }) => [op, operation]));

@@ -46,14 +46,17 @@ export type SearchReport = SearchFailure | Extract<SearchResult, { found: false 
 
 type Runner = Pick<PlanRunner, 'run'> & { readonly scheduler: Capacity };
 
-/** An empty map of the fault cases that apply to the plan's code. */
+/** Creates an empty coverage map for the fault cases that apply to the plan's code. */
 export function coverageFor({ space: { faultCases }, processes }: SearchPlan): InjectionCoverage {
   return new InjectionCoverage(
     faultCases && processes.reduce((cases, { file }) => casesForFile(cases, file), faultCases),
   );
 }
 
-/** @throws HumanError if the code cannot run at all or a server is down; the signal's reason when aborted */
+/**
+ * @throws HumanError if the code cannot run at all or a server is down.
+ * @throws The signal's reason if aborted.
+ */
 export async function runSearch(runner: Runner, options: RunSearchOptions): Promise<SearchReport> {
   const underTest = options.plan.processes.filter(({ fixture }) => !fixture);
   const reloadable = await Promise.all(underTest.map(({ file }) => isReloadableFile(file)));
@@ -70,8 +73,8 @@ export async function runSearch(runner: Runner, options: RunSearchOptions): Prom
 async function explore(runner: Runner, options: RunSearchOptions, pool?: ProcessPool): Promise<SearchReport> {
   const { plan, label, seed, seconds, most, extent, signal, progress = () => {}, map = coverageFor(plan) } = options;
   const { space } = plan;
-  /** The runs that broke the code, by their verdicts. */
-  const broke = new Map<Verdict, RunResult>();
+  /** The failed runs, by verdict. */
+  const failedRuns = new Map<Verdict, RunResult>();
   const orders = space.race && new InterleavingCoverage(space.race);
   const scenarios = (space.scenarios ?? []).map((scenario) => ({ seed, faults: [], scenario }));
   const untried = new Set(space.scenarios);
@@ -96,17 +99,17 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       for (let again = 0; !ends.aborted && !isFailure(tried.verdict) && again < replaysFor(schedule, tried); again++) {
         tried = await runner.run(request, 'alone', pool);
       }
-      // A run that was ended has tried nothing.
+      // A canceled run does not count toward coverage.
       ends.throwIfAborted();
       runs++;
       options.onRun?.(tried);
       if (isFailure(tried.verdict)) {
-        broke.set(tried.verdict, tried);
+        failedRuns.set(tried.verdict, tried);
         const ms = performance.now() - began;
         firstFailure ??= { found: true, tries: runs, ms, schedule, shrunk: schedule, verdict: tried.verdict };
       }
-      const cameAbout = tried.verdict.outcome !== 'aborted' && replaysFor(schedule, tried) === 0;
-      if (schedule.scenario && cameAbout) untried.delete(schedule.scenario);
+      const ranAsIntended = tried.verdict.outcome !== 'aborted' && replaysFor(schedule, tried) === 0;
+      if (schedule.scenario && ranAsIntended) untried.delete(schedule.scenario);
       map.record(schedule, tried);
       orders?.record(schedule, tried);
       return tried.verdict;
@@ -114,7 +117,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   };
   const reportOf = (outcome: SearchOutcome): SearchReport => {
     const ms = Math.round(outcome.ms);
-    const evidence = outcome.found ? broke.get(outcome.verdict) : undefined;
+    const evidence = outcome.found ? failedRuns.get(outcome.verdict) : undefined;
     const common = { seed, ms, ...map.result, ...orders?.result };
     if (!outcome.found || !evidence) {
       const left = untried.size > 0 ? { untriedSituations: [...untried].map(({ description }) => description) } : {};
@@ -139,15 +142,15 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   }
 }
 
-/** So often a situation is played again, alone, whose run was like this one; 0: it came to its moment. */
+/** Returns how many times to retry a scenario alone after this run, or 0 if the scenario ran as intended. */
 function replaysFor({ scenario }: Schedule, { events }: RunResult): number {
   if (!scenario) return 0;
-  // A busy moment passes; a server that restarts too slowly for a situation does so each time.
+  // Load spikes are temporary, but a server that restarts too slowly for a scenario does so every time.
   if (wasHindered(events)) return 3;
   return scenario.missed?.(events) ? 1 : 0;
 }
 
-/** Whether a process gave up a call to another before anything was struck: the play has gone another way than it was meant to. */
+/** Returns whether a call between processes failed before any fault was injected, which derails the scenario. */
 function wasHindered(events: readonly HistoryEvent[]): boolean {
   const first = events.find((event) => event.type === 'fault' || (event.type === 'info' && isCall(event.operation)));
   return first?.type === 'info';
@@ -157,6 +160,6 @@ function describeSchedule({ faults, order, scenario }: Schedule, { race }: Searc
   if (scenario) return [scenario.description];
   if (!race || !order) return faults.map(describeFault);
   const steps = stepsOf(events, race);
-  // Code that sends no command breaks in any order.
+  // Code that sends no commands fails in every interleaving.
   return steps.length > 0 ? [describeInterleaving(race, steps)] : [];
 }

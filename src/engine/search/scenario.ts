@@ -7,12 +7,12 @@ import type { Stage } from '../stage/stage.ts';
 export interface Scenario {
   /** Stable, kebab-case and unique within a lab. Tests select scenarios by ID. */
   readonly id: string;
-  /** What happens, in a sentence. */
+  /** A one-sentence description of the scenario. */
   readonly description: Text;
-  /** Comes to its end whatever the clients do. */
+  /** Runs the scenario. Must finish regardless of how the clients behave. */
   run(stage: Stage): Promise<void>;
-  /** Whether a run came too late for the moment that it is about; it is played once more then, with the machine to itself. */
+  /** Returns whether the run missed the timing window that the scenario tests. If so, it is retried once, alone. */
   missed?(events: readonly HistoryEvent[]): boolean;
-  /** What is asked beyond what the workload's judge asks; undefined: nothing is wrong. */
+  /** Checks invariants in addition to those of the workload's checker. Returns undefined if none is violated. */
   check?(events: readonly HistoryEvent[]): CheckResult | undefined;
 }

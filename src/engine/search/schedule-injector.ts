@@ -9,7 +9,7 @@ import type { PlannedFault } from './fault-schedule.ts';
 import { boundaryOf, isCommandOf } from './injection-points.ts';
 import { serverKey, watchFor } from './triggers.ts';
 
-/** @param supervised processes that are restarted if they crash after a fault on one of their links */
+/** @param supervised Processes that are restarted if they crash after a fault on one of their links. */
 export function injectorOf(faults: readonly PlannedFault[], supervised: readonly string[] = []): FaultInjector {
   return (stage) => new ScheduleInjector(stage, faults, supervised).start(faults);
 }
@@ -25,7 +25,7 @@ class ScheduleInjector {
   readonly #restarts: Promise<void>[] = [];
   /** Faults that wait for their process to reach an injection point. */
   readonly #waiting = new Set<PlannedFault>();
-  /** By target: resolves when its latest fault is healed. */
+  /** For each target, a promise that resolves when its latest fault is healed. */
   readonly #healed = new Map<string, Promise<void>>();
   /** Links that will be severed when their fault ends. */
   readonly #losses: { readonly link: string; readonly healed: Promise<void> }[] = [];
@@ -50,7 +50,7 @@ class ScheduleInjector {
     });
   }
 
-  /** Resolves once the initial faults are injected and the processes know their injection points. */
+  /** Resolves once the initial faults are injected and the crash points are armed. */
   async start(faults: readonly PlannedFault[]): Promise<this> {
     await Promise.all(faults.map((fault) => this.#arm(fault)));
     return this;
@@ -64,7 +64,7 @@ class ScheduleInjector {
     await Promise.all(this.#restarts);
   }
 
-  /** A restarted process has lost its crash points. */
+  /** Re-arms the crash points that a process lost when it restarted. */
   #rearm(process: string): void {
     this.#dead.delete(process);
     for (const fault of this.#waiting) if (fault.from.process === process) void this.#arm(fault);
@@ -125,24 +125,30 @@ class ScheduleInjector {
     if (!this.#over) void this.#inject({ kind: 'kill', target, from, until: { most: 0 } });
   }
 
-  /** Resolves when the last of so many replies is held; each before it has gone with its connection. */
+  /**
+   * Holds `replies` responses in a row, severing the connection to discard all but the last. Resolves when the last is
+   * held.
+   */
   async #discardReplies(
     { target: link, from: { at } }: PlannedFault,
     replies: number,
     lasts: () => boolean,
   ): Promise<void> {
-    // The process may be at other work, too, whose replies come first.
+    // The process may have other commands in flight whose responses arrive first.
     await (at ? this.#stage.answered(await this.#sent((one) => isCommandOf(at, one))) : this.#stage.held(link));
     for (let lost = 1; lost < replies && lasts(); lost++) {
-      // A client connects again by itself. Were the server's greeting lost before the code asks again, the code would not notice.
-      const askedAgain = this.#sent(({ process, service }) => `${process}>${service}` === link);
+      // Drivers reconnect automatically. Wait for the code to retry, because it would not notice a lost handshake.
+      const retried = this.#sent(({ process, service }) => `${process}>${service}` === link);
       await this.#stage.fault('sever', link);
-      await askedAgain;
+      await retried;
       await this.#stage.held(link);
     }
   }
 
-  /** Resolves when the last of so many tries is held, or their operation is over: whoever asks next is not to run out of tries. */
+  /**
+   * Fails consecutive requests. Resolves when the last of `tries` requests is held, or when their operation ends, so
+   * that the fault does not use up the next operation's retries.
+   */
   async #refuse({ target: link, from: { at } }: PlannedFault, tries: number, lasts: () => boolean): Promise<void> {
     const { parent } = await this.#sent((one) => !at || isCommandOf(at, one));
     const givenUp = this.#next((event) => isCompletion(event) && event.op === parent);
@@ -152,7 +158,7 @@ class ScheduleInjector {
     }
   }
 
-  /** Resolves with the next such command that is sent. */
+  /** Resolves with the next matching command that is sent. */
   #sent(matches: (command: Unrecorded<Invoke>) => boolean): Promise<Unrecorded<Invoke>> {
     return this.#next((event) => event.type === 'invoke' && matches(event)) as Promise<Unrecorded<Invoke>>;
   }
@@ -172,7 +178,8 @@ class ScheduleInjector {
 
   async #heal({ kind, target, until }: PlannedFault): Promise<void> {
     if (until?.sever) await this.#stage.fault('sever', target);
-    // A process connects as it starts. Were that severed it would stay dead, and its code be blamed for what is left undone.
+    // A process connects at startup. Severing that connection would keep it down, and its code would be blamed for the
+    // unfinished work.
     for (const { link, healed } of this.#losses) if (kind === 'kill' && link.startsWith(`${target}>`)) await healed;
     await this.#stage.heal(kind, target);
   }

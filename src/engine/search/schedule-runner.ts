@@ -1,4 +1,4 @@
-/** The runs of a search, and what their verdicts say of the code. */
+/** Runs a search's schedules and classifies their verdicts. */
 import { HumanError } from '../../protocol/errors.ts';
 import type { Verdict } from '../../protocol/history.ts';
 import { joinSentences } from '../../protocol/search-result.ts';
@@ -7,63 +7,63 @@ import type { ClientFailureKind } from '../processes/client-errors.ts';
 import { describeFault } from './descriptions.ts';
 import type { Schedule } from './fault-schedule.ts';
 
-/** How many runs may be asked for at once. */
+/** The number of runs that may be submitted at once. */
 export interface Capacity {
   readonly width: number;
-  /** Resolves when that may have grown. */
+  /** Resolves when `width` may have increased. */
   widened(): Promise<void>;
 }
 
 export interface RunnerOptions {
-  /** How long to try, ms. A try under way is brought to its end. */
+  /** The time budget in milliseconds. Runs in progress are allowed to finish. */
   readonly budget: number;
-  /** So many schedules are enough; default: until the time is over. */
+  /** The maximum number of schedules. By default, only the time budget applies. */
   readonly most?: number | undefined;
-  /** Ends the search; it rejects with the signal's reason. */
+  /** Aborts the search, which then rejects with the signal's reason. */
   readonly signal: AbortSignal;
   readonly room: Capacity;
-  /** Runs a schedule to its verdict; the signal ends the run. */
+  /** Runs a schedule and returns its verdict. The signal aborts the run. */
   tryOut(schedule: Schedule, signal: AbortSignal): Promise<Verdict>;
-  /** @param fraction of the budget, from 0 to 1 */
-  progress(words: Text, fraction: number): void;
+  /** @param fraction The share of the budget used so far, from 0 to 1. */
+  progress(description: Text, fraction: number): void;
 }
 
-/** A run that has broken the code. */
+/** A run in which the code failed. */
 export interface FailedRun {
   readonly tries: number;
-  /** Until the code broke, ms. */
+  /** The time from the start of the search to the failure, in milliseconds. */
   readonly ms: number;
   readonly schedule: Schedule;
   readonly verdict: Verdict;
 }
 
-/** So many side by side as go, as long as there is time. */
+/** Runs as many schedules in parallel as capacity allows, until the time budget is used up. */
 export class ScheduleRunner {
   readonly #options: RunnerOptions;
   readonly #began = performance.now();
   readonly #underWay = new Map<Schedule, Promise<Verdict>>();
   #begun = 0;
-  /** Those that are over. */
+  /** The number of finished runs. */
   count = 0;
 
   constructor(options: RunnerOptions) {
     this.#options = options;
   }
 
-  /** Since the first. */
+  /** Milliseconds since the search began. */
   get ms(): number {
     return performance.now() - this.#began;
   }
 
-  /** Resolves when none is under way. */
+  /** Resolves when all runs in progress have finished. */
   async settled(): Promise<void> {
     await Promise.allSettled(this.#underWay.values());
   }
 
   /**
-   * Tries one after the other as long as there is time, and tells of those that break the code.
-   * @param awaited it ends when these are over; others stay under way
-   * @param overtime the time is no limit
+   * Starts schedules in order while time remains, and yields the runs that fail.
+   * @param awaited If given, the generator ends when these schedules finish. Other runs continue in the background.
+   * @param overtime Whether to ignore the time budget.
    */
   async *failures(
     schedules: Iterable<Schedule>,
@@ -94,25 +94,28 @@ export class ScheduleRunner {
 
   #begin(schedule: Schedule): void {
     this.#begun += 1;
-    this.#options.progress(trying(this.count, schedule), Math.min(1, this.ms / this.#options.budget));
+    this.#options.progress(progressMessage(this.count, schedule), Math.min(1, this.ms / this.#options.budget));
     const verdict = runSchedule(this.#options, schedule);
-    // Nobody may be waiting for it when it fails.
+    // Prevent an unhandled rejection if the run fails before it is awaited.
     verdict.catch(() => {});
     this.#underWay.set(schedule, verdict);
   }
 }
 
-/** @throws HumanError where the run says that nothing can be searched; the signal's reason */
+/**
+ * @throws HumanError if the run aborts for a reason that prevents further searching.
+ * @throws The signal's reason if aborted.
+ */
 export async function runSchedule({ tryOut, signal }: RunnerOptions, schedule: Schedule): Promise<Verdict> {
   signal.throwIfAborted();
   const verdict = await tryOut(schedule, signal);
-  // A run that was ended has a verdict, too: it says that, and nothing of the code.
+  // A canceled run also has a verdict, but it only reports the cancellation.
   signal.throwIfAborted();
   if (verdict.outcome !== 'aborted' || isFailure(verdict) || inconclusive.has(verdict.reason ?? '')) return verdict;
   throw new HumanError(verdict.reason ?? 'aborted', verdict.sentence, verdict.cause);
 }
 
-/** What a client's code does to itself: that, too, breaks it. */
+/** Abort reasons that are caused by the client's code and therefore count as failures. */
 const clientFailures: ReadonlySet<string> = new Set<ClientFailureKind>([
   'threw',
   'hung',
@@ -120,7 +123,7 @@ const clientFailures: ReadonlySet<string> = new Set<ClientFailureKind>([
   'flooded',
   'out-of-memory',
 ]);
-/** A run that did not come to its end, which says nothing of the code. */
+/** Abort reasons that leave a run inconclusive. */
 const inconclusive: ReadonlySet<string> = new Set([
   'scene-stuck',
   'operation-failed',
@@ -129,19 +132,19 @@ const inconclusive: ReadonlySet<string> = new Set([
   'observer-disconnected',
 ]);
 
-/** Whether a run has broken the code: a check failed, or it ended its own process. */
+/** Returns whether the code failed in a run, either by violating an invariant or through a failure such as a crash. */
 export function isFailure({ outcome, reason = '' }: Pick<Verdict, 'outcome' | 'reason'>): boolean {
   return outcome === 'violated' || (outcome === 'aborted' && clientFailures.has(reason));
 }
 
-function trying(tries: number, { faults, order, scenario }: Schedule): Text {
+function progressMessage(tries: number, { faults, order, scenario }: Schedule): Text {
   const instead = order
-    ? text('The commands of two, in another order.', '把两边的命令换一种顺序。')
+    ? text('Interleave the commands of two concurrent clients.', '调整两个并发客户端的命令交错顺序。')
     : scenario?.description;
-  const words = instead ? [instead] : faults.map(describeFault);
-  if (words.length === 0) words.push(text('No fault at all.', '不加任何故障。'));
+  const description = instead ? [instead] : faults.map(describeFault);
+  if (description.length === 0) description.push(text('Run without faults.', '不注入任何故障。'));
   return text(
-    `${tries} ${tries === 1 ? 'schedule' : 'schedules'} tried, none broke it. Now: ${joinSentences(words, 'en')}`,
-    `已试 ${tries} 种故障组合，都没有攻破。正在试：${joinSentences(words, 'zh-cn')}`,
+    `No failure after ${tries} ${tries === 1 ? 'run' : 'runs'}. Testing: ${joinSentences(description, 'en')}`,
+    `已运行 ${tries} 次，都没有攻破。正在测试：${joinSentences(description, 'zh-cn')}`,
   );
 }

@@ -1,18 +1,18 @@
 /**
- * Redis keeps scripts from run to run, until it restarts. Code that calls one by its hash so has two ways, and which of them a run
- * takes would depend on the runs before it.
+ * Redis caches scripts across runs until it restarts. Code that calls a script by hash therefore has two paths. The
+ * search controls the cache so that the path taken does not depend on earlier runs.
  */
 import { isCallByHash, isUnknownScript } from '../../protocol/command-classification.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { type InjectionPoint, isCommandOf } from './injection-points.ts';
 
-/** The restarts, before anything is asked for, that show what the code does when its scripts are gone. */
+/** Returns the restarts to inject at the start of a run to test the code with an empty script cache. */
 export function cacheFlushesAt(points: readonly InjectionPoint[]): readonly PlannedFault[] {
   return restartsOf(points.filter(({ operation }) => isCallByHash(operation)));
 }
 
-/** The restarts without which the code would not come to these places. */
+/** Returns the restarts that the code needs in order to reach these injection points. */
 export function cacheFlushesFor(points: readonly InjectionPoint[]): readonly PlannedFault[] {
   return restartsOf(points.filter(({ scriptUnknown }) => scriptUnknown));
 }
@@ -21,7 +21,7 @@ export function isCacheFlush({ kind, from }: PlannedFault): boolean {
   return kind === 'restart' && from.when === 'start';
 }
 
-/** Whether a fault at this place has struck a call that did nothing, since the server had yet to learn the script. */
+/** Returns whether a fault at this point hit a call that had no effect because the script was not cached yet. */
 export function hitUnknownScript(point: InjectionPoint, events: readonly HistoryEvent[]): boolean {
   if (!isCallByHash(point.operation)) return false;
   const calls = events.filter((event) => event.type === 'invoke');
@@ -32,8 +32,8 @@ export function hitUnknownScript(point: InjectionPoint, events: readonly History
 }
 
 function restartsOf(points: readonly InjectionPoint[]): readonly PlannedFault[] {
-  const askers = new Map(points.map(({ service, process }) => [service, process]));
-  return [...askers].map(([target, process]) => ({
+  const callers = new Map(points.map(({ service, process }) => [service, process]));
+  return [...callers].map(([target, process]) => ({
     kind: 'restart',
     target,
     from: { when: 'start', process, nth: 1 },

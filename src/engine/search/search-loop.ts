@@ -1,4 +1,4 @@
-/** The search for a schedule of faults that breaks a client's code: tries, then shrinks what it has found. */
+/** Searches for a fault schedule that makes the code fail, then shrinks that schedule. */
 import type { Verdict } from '../../protocol/history.ts';
 import type { SearchExtent } from '../../protocol/search-result.ts';
 import { type Text, text } from '../../protocol/text.ts';
@@ -10,62 +10,63 @@ import { shrink } from './shrink.ts';
 export interface SearchOptions extends RunnerOptions {
   readonly faults: readonly FaultRange[];
   /**
-   * What is tried before chance comes in, all of it as far as the time goes. The first round is asked for when the run without any
-   * fault is over, each other when the round before it is.
+   * The systematic rounds, which run before random schedules as far as time allows. The first is generated after the
+   * fault-free run, and each later round after the previous one finishes.
    */
   readonly rounds?: readonly (() => readonly Schedule[])[];
-  /** Then these, each asked for when its turn has come. */
+  /** Lazily yields the interleavings to run after the rounds. */
   orders?(): Iterable<Schedule>;
-  /** What is tried after that, in turn with the schedules of the seed. */
+  /** Yields the pairs of fault cases to run after the interleavings, alternating with random schedules. */
   pairs?(): Iterable<Schedule>;
-  /** The same seed: the same schedules in the same order. */
+  /** The same seed yields the same schedules in the same order. */
   readonly seed: number;
   readonly extent?: SearchExtent | undefined;
 }
 
 export interface Found extends FailedRun {
   readonly found: true;
-  /** The verdict is of its last run that broke the code. */
+  /** The shrunk schedule. `verdict` comes from its last failed run. */
   readonly shrunk: Schedule;
 }
 
 export type SearchOutcome = Found | { readonly found: false; readonly tries: number; readonly ms: number };
 
-/** Real runs have their own timing: what broke the code once may take so many tries to break it again. */
+/** Maximum attempts to reproduce a failure. Timing varies between runs, so a failure may not recur immediately. */
 export const reproduceAttempts = 5;
-/** What was found is to break the code again in most of so many tries more; else it came about by chance, and another is looked for. */
+/** A failure must recur in `enough` out of `of` reruns. Otherwise it is considered flaky and the search continues. */
 const confirmations = { of: 3, enough: 2 };
-/** Shrinking may take half of what the search may, and at least this, ms. */
-const leastForShrinking = 20_000;
-/** A schedule that was tried is passed over so often in a row before it is tried again. */
-const passedOver = 50;
+/** The minimum time budget for shrinking, in milliseconds. Shrinking otherwise gets half of the search budget. */
+const minShrinkBudget = 20_000;
+/** The number of consecutive duplicate schedules to skip before repeating one. */
+const maxSkipped = 50;
 
 /**
- * The schedules of a seed, in order: first none at all, then one of each kind of fault alone, which is enough for most
- * bugs; then any, each once as long as there are new ones.
+ * Yields the schedules for a seed: first a fault-free schedule, then one single-fault schedule of each kind, which is
+ * enough for most bugs. Random schedules follow, without repeats as long as new ones can be found.
  */
 export function* seededSchedules(seed: number, faults: readonly FaultRange[]): Generator<Schedule, never> {
   yield { seed: seedAt(seed, 0), faults: [] };
   const known = new Set<string>([scheduleKey({ faults: [] })]);
   const kinds = shuffled(randomFrom(seed), faults);
-  let passed = 0;
+  let skipped = 0;
   for (let n = 1; ; n++) {
     const kind = kinds[n - 1];
     const own = seedAt(seed, n);
     const schedule = kind ? randomSchedule(own, [kind], 1) : randomSchedule(own, faults);
     const name = scheduleKey(schedule);
-    if (known.has(name) && passed++ < passedOver) continue;
-    passed = 0;
+    if (known.has(name) && skipped++ < maxSkipped) continue;
+    skipped = 0;
     known.add(name);
     yield schedule;
   }
 }
 
 /**
- * Tries schedules, several side by side: none at all, {@link SearchOptions.rounds}, and then those of the
- * seed until the code breaks or the time is over. What breaks it once and hardly ever again would be of little use to whoever
- * is to see it: it is the answer only if nothing better was found in the time.
- * @throws HumanError 'does-not-compile', 'does-not-fit', 'service-down'… when there is nothing to search; the signal's reason
+ * Runs schedules in parallel until the code fails or the time budget is used up: first the fault-free schedule, then
+ * {@link SearchOptions.rounds}, then random schedules. A failure that rarely reproduces is hard to learn from, so it is
+ * returned only if no better one is found in time.
+ * @throws HumanError such as 'does-not-compile', 'does-not-fit' or 'service-down' if the search cannot run.
+ * @throws The signal's reason if aborted.
  */
 export async function search(options: SearchOptions): Promise<SearchOutcome> {
   const over = new AbortController();
@@ -73,7 +74,7 @@ export async function search(options: SearchOptions): Promise<SearchOutcome> {
   const tries = new ScheduleRunner(own);
   try {
     let rare: Found | undefined;
-    for await (const broke of breaking(tries, own)) {
+    for await (const broke of findFailures(tries, own)) {
       if (own.extent === 'brief') return { ...broke, found: true, shrunk: broke.schedule };
       const found: Found = { ...broke, found: true, ...(await shrunkOf(own, broke.schedule, broke.verdict)) };
       if (await isConfirmed(own, found)) return found;
@@ -86,27 +87,27 @@ export async function search(options: SearchOptions): Promise<SearchOutcome> {
   }
 }
 
-async function* breaking(tries: ScheduleRunner, options: SearchOptions): AsyncGenerator<FailedRun, void> {
+async function* findFailures(tries: ScheduleRunner, options: SearchOptions): AsyncGenerator<FailedRun, void> {
   const { seed, faults, most, rounds = [], orders, pairs, extent } = options;
   const brief = extent === 'brief';
   const schedules = seededSchedules(seed, faults);
-  const calm = schedules.next().value;
-  let planned: readonly Schedule[] = [calm];
+  const faultFree = schedules.next().value;
+  let planned: readonly Schedule[] = [faultFree];
   const interleavings = (function* (): Generator<Schedule, void> {
     yield* orders?.() ?? [];
   })();
   const later = (function* (): Generator<Schedule, void> {
     yield* interleavings;
     if (brief) return;
-    // Pairs are made of the first round.
-    while (planned.includes(calm)) yield schedules.next().value;
+    // Pairs are built from the first round, so use random schedules until that round is planned.
+    while (planned.includes(faultFree)) yield schedules.next().value;
     yield* alternate(pairs?.() ?? [], schedules);
   })();
   const broke: FailedRun[] = [];
-  /** Later ones fill the room beside the last of a round, as long as nothing has broken. */
+  /** Yields the current round, then fills spare capacity with later schedules as long as no run has failed. */
   function* filled(): Generator<Schedule, void> {
     yield* planned;
-    // Where tries are counted, none is spent out of turn.
+    // If the number of runs is limited, do not spend any on later schedules.
     while (broke.length === 0 && most === undefined && tries.ms < options.budget) {
       const { done, value } = later.next();
       if (done) return;
@@ -114,15 +115,16 @@ async function* breaking(tries: ScheduleRunner, options: SearchOptions): AsyncGe
     }
   }
   for (const next of [...rounds, () => []]) {
-    // All of a round before any is looked at, since each tells something of the code; then they go first, as the simplest.
+    // Finish the round before reporting failures, because every run adds coverage. The round's own failures are the
+    // simplest, so they are reported first.
     for await (const one of tries.failures(filled(), planned, extent === 'whole' || extent === 'complete')) {
-      if (brief || one.schedule === calm) yield one;
+      if (brief || one.schedule === faultFree) yield one;
       else broke.push(one);
     }
-    // A place has a line to point to, which a situation has not.
+    // Prefer fault cases to scenarios, because an injection point identifies a source line.
     const rankOf = ({ schedule }: FailedRun): number =>
       planned.includes(schedule) ? Number(Boolean(schedule.scenario)) : 2;
-    if (!planned.includes(calm)) yield* broke.splice(0).sort((a, b) => rankOf(a) - rankOf(b));
+    if (!planned.includes(faultFree)) yield* broke.splice(0).sort((a, b) => rankOf(a) - rankOf(b));
     planned = next();
   }
   yield* broke;
@@ -130,7 +132,7 @@ async function* breaking(tries: ScheduleRunner, options: SearchOptions): AsyncGe
   yield* tries.failures(later);
 }
 
-/** One of each in turn; of the second alone when the first has no more. */
+/** Alternates between two sequences, then continues with the second when the first is exhausted. */
 function* alternate<T>(some: Iterable<T>, endless: Iterator<T, never>): Generator<T, never> {
   for (const one of some) yield* [one, endless.next().value];
   for (;;) yield endless.next().value;
@@ -142,13 +144,13 @@ async function shrunkOf(
   first: Verdict,
 ): Promise<Pick<Found, 'shrunk' | 'verdict'>> {
   const { budget, progress } = options;
-  const until = performance.now() + Math.max(budget / 2, leastForShrinking);
+  const until = performance.now() + Math.max(budget / 2, minShrinkBudget);
   let verdict = first;
   const parts = await shrink(
     schedule.faults,
     async (faults) => {
       progress(shrinking(first, schedule.faults.length, faults.length), 1);
-      const [again] = await broken(options, { ...schedule, faults }, { of: reproduceAttempts, enough: 1 });
+      const [again] = await reproduce(options, { ...schedule, faults }, { of: reproduceAttempts, enough: 1 });
       verdict = again ?? verdict;
       return again !== undefined;
     },
@@ -157,14 +159,14 @@ async function shrunkOf(
   return { shrunk: { ...schedule, faults: parts }, verdict };
 }
 
-/** Whether what was found breaks the code again, and not by chance. */
+/** Returns whether the failure reproduces reliably. */
 async function isConfirmed(options: SearchOptions, { verdict, shrunk }: Found): Promise<boolean> {
   options.progress(confirming(verdict), 1);
-  return (await broken(options, shrunk, confirmations)).length >= confirmations.enough;
+  return (await reproduce(options, shrunk, confirmations)).length >= confirmations.enough;
 }
 
-/** The verdicts on the code as a schedule has broken it, of up to so many tries side by side; it ends when there are enough. */
-async function broken(
+/** Runs a schedule up to `of` times in parallel and returns the failing verdicts. Stops after `enough` failures. */
+async function reproduce(
   options: SearchOptions,
   schedule: Schedule,
   { of, enough }: { readonly of: number; readonly enough: number },
@@ -188,14 +190,14 @@ async function broken(
 
 function confirming({ sentence }: Verdict): Text {
   return text(
-    `It broke: ${sentence.en} Trying whether it does so again.`,
+    `Found a failure: ${sentence.en} Checking whether it is reproducible.`,
     `攻破了：${sentence['zh-cn']}正在确认能否重现。`,
   );
 }
 
 function shrinking({ sentence }: Verdict, from: number, to: number): Text {
   return text(
-    `It broke: ${sentence.en} Trying with ${to} of the ${from} faults.`,
+    `Found a failure: ${sentence.en} Trying to reproduce it with ${to} of the ${from} faults.`,
     `攻破了：${sentence['zh-cn']}正在尝试只用 ${from} 个故障中的 ${to} 个。`,
   );
 }

@@ -30,15 +30,15 @@ export interface SearchSpace {
 
 export interface SearchPlan extends Omit<TestPlan, 'workload'> {
   /**
-   * Must finish even if operations fail or processes die.
-   * @param random yields the same values in every run of a schedule
-   * @param faults the scheduled faults, so that slow cases can be left to the run without any
+   * Must finish even if operations fail or processes crash.
+   * @param random Yields the same values in every run of a schedule.
+   * @param faults The scheduled faults, so that the workload can limit slow cases to the fault-free run.
    */
   workload(stage: Stage, random: Random, faults: readonly PlannedFault[]): Promise<void>;
   readonly space: SearchSpace;
 }
 
-/** The schedule's faults become one more injector. A scenario or an interleaving replaces the workload instead. */
+/** Adds an injector for the schedule's faults. A scenario or an interleaving replaces the workload instead. */
 export function applySchedule(
   {
     workload,
@@ -62,7 +62,10 @@ export function applySchedule(
   return { workload: (stage) => failIfAlwaysThrows(stage, () => seeded(stage)), faults, checkers };
 }
 
-/** The plan of one search run. Fixtures that no fault targets share a process, except in a scenario, which may target any. */
+/**
+ * Returns the plan for one search run. Fixtures that no fault targets share a process, except in scenarios, which may
+ * target any fixture.
+ */
 export function scheduledPlan(plan: SearchPlan, schedule: Schedule): TestPlan {
   const targets = [...(plan.space.faultTargets ?? []), ...schedule.faults.map(({ target }) => target)];
   const spared = plan.processes.filter(({ name, fixture }) => fixture && !targets.includes(name));

@@ -1,14 +1,14 @@
 /**
- * The fewest parts that still fail.
- * Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 28(2), 2002: the algorithm ddmin.
+ * Minimizes a failing input with the ddmin algorithm.
+ * Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 28(2), 2002.
  */
 
 /**
  * Removes parts while the rest still fails, keeping their order. The result is 1-minimal unless `enough` stops it.
- * @param parts what is known to fail; nothing at all is known not to
- * @param stillFails asked one candidate after the other, never twice the same
- * @param enough asked before each candidate: whether to be content with what there is
- * @throws what `stillFails` throws
+ * @param parts An input that is known to fail. The empty input is assumed to pass.
+ * @param stillFails Tests one candidate at a time, and is never called twice with the same candidate.
+ * @param enough Called before each candidate. Returns true to stop with the current result.
+ * @throws Any error from `stillFails`.
  */
 export async function shrink<T>(
   parts: readonly T[],
@@ -28,7 +28,7 @@ export async function shrink<T>(
   let pieces = 2;
   while (left.length > 1) {
     const chunks = split(left, pieces);
-    // A chunk alone, then all but a chunk.
+    // Try each chunk alone, then each chunk's complement.
     const candidates = [...chunks, ...chunks.map((chunk) => left.filter((i) => !chunk.includes(i)))];
     let smaller: readonly number[] | undefined;
     for (const candidate of candidates) {
@@ -50,7 +50,7 @@ export async function shrink<T>(
   return partsAt(left);
 }
 
-/** Into so many parts of nearly the same length, none of them empty. */
+/** Splits a list into at most `pieces` non-empty chunks of nearly equal length. */
 function split(list: readonly number[], pieces: number): number[][] {
   const count = Math.min(pieces, list.length);
   return Array.from({ length: count }, (_, i) =>

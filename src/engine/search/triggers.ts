@@ -2,7 +2,7 @@
 import type { ServerState, Unrecorded } from '../../protocol/history.ts';
 import type { InjectionPoint } from './injection-points.ts';
 
-/** "When A's acquire succeeds for the 2nd time." */
+/** A condition such as "A's acquire succeeds for the 2nd time". */
 export interface Trigger {
   /**
    * - start: before the run's first operation.
@@ -17,30 +17,31 @@ export interface Trigger {
   readonly operation?: string;
   /** For 'crash-point'. Default: any boundary between commands. */
   readonly at?: InjectionPoint;
-  /** Counts from 1: since the run began, or, of a fault's end, since the fault did. */
+  /** The occurrence number, starting at 1. Counted from the start of the run or, for an end trigger, of the fault. */
   readonly nth: number;
 }
 
-/** Who has which key of which server, by its latest word; see {@link serverKey}. */
+/** The last reported owner of each key, indexed by {@link serverKey}. */
 export type KeyOwners = ReadonlyMap<string, string | null>;
 
 /**
- * A function that is shown every event, as it arrives, and answers whether this is the moment. It is once.
- * @param owners as they are before the first event
+ * Returns a predicate that must be called with every event in arrival order. It is true only for the event that fires
+ * the trigger.
+ * @param owners The key owners before the first event.
  */
-export function watchFor(moment: Trigger, owners: KeyOwners = new Map()): (event: Unrecorded) => boolean {
+export function watchFor(trigger: Trigger, owners: KeyOwners = new Map()): (event: Unrecorded) => boolean {
   const known = new Map(owners);
   let times = 0;
   return (event) => {
     const before = event.type === 'state' ? (known.get(serverKey(event)) ?? null) : null;
     if (event.type === 'state') known.set(serverKey(event), event.owner);
-    if (!happens(moment, event, before)) return false;
+    if (!happens(trigger, event, before)) return false;
     times += 1;
-    return times === moment.nth;
+    return times === trigger.nth;
   };
 }
 
-/** Name of a key of a server. */
+/** Returns an identifier for a key on a specific server. */
 export function serverKey({ service, key }: Pick<ServerState, 'service' | 'key'>): string {
   return `${service} ${key}`;
 }
@@ -66,7 +67,7 @@ function happens({ when, process, operation }: Trigger, event: Unrecorded, befor
   }
 }
 
-/** Whether it tells of an operation that the scene asked for, not of a command that one sent. */
+/** Returns whether the event belongs to an operation invoked by the scene, as opposed to a command. */
 function isTopLevel(event: Unrecorded): event is Extract<Unrecorded, { type: 'invoke' | 'ok' | 'fail' | 'info' }> {
   return 'op' in event && event.parent === undefined;
 }

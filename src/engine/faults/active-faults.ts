@@ -1,4 +1,4 @@
-/** The faults of a run: all are on the history, and all are undone. */
+/** Tracks a run's active faults, records them in the history and heals them when the run ends. */
 import type { Link } from '../../network/link.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import { type FaultKind, faults } from '../../protocol/faults.ts';
@@ -23,20 +23,20 @@ export class ActiveFaults {
     this.#recorder = recorder;
   }
 
-  /** Whether a fault of this kind was placed on the target in this run and is not undone. */
+  /** Returns whether a fault of this kind has been injected into the target and not yet healed. */
   isActive(fault: FaultKind, target: string): boolean {
     return this.#find(fault, target) !== undefined;
   }
 
-  /** Whether a fault keeps this server from answering. */
+  /** Returns whether a fault is preventing this server from responding. */
   isSilenced(server: string): boolean {
     return [...this.#active].some(({ fault, target }) => target === server && faults[fault].server?.silences);
   }
 
   /**
-   * Places a fault; nothing happens when it is there already, or after {@link endAll}: a scene that was ended may play on for a
-   * moment, and nobody would undo it.
-   * @throws HumanError 'no-such-fault' when the target cannot be struck so
+   * Injects a fault unless it is already active. Does nothing after {@link endAll}, because an aborted scene may keep
+   * running briefly and its faults would never be healed.
+   * @throws HumanError 'no-such-fault' if the target does not support the fault.
    */
   async begin(fault: FaultKind, target: string, by: Fault['by']): Promise<void> {
     if (this.#over || this.isActive(fault, target)) return;
@@ -46,7 +46,7 @@ export class ActiveFaults {
     // A fault injected during a restart takes effect after it, so the restart does not end it.
     const over = [...this.#active].filter((other) => other.target === target && effect.ends?.includes(other.fault));
     this.#active.add(active);
-    // A freeze is on record from when it holds, all else from before it strikes.
+    // A freeze is recorded once it has taken effect. All other faults are recorded before they are injected.
     if (fault === 'freeze') await effect.inject();
     this.#record(active, 'begin');
     if (fault !== 'freeze') await this.#recorder.suspendTimeouts(effect.inject());
@@ -55,8 +55,8 @@ export class ActiveFaults {
   }
 
   /**
-   * Takes note of a fault that has struck by itself: a client stands where it was told to stand.
-   * @returns what undoes it; that is so, too, once the scene is over
+   * Records a fault that is already in effect, such as a client waiting at a crash point.
+   * @returns A function that heals the fault. The fault is also healed when the scene ends.
    */
   recordInjected(
     { fault, target, by, at }: Pick<Fault, 'fault' | 'target' | 'by' | 'at'>,
@@ -72,13 +72,16 @@ export class ActiveFaults {
     };
   }
 
-  /** Undoes a fault; nothing happens when it is not there or cannot be undone. */
+  /** Heals a fault. Does nothing if the fault is not active or cannot be healed. */
   async end(fault: FaultKind, target: string): Promise<void> {
     const active = this.#find(fault, target);
     if (active) await this.#heal(active);
   }
 
-  /** The link of this name. @throws HumanError 'no-such-fault' */
+  /**
+   * Returns the link with this name.
+   * @throws HumanError 'no-such-fault' if the link does not exist.
+   */
   link(target: string): Link {
     const link = this.#targets.links.get(target);
     if (!link) throw noSuchFault('hold', target);
@@ -86,8 +89,9 @@ export class ActiveFaults {
   }
 
   /**
-   * Undoes all; a fault ends with its scene. Side by side: of an ensemble no server is back before most of them are.
-   * @throws what went wrong first, once all are tried
+   * Heals the remaining faults at the end of a scene. They are healed in parallel, because no member of an ensemble
+   * becomes ready until a quorum is running.
+   * @throws The first error, after all attempts have finished.
    */
   async endAll(): Promise<void> {
     this.#over = true;
@@ -118,6 +122,9 @@ export class ActiveFaults {
 function noSuchFault(fault: FaultKind, target: string): HumanError {
   return new HumanError(
     'no-such-fault',
-    text(`'${fault}' cannot be done to '${target}' here.`, `这里不能对 '${target}' 执行 '${fault}'。`),
+    text(
+      `The fault '${fault}' cannot be injected into '${target}' in this scene.`,
+      `当前场景无法向 '${target}' 注入故障 '${fault}'。`,
+    ),
   );
 }

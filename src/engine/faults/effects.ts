@@ -1,4 +1,4 @@
-/** How each fault of `src/protocol/faults.ts` is done and undone. The compiler asks for one here for each entry there. */
+/** Injects and heals the faults defined in `src/protocol/faults.ts`. The types require an effect for each one. */
 import type { Link } from '../../network/link.ts';
 import {
   appliesTo,
@@ -12,14 +12,14 @@ import type { ServerNode } from '../../runtimes/runtime.ts';
 import type { ClientProcess } from '../processes/client-process.ts';
 import type { Observers } from '../recording/observers.ts';
 
-/** Whom a fault can strike, by name: 'A', 'redis', 'A>redis'. */
+/** The possible fault targets, by name ('A', 'redis', 'A>redis'). */
 export interface FaultTargets {
   readonly clients: ReadonlyMap<string, ClientProcess>;
   readonly nodes: ReadonlyMap<string, ServerNode>;
   readonly links: ReadonlyMap<string, Link>;
-  /** Has a server lead its group; undefined: it follows nobody. */
+  /** For each follower, the effect that promotes it to leader of its group. */
   readonly promotions: ReadonlyMap<string, Effect>;
-  /** Starts a client again that was killed; of those with whom that makes sense. */
+  /** Functions that restart a killed client, for the clients that support restarting. */
   readonly revivals: ReadonlyMap<string, () => Promise<void>>;
   readonly observers: Pick<Observers, 'duringKill' | 'duringRestart'>;
   /** Resolves when the server's observer is connected and up to date. */
@@ -27,17 +27,16 @@ export interface FaultTargets {
 }
 
 export interface Effect {
-  /** Begins it. */
   inject(): Promise<void> | void;
-  /** Undoes it; absent: it cannot be undone (a killed client) or is over at once. */
+  /** Heals the fault. Absent if the fault is permanent (a killed client) or instantaneous. */
   readonly heal?: (() => Promise<void> | void) | undefined;
-  /** Faults on the same target that are over with it: who is started again is neither down nor frozen. */
+  /** Faults on the same target that this fault ends. For example, a restarted server is no longer down or frozen. */
   readonly ends?: readonly FaultKind[];
-  /** Not undone when the scene is over: nobody needs a client then. */
+  /** Whether to skip healing at the end of the scene, when clients are no longer needed. */
   readonly outlastsRun?: boolean;
 }
 
-/** An effect that is undefined cannot be had with this victim. */
+/** Effect factories by fault kind. A factory returns undefined if its target does not support the fault. */
 type Effects<V extends TargetKind, Body> = Readonly<
   Record<FaultOn<V>, (target: Body, name: string, targets: FaultTargets) => Effect | undefined>
 >;
@@ -50,10 +49,10 @@ const onClient: Effects<'client', ClientProcess> = {
     ends: ['freeze', 'stop'],
     outlastsRun: true,
   }),
-  // It strikes by itself, when the client comes to a crash point.
+  // This fault is not injected directly. It begins when the client reaches a crash point.
   stop: () => undefined,
-  'clock-ahead': (client) => wrongClock(client, clockSkewMinutes),
-  'clock-behind': (client) => wrongClock(client, -clockSkewMinutes),
+  'clock-ahead': (client) => clockSkew(client, clockSkewMinutes),
+  'clock-behind': (client) => clockSkew(client, -clockSkewMinutes),
 };
 
 const onServer: Effects<'server', ServerNode> = {
@@ -80,7 +79,7 @@ const onLink: Effects<'link', Link> = {
   sever: (link) => ({ inject: () => link.sever() }),
 };
 
-/** What kind of victim a target is, and what a fault does to it; nothing where it cannot be struck so. */
+/** Returns the target's kind and the fault's effect, which is undefined if the target does not support the fault. */
 export function effectOf(
   fault: FaultKind,
   name: string,
@@ -92,7 +91,7 @@ export function effectOf(
   return ['link', link && appliesTo(fault, 'link') ? onLink[fault](link, name, targets) : undefined];
 }
 
-function wrongClock(client: ClientProcess, minutes: number): Effect {
+function clockSkew(client: ClientProcess, minutes: number): Effect {
   return { inject: () => client.setClock(minutes * 60_000), heal: () => client.setClock(0), outlastsRun: true };
 }
 

@@ -1,4 +1,4 @@
-/** Of each group in which servers follow one: who leads at present. Clients are led there, as by an address that moves. */
+/** Tracks the current leader of each replicated group and routes clients to it, like a virtual IP address. */
 
 import type { Link } from '../../network/link.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
@@ -7,9 +7,9 @@ import type { Effect, FaultTargets } from './effects.ts';
 
 export class Failover {
   readonly #services: RunServers;
-  /** The first of its group, by the id of one that follows it. */
+  /** The original leader's ID, by follower ID. */
   readonly #firsts: ReadonlyMap<string, string>;
-  /** Who leads in place of the first. */
+  /** The promoted server's ID, by original leader ID. */
   readonly #promoted = new Map<string, string>();
 
   constructor(services: RunServers) {
@@ -23,17 +23,17 @@ export class Failover {
     );
   }
 
-  /** Whether clients have no link to it of their own. */
+  /** Returns whether the server started as a follower. Clients have no direct links to followers. */
   isFollower(id: string): boolean {
     return this.#firsts.has(id);
   }
 
-  /** The server that currently serves the clients of a service. */
+  /** Returns the ID of the server that currently serves a service's clients. */
   leaderOf(id: string): string {
     return this.#promoted.get(id) ?? id;
   }
 
-  /** Where the links to a service lead at present. */
+  /** Returns the endpoint that links to a service currently connect to. */
   endpoint(id: string): Endpoint {
     const running = this.#services.get(this.leaderOf(id));
     if (!running) throw new Error(`There is no service ${id}.`);
@@ -41,8 +41,8 @@ export class Failover {
   }
 
   /**
-   * The promotion of each follower: it leads, and connections to the one before it break. It is undone by a new start,
-   * from which it follows again, without what it had.
+   * Returns a promotion effect for each follower. Promotion makes the follower the leader and severs client connections
+   * to the previous leader. Healing restarts the promoted server as an empty follower.
    */
   promotions(links: ReadonlyMap<string, Link>, observers: FaultTargets['observers']): Map<string, Effect> {
     const effects = [...this.#firsts].map(([id, first]): [string, Effect] => {

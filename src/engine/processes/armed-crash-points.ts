@@ -1,33 +1,33 @@
-/** Crash points that clients were told of and have not reached yet. */
+/** Tracks crash points that have been armed but not yet reached. */
 import type { Boundary, FromClient } from '../../protocol/client-messages.ts';
 import type { CommandBoundary } from '../../protocol/history.ts';
 import type { ClientProcess } from './client-process.ts';
 
-interface Placed {
+interface ArmedPoint {
   readonly name: string;
   armed(): void;
-  stands(at: CommandBoundary): void;
+  onHit(at: CommandBoundary): void;
 }
 
 export class ArmedCrashPoints {
-  readonly #armed = new Map<number, Placed>();
+  readonly #armed = new Map<number, ArmedPoint>();
   #last = 0;
 
   /**
-   * Has a client stand at a boundary; resolves once it knows, or is gone.
-   * @param stands called when it stands there, with what lets it go
-   * @returns what takes the crash point away; without effect on what stands there
+   * Arms a crash point at a command boundary. Resolves when the client acknowledges it or exits.
+   * @param onHit Called when the client reaches the crash point, with a function that resumes the client.
+   * @returns A function that disarms the crash point. It has no effect once the point has been reached.
    */
   async arm(
     client: ClientProcess,
     name: string,
     boundary: Boundary,
-    stands: (at: CommandBoundary, go: () => void) => void,
+    onHit: (at: CommandBoundary, go: () => void) => void,
   ): Promise<() => void> {
     const id = this.#last++;
     const { promise: armed, resolve } = Promise.withResolvers<void>();
     const go = (): void => client.send({ type: 'go', name, id });
-    this.#armed.set(id, { name, armed: resolve, stands: (at) => stands(at, go) });
+    this.#armed.set(id, { name, armed: resolve, onHit: (at) => onHit(at, go) });
     client.send({ type: 'arm', name, id, boundary });
     await Promise.race([armed, client.exited]);
     return () => {
@@ -35,12 +35,12 @@ export class ArmedCrashPoints {
     };
   }
 
-  /** A client speaks of a crash point: one that was placed on it, and that it reaches for the first time. */
+  /** Handles a crash point message. Ignores points that belong to another client or have already been reached. */
   receive(name: string, message: Extract<FromClient, { type: 'armed' | 'crash-point' }>): void {
     const point = this.#armed.get(message.id);
     if (point?.name !== name) return;
     if (message.type === 'armed') return point.armed();
     this.#armed.delete(message.id);
-    point.stands(message.at);
+    point.onHit(message.at);
   }
 }

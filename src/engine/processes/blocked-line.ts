@@ -1,14 +1,14 @@
-/** Where a main thread stands that answers nobody: Node's inspector runs on a thread of its own and can interrupt it. */
+/** Finds where a main thread is blocked. Node's inspector runs on its own thread, so it can interrupt the code. */
 import { SourceMap } from 'node:module';
 import * as v from 'valibot';
 import { clientSourceFile } from '../../platform/node/stack-trace.ts';
 import type { SourceLine } from '../../protocol/history.ts';
 
-/** Longest that the answer may take, ms. */
+/** Timeout for the inspector's response, in milliseconds. */
 const limit = 9000;
 
 /** Source: https://chromedevtools.github.io/devtools-protocol/v8/Debugger/ */
-const told = v.variant('method', [
+const debuggerEvent = v.variant('method', [
   v.object({
     method: v.literal('Debugger.scriptParsed'),
     params: v.object({ scriptId: v.string(), url: v.string(), sourceMapURL: v.optional(v.string(), '') }),
@@ -26,31 +26,32 @@ const told = v.variant('method', [
 ]);
 
 /**
- * The line of the client's own code that a process is in, from the address of its inspector ('ws://127.0.0.1:…'); it is
- * stopped for an instant. undefined when it is in none, or does not say in time.
+ * Briefly pauses a process to find the line of client code that it is executing.
+ * @param inspector The URL of the process's inspector ('ws://127.0.0.1:…').
+ * @returns The line, or undefined if no client code is on the stack or the inspector does not respond in time.
  */
 export async function findBlockedLine(inspector: string, sourceRoot: string): Promise<SourceLine | undefined> {
   const { promise, resolve } = Promise.withResolvers<SourceLine | undefined>();
-  // Node 20 has no WebSocket of its own.
+  // Node 20 has no built-in WebSocket.
   const { default: WebSocket } = await import('ws');
   const socket = new WebSocket(inspector);
   const timer = setTimeout(() => resolve(undefined), limit);
-  const ask = (id: number, method: string): void => socket.send(JSON.stringify({ id, method }));
+  const send = (id: number, method: string): void => socket.send(JSON.stringify({ id, method }));
   socket.addEventListener('error', () => resolve(undefined));
   socket.addEventListener('open', () => {
-    ask(1, 'Debugger.enable');
-    ask(2, 'Debugger.pause');
+    send(1, 'Debugger.enable');
+    send(2, 'Debugger.pause');
   });
   const scripts = new Map<string, { url: string; sourceMapURL: string }>();
   socket.addEventListener('message', ({ data }) => {
-    const message = v.safeParse(v.pipe(v.string(), v.parseJson(), told), data);
+    const message = v.safeParse(v.pipe(v.string(), v.parseJson(), debuggerEvent), data);
     if (!message.success) return;
     const { method, params } = message.output;
     if (method === 'Debugger.scriptParsed') {
       if (params.url.startsWith('file:')) scripts.set(params.scriptId, params);
       return;
     }
-    ask(3, 'Debugger.resume');
+    send(3, 'Debugger.resume');
     const lines = params.callFrames.map(({ location: { scriptId, lineNumber, columnNumber } }) => {
       const script = scripts.get(scriptId);
       const file = script && clientSourceFile(script.url, sourceRoot);
@@ -72,7 +73,7 @@ function originalLine(sourceMapUrl: string, line: number, column: number): numbe
     const entry = new SourceMap(JSON.parse(Buffer.from(inline, 'base64').toString())).findEntry(line, column);
     return 'originalLine' in entry ? entry.originalLine : line;
   } catch {
-    // The learner's own build may have left a damaged map.
+    // The learner's build may have produced an invalid source map.
     return line;
   }
 }

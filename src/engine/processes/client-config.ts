@@ -1,4 +1,4 @@
-/** The message that tells a process which code to load and how to reach servers and other processes. */
+/** Builds the message that specifies which code a process loads and how it reaches servers and other processes. */
 
 import { dirname } from 'node:path';
 import type { Link } from '../../network/link.ts';
@@ -11,7 +11,7 @@ import { namesOf, type ProcessLayout, type ProcessSpec } from './process-spec.ts
 export interface LoadOptions {
   readonly plan: ProcessLayout;
   readonly services: RunServers;
-  /** The process that waits for a debugger. It disables all timeouts of the run. */
+  /** The process that waits for a debugger. Debugging disables all of the run's timeouts. */
   readonly debug?: { readonly process: string; onReady(port: number): void } | undefined;
   readonly links: ReadonlyMap<string, Link>;
   readonly logins: Logins;
@@ -21,8 +21,8 @@ export interface LoadOptions {
 export const debugTimeout = 2 ** 31 - 1;
 
 /**
- * @param token known to the processes of the run alone
- * @param firstCommand number of the first command that it sends: one that was started again goes on counting
+ * @param token A secret shared only by the run's processes.
+ * @param firstCommand The number of the client's first command. A restarted client continues its numbering.
  */
 export function loadMessage(
   { name, runs, file, as, calls, callLimit }: ProcessSpec,
@@ -49,12 +49,15 @@ export function loadMessage(
   };
 }
 
-/** The default is inside the product, whose own stack frames are thereby never taken for the code under test. */
+/**
+ * Returns the source root. The default is inside the product, so that the product's own stack frames are never mistaken
+ * for the code under test.
+ */
 export function sourceRootOf({ sourceRoot }: ProcessLayout): string {
   return sourceRoot ?? dirname(clientEntry);
 }
 
-/** How a client reaches the services that it has a link to. */
+/** Returns the connection settings for each server that the client has a link to. */
 function linksTo(
   name: string,
   as: string | undefined,

@@ -1,4 +1,4 @@
-/** What can be wrong with a client's code apart from what it does to the lock: said in a sentence, with its line. */
+/** Error messages for client failures other than invariant violations, such as compile errors, crashes and hangs. */
 import { HumanError } from '../../protocol/errors.ts';
 import type { SourceLine } from '../../protocol/history.ts';
 import type { Text } from '../../protocol/text.ts';
@@ -20,15 +20,15 @@ export type ClientFailureKind = (typeof clientFailureKinds)[number];
 export interface ClientFailure {
   readonly kind: ClientFailureKind;
   readonly process: string;
-  /** What the code or the system said, in one line. */
+  /** The one-line error message from the code or the operating system. */
   readonly error: string;
   readonly stack: string;
   readonly line?: SourceLine | undefined;
-  /** The operation that was under way, where that is known. */
+  /** The operation that was in progress, if known. */
   readonly operation?: string;
 }
 
-/** The error of a run that trouble has ended; it carries the line that is to blame. */
+/** A client failure that aborted a run, with the source line that caused it. */
 export class ClientError extends HumanError {
   readonly line: SourceLine | undefined;
 
@@ -43,11 +43,11 @@ export function clientError(failure: ClientFailure): ClientError {
   return new ClientError(failure, sentence, next);
 }
 
-/** ' at redis-lock.ts:12', where the line is known. */
+/** Returns a suffix such as ' at redis-lock.ts:12', or empty text if the line is unknown. */
 function at({ line }: ClientFailure): Text {
   if (!line) return text('', '');
-  const place = `${line.file.split('/').at(-1)}:${line.line}`;
-  return text(` at ${place}`, `（${place}）`);
+  const location = `${line.file.split('/').at(-1)}:${line.line}`;
+  return text(` at ${location}`, `（${location}）`);
 }
 
 const messages: Readonly<Record<ClientFailureKind, (failure: ClientFailure) => { sentence: Text; next: Text }>> = {
@@ -56,17 +56,20 @@ const messages: Readonly<Record<ClientFailureKind, (failure: ClientFailure) => {
     next: loadAdvice(error),
   }),
   'does-not-fit': ({ error }) => ({
-    sentence: text(`The code does not fit its role: ${error}`, `代码不符合角色的要求：${error}`),
-    next: text('Compare what it exports with what the exercise came with.', '请对照练习文件最初的导出检查你的代码。'),
+    sentence: text(`The code does not implement the required interface: ${error}`, `代码没有实现所需的接口：${error}`),
+    next: text(
+      'Compare your exports with those in the original exercise file.',
+      '请对照练习文件最初的导出检查你的代码。',
+    ),
   }),
   threw: (failure) => ({
     sentence: failure.operation
       ? text(
-          `${failure.process}'s ${failure.operation} threw${at(failure).en}: ${failure.error}`,
+          `${failure.process}'s ${failure.operation} threw an error${at(failure).en}: ${failure.error}`,
           `${failure.process} 的 ${failure.operation} 抛出了异常${at(failure)['zh-cn']}：${failure.error}`,
         )
       : text(
-          `${failure.process}'s code threw${at(failure).en}: ${failure.error}`,
+          `${failure.process}'s code threw an error${at(failure).en}: ${failure.error}`,
           `${failure.process} 的代码抛出了异常${at(failure)['zh-cn']}：${failure.error}`,
         ),
     next: adviceFor(failure.error),
@@ -74,34 +77,34 @@ const messages: Readonly<Record<ClientFailureKind, (failure: ClientFailure) => {
   hung: (failure) => ({
     sentence: failure.operation
       ? text(
-          `${failure.process}'s ${failure.operation} did not come to its end.`,
+          `${failure.process}'s ${failure.operation} did not finish.`,
           `${failure.process} 的 ${failure.operation} 一直没有结束。`,
         )
       : text(
-          `${failure.process} hangs: its main thread has not been free for 5 s${at(failure).en}.`,
-          `${failure.process} 卡住了：主线程已有 5 秒没有空闲${at(failure)['zh-cn']}。`,
+          `${failure.process} hung: its main thread was blocked for 5 s${at(failure).en}.`,
+          `${failure.process} 卡住了：主线程已阻塞 5 秒${at(failure)['zh-cn']}。`,
         ),
     next: text(
-      'Look for a loop without an await, or a wait for something that does not come.',
+      'Look for a loop without an await, or for code that waits for something that never happens.',
       '请检查有没有不含 await 的循环，或在等待不会发生的事。',
     ),
   }),
   'ended-early': ({ process, error }) => ({
     sentence: text(
-      `${process} ended by itself in mid-scene (${error}).`,
+      `${process} exited unexpectedly during the scene (${error}).`,
       `${process} 在场景中途自行退出（${error}）。`,
     ),
     next: text('A client must not call process.exit().', '客户端不应调用 process.exit()。'),
   }),
   flooded: ({ process }) => ({
     sentence: text(
-      `${process} wrote more than 4 MiB of output, and was ended.`,
+      `${process} was killed because it wrote more than 4 MiB of output.`,
       `${process} 的输出超过 4 MiB，已被终止。`,
     ),
     next: outputAdvice,
   }),
   'out-of-memory': ({ process }) => ({
-    sentence: text(`${process} ran out of memory, and was ended.`, `${process} 内存耗尽，已被终止。`),
+    sentence: text(`${process} ran out of memory and was killed.`, `${process} 内存耗尽，已被终止。`),
     next: memoryAdvice,
   }),
 };

@@ -19,37 +19,40 @@ import { ProcessAllocator, type ProcessOptions } from './process-allocator.ts';
 import { namesOf, type ProcessSpec } from './process-spec.ts';
 
 interface ClientGroupOptions extends LoadOptions, ProcessOptions {
-  /** A client's code has failed in a way that is no outcome of an operation. */
+  /** Called when a client's code fails in a way that is not the outcome of an operation. */
   onFailure(error: HumanError): void;
-  /** A client got a turn so much too late, ms, and not for what it was doing itself. */
+  /** Called with a client's scheduling lag in milliseconds. Delays caused by the client's own work do not count. */
   onLate(ms: number): void;
 }
 
 type RestOf<T extends readonly unknown[]> = T extends [unknown, unknown, ...infer Rest] ? Rest : never;
 
-/** Longest that code may take to load and to connect, ms. */
+/** Timeout for loading the code and connecting, in milliseconds. */
 const loadTimeout = 15_000;
-/** The same of a program that its language may have to compile first, ms; the program's own limit is shorter, and says why. */
+/**
+ * Load timeout for programs that may need to be compiled first, in milliseconds. The program's own timeout is shorter
+ * and gives a more specific error.
+ */
 const buildTimeout = 100_000;
 
 export class ClientGroup {
   readonly clients = new Map<string, ClientProcess>();
   readonly owners: ValueOwners;
-  /** What clients speak to a service by, where they say so: by id of the service. */
+  /** The driver library that clients reported using, by server ID. */
   readonly libraries = new Map<string, string>();
   readonly #options: ClientGroupOptions;
   readonly #operations: PendingOperations;
   readonly #waiting = new Map<string, (error?: Error) => void>();
-  /** Of those that stand still: what ends the watch for their hanging. */
+  /** For each blocked client, a function that cancels hang detection. */
   readonly #hanging = new Map<string, () => void>();
-  /** Who waits for a client to connect to a service, by 'A>redis'. */
+  /** Pending waits for a client to connect to a server, by link name ('A>redis'). */
   readonly #connecting = new Map<string, PromiseWithResolvers<void>>();
   readonly #loaded = new Set<string>();
-  readonly #excused = new Map<string, () => void>();
+  readonly #crashHandlers = new Map<string, () => void>();
   readonly #processes: ProcessAllocator;
   readonly #points = new ArmedCrashPoints();
   readonly #token = randomBytes(24).toString('base64url');
-  /** Where processes can be called, by name. */
+  /** The port on which each process accepts calls, by process name. */
   readonly #ports = new Map<string, number>();
   #recorder: Recorder | undefined;
 
@@ -62,8 +65,8 @@ export class ClientGroup {
   }
 
   /**
-   * Forks all clients and has them load their code and connect.
-   * @throws HumanError 'does-not-compile', 'threw', 'does-not-fit', 'ended-early'… when the code of one cannot be run
+   * Starts all clients and waits for them to load their code and connect.
+   * @throws HumanError such as 'does-not-compile', 'threw', 'does-not-fit' or 'ended-early' if a client cannot run.
    */
   async start(): Promise<void> {
     const { sharing = [], processes } = this.#options.plan;
@@ -72,8 +75,8 @@ export class ClientGroup {
   }
 
   /**
-   * Starts a client again that has ended, with nothing but what its services have kept.
-   * @throws HumanError as {@link start}; 'run-over' when the run ends first
+   * Restarts a client that has exited. Only the state stored on its servers survives.
+   * @throws HumanError 'run-over' if the run ends first, or any error that {@link start} throws.
    */
   async restart(name: string): Promise<void> {
     const recorder = this.#recorder;
@@ -83,7 +86,7 @@ export class ClientGroup {
     this.#record((time) => ({ type: 'life', time, of: name, phase: 'ready' }));
   }
 
-  /** @param groups each a process */
+  /** Starts one process for each group of clients. */
   async #start(groups: readonly (readonly ProcessSpec[])[]): Promise<void> {
     const { signal, debug, plan } = this.#options;
     const names = namesOf(groups.flat());
@@ -95,7 +98,7 @@ export class ClientGroup {
         }),
     );
     for (const one of loaded) one.catch(() => {});
-    for (const group of groups) this.#seat(group);
+    for (const group of groups) this.#loadTogether(group);
     signal.throwIfAborted();
     const timeout = plan.processes.every(({ file }) => isModule(file)) ? loadTimeout : buildTimeout;
     const late = setTimeout(() => this.#late(), debug ? debugTimeout : timeout);
@@ -103,7 +106,7 @@ export class ClientGroup {
     for (const name of names) this.#waiting.delete(name);
   }
 
-  /** The run begins: from now on all that happens is recorded. */
+  /** Starts recording and notifies the clients that the run has begun. */
   begin(recorder: Recorder): void {
     this.#recorder = recorder;
     for (const client of new Set(this.clients.values())) {
@@ -111,26 +114,26 @@ export class ClientGroup {
     }
   }
 
-  /** Asks a client for an operation; returns its number. */
+  /** Invokes an operation on a client and returns the operation's ID. */
   invoke(process: string, operation: string, key: string | undefined, value: unknown): number {
     const asked = this.#operations.ask(process, operation, key, value);
     this.clients.get(process)?.send({ type: 'invoke', name: process, ...asked });
     return asked.op;
   }
 
-  /** Has a client stand at a boundary: as {@link ArmedCrashPoints.arm}. */
+  /** Arms a crash point in a client. See {@link ArmedCrashPoints.arm}. */
   crashPoint(name: string, ...where: RestOf<Parameters<ArmedCrashPoints['arm']>>): Promise<() => void> {
     const client = this.clients.get(name);
     if (!client) throw new Error(`The scene has no client ${name}.`);
     return this.#points.arm(client, name, ...where);
   }
 
-  /** Where a process can be called at present; while it cannot be, where nobody listens. */
+  /** Returns the address on which a process accepts calls. The port is 0 while the process is unavailable. */
   addressOf(process: string): Address {
     return { host: '127.0.0.1', port: this.#ports.get(process) ?? 0 };
   }
 
-  /** Resolves when a client has told that it has connected to a service anew; never, when it does not. */
+  /** Resolves when the client next reports a connection to the server. Has no timeout. */
   connects(process: string, service: string): Promise<void> {
     const name = `${process}>${service}`;
     const waiting = this.#connecting.get(name) ?? Promise.withResolvers<void>();
@@ -138,12 +141,12 @@ export class ClientGroup {
     return waiting.promise;
   }
 
-  /** The next error that nobody catches in a process ends that process alone, and is told. */
+  /** Makes the next uncaught error in a process kill only that process and call `crashed`, without aborting the run. */
   tolerateCrash(process: string, crashed: () => void): void {
-    this.#excused.set(process, crashed);
+    this.#crashHandlers.set(process, crashed);
   }
 
-  /** Nothing more is recorded, and all clients leave: as {@link ProcessAllocator.end}. */
+  /** Stops recording and releases all client processes. See {@link ProcessAllocator.end}. */
   async stop(): Promise<void> {
     this.#recorder = undefined;
     for (const end of this.#hanging.values()) end();
@@ -151,15 +154,15 @@ export class ClientGroup {
     await this.#processes.end();
   }
 
-  /** Seats these clients in one process; what it says without a name is the first one's. */
-  #seat(participants: readonly ProcessSpec[]): void {
+  /** Loads these clients into one process. Messages without a client name are attributed to the first client. */
+  #loadTogether(participants: readonly ProcessSpec[]): void {
     const { log } = this.#options;
     const names = namesOf(participants);
     const [first = ''] = names;
     const forked = this.#processes.take(participants);
     forked.join({
       message: (message) => {
-        // What a process says when another has its place comes too late.
+        // Ignore late messages from a process that has been replaced.
         if (this.clients.get(first) !== forked) return;
         const name = 'client' in message && names.includes(message.client) ? message.client : first;
         this.#message(name, message);
@@ -184,7 +187,7 @@ export class ClientGroup {
     }
   }
 
-  /** Who has not loaded by now never will. */
+  /** Reports every client that has not finished loading as hung. */
   #late(): void {
     for (const name of this.#waiting.keys()) {
       if (this.#loaded.has(name)) continue;
@@ -236,8 +239,8 @@ export class ClientGroup {
 
   #crashed(failure: ClientFailure): void {
     const { process, error } = failure;
-    const crashed = this.#excused.get(process);
-    this.#excused.delete(process);
+    const crashed = this.#crashHandlers.get(process);
+    this.#crashHandlers.delete(process);
     if (!crashed) return this.#onFailure(failure);
     this.#record((time) => ({ type: 'log', time, of: process, text: error }));
     void this.clients.get(process)?.kill();
@@ -285,5 +288,5 @@ export class ClientGroup {
 }
 
 function runOver(): HumanError {
-  return new HumanError('run-over', text('The run is over.', '运行已经结束。'));
+  return new HumanError('run-over', text('The run has already ended.', '运行已经结束。'));
 }

@@ -1,4 +1,4 @@
-/** A client, seen from the lab process: a forked process, its messages, and what can be done to it. */
+/** The lab process's handle to a forked client process: exchanges messages with it, and freezes or kills it. */
 import { type ChildProcess, type ForkOptions, fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
@@ -16,33 +16,35 @@ import { canMonitor, dieWithParent, monitorProcess } from './process-monitor.ts'
 
 export interface ClientEvents {
   message(message: FromClient): void;
-  /** A line of its stdout or stderr. */
+  /** Called with each line of stdout or stderr. */
   output(line: string): void;
-  /** Its main thread stands still (breakpoint, endless loop), or runs again. */
+  /** Called when the main thread blocks (at a breakpoint or in an infinite loop) or resumes. */
   paused(paused: boolean): void;
-  /** @param why whether we ended it: as a fault or because the run is over ('ours'), or for a limit that it broke */
+  /** @param why Why the process was killed: 'ours' for a fault or the end of the run, or the limit that it exceeded. */
   exit(reason: string, why: 'ours' | ExceededLimit | undefined): void;
 }
 
-/** What a client can have too much of. */
+/** A resource limit that a client can exceed. */
 export type ExceededLimit = 'output' | 'memory';
 
-/** Lines of output that are kept of one client, characters of one line, and how much it may write before it is ended. */
+/** Output limits per client: lines kept, characters per line, and total output before the client is killed. */
 const outputLimit = { lines: 1000, characters: 2000, total: 4 * 2 ** 20 };
-/** What Node says of its inspector. */
-const inspectorsTalk =
+/** Status messages from Node's inspector. */
+const inspectorMessage =
   /^(Debugger listening on |Debugger attached|For help, see: https:\/\/nodejs|Waiting for the debugger)/;
 /**
- * Messages that it may send in one second. A client of ours sends some hundreds, and none that nobody waits for or that means
- * nothing: such a one counts for many, since a busy machine slows a flood down.
+ * Maximum number of messages per second. Built-in clients send a few hundred, none of them invalid or unexpected.
+ * Invalid and unexpected messages carry extra weight, because a busy machine can slow a flood to below the limit.
  */
 const messageLimit = 20_000;
-const unasked = 20;
+const unexpectedMessageWeight = 20;
 
 /**
- * `stdio`: its stdin, stdout, stderr, Node's own channel, and {@link descriptors}. The watchdog reads and writes at once, which on
- * Windows only an overlapped pipe allows; on others it is a pipe like any. And Windows would open a console for each client of a lab
- * process that has none. Source: https://nodejs.org/api/child_process.html#optionsstdio, https://github.com/nodejs/node/issues/29238,
+ * Returns the platform-sensitive fork options. `stdio` lists stdin, stdout, stderr, Node's IPC channel and {@link
+ * descriptors}. The watchdog reads and writes concurrently, which requires an overlapped pipe on Windows; other
+ * platforms treat it as an ordinary pipe. Without `windowsHide`, Windows opens a console for each client if the lab
+ * process has no console.
+ * Source: https://nodejs.org/api/child_process.html#optionsstdio, https://github.com/nodejs/node/issues/29238,
  * https://github.com/nodejs/node/pull/15380
  */
 export function platformOptions(watchdog: boolean): Pick<ForkOptions, 'stdio' | 'windowsHide'> {
@@ -55,27 +57,28 @@ export class ClientProcess {
   readonly #frozen = new Set<() => void>();
   readonly exited: Promise<void>;
   #thawed: (() => void) | undefined;
-  /** Its address, which it tells once. */
+  /** The inspector's URL, which Node prints only once. */
   readonly #inspector = Promise.withResolvers<string>();
   #isFrozen = false;
-  /** Its main thread has said that it stands still now, as it was told to. */
-  #stands = false;
+  /** Whether the main thread has acknowledged a freeze and not yet resumed. */
+  #freezeAcknowledged = false;
   #killed = false;
   #excess: ExceededLimit | undefined;
   #events: ClientEvents | undefined;
-  #left: ((atRest: boolean) => void) | undefined;
+  #left: ((isIdle: boolean) => void) | undefined;
   #lines = 0;
   #written = 0;
   #messages = 0;
 
   /**
-   * @param mark given to the process and to all that it starts, as the variable {@link markVariable}
-   * @param watchdog whether it runs code that is not ours: only then is it told that its main thread stands still by itself
+   * @param mark The value of {@link markVariable} in the environment of the process and its descendants.
+   * @param watchdog Whether to detect and report a blocked main thread. Needed only for untrusted code.
    */
   constructor(mark: string, watchdog: boolean) {
     const outside = watchdog && canMonitor();
-    // The inspector listens nowhere until it is asked to, and then on any port of the loopback.
-    // Room for all that is loaded at the start, or a fifth of that time goes into collecting garbage.
+    // The inspector listens only once it is activated, on a free loopback port.
+    // The semi-space fits everything loaded at startup. Otherwise, garbage collection takes a fifth of the startup
+    // time.
     const options = [`--max-old-space-size=${clientHeap}`, '--min-semi-space-size=16', '--inspect-port=127.0.0.1:0'];
     const [command, ...withCommand] = outside ? [...dieWithParent, process.execPath] : [process.execPath];
     this.#child = fork(clientEntry, watchdog ? [outside ? watchdogFlags.outside : watchdogFlags.inside] : [], {
@@ -83,10 +86,10 @@ export class ClientProcess {
       execPath: command,
       execArgv: [...withCommand, ...options],
       env: {
-        // Compiled once, all that a client loads is there in two thirds of the time.
+        // The compile cache reduces a client's load time by a third.
         NODE_COMPILE_CACHE: join(cacheFolder(), 'compiled'),
         ...process.env,
-        // A client speaks to the loopback, without TLS. To read certificates is a fifth of its start.
+        // Clients connect over loopback without TLS, and reading certificates takes a fifth of the startup time.
         NODE_EXTRA_CA_CERTS: undefined,
         ELECTRON_RUN_AS_NODE: '1',
         [markVariable]: mark,
@@ -98,12 +101,12 @@ export class ClientProcess {
     const watching = channels[descriptors.watchdog] ?? null;
     for (const channel of [this.#control, watching]) {
       channel?.on('error', () => {
-        // The process is gone; its exit tells.
+        // The process has exited, which the exit handler reports.
       });
     }
     readLines(this.#control, (line) => {
       if (line !== controlLine.frozen) return;
-      this.#stands = true;
+      this.#freezeAcknowledged = true;
       for (const resolve of this.#frozen) resolve();
     });
     const seen = (line: string): void => {
@@ -116,7 +119,7 @@ export class ClientProcess {
       let turns = 0;
       watching?.on('data', () => turns++);
       const at = (): { turns: number; frozen: boolean } | undefined =>
-        turns > 0 ? { turns, frozen: this.#stands } : undefined;
+        turns > 0 ? { turns, frozen: this.#freezeAcknowledged } : undefined;
       endWatch = monitorProcess(this.#child.pid ?? 0, at, (line) => {
         seen(line);
         if (line === controlLine.memory) this.#child.kill('SIGKILL');
@@ -126,14 +129,14 @@ export class ClientProcess {
       readLines(stream, (line) => {
         const inspector = /^Debugger listening on (ws:\/\/127\.0\.0\.1:\S+)/.exec(line)?.[1];
         if (inspector) this.#inspector.resolve(inspector);
-        if (inspectorsTalk.test(line)) return;
-        // V8's last words before it aborts.
+        if (inspectorMessage.test(line)) return;
+        // V8 prints this message just before it aborts.
         if (/^FATAL ERROR: .*out of memory/i.test(line)) this.#excess = 'memory';
         if (this.#lines++ < outputLimit.lines) this.#events?.output(redactOutput(line));
       });
       stream?.on('data', (chunk: string) => {
         this.#written += chunk.length;
-        if (this.#written > outputLimit.total) this.#tooMuch();
+        if (this.#written > outputLimit.total) this.#killForFlooding();
       });
     }
     const second = setInterval(() => {
@@ -141,12 +144,12 @@ export class ClientProcess {
     }, 1000);
     this.#child.on('message', (raw) => {
       const message = v.safeParse(fromClient, raw);
-      const isAsked = message.success && this.#isAsked(message.output);
-      this.#messages += isAsked ? 1 : unasked;
-      if (this.#messages > messageLimit) return this.#tooMuch();
-      if (!isAsked) return;
+      const isExpected = message.success && this.#isExpected(message.output);
+      this.#messages += isExpected ? 1 : unexpectedMessageWeight;
+      if (this.#messages > messageLimit) return this.#killForFlooding();
+      if (!isExpected) return;
       if (message.output.type === 'thawed') {
-        this.#stands = false;
+        this.#freezeAcknowledged = false;
         this.#thawed?.();
       }
       if (message.output.type === 'left') this.#left?.(true);
@@ -170,7 +173,7 @@ export class ClientProcess {
     });
     const { pid } = this.#child;
     if (pid === undefined) return;
-    // Lets a later cleanup find the process if this one dies.
+    // Lets a later cleanup find the client if the lab process crashes.
     recordProcess(pid);
     void this.exited.then(() => forgetProcess(pid));
   }
@@ -179,7 +182,7 @@ export class ClientProcess {
     return this.#child.pid;
   }
 
-  /** It takes part in a run: what it does is told from now on. */
+  /** Attaches the process to a run and starts reporting its events. */
   join(events: ClientEvents): void {
     this.#events = events;
     this.#left = undefined;
@@ -187,7 +190,7 @@ export class ClientProcess {
     this.#written = 0;
   }
 
-  /** It takes part no more, and nothing is told of it. Resolves with whether it has come to rest; else it has ended. */
+  /** Detaches the process from its run. Resolves with true when it becomes idle, or false if it has exited. */
   leave(): Promise<boolean> {
     this.#events = undefined;
     if (!this.#child.connected) return Promise.resolve(false);
@@ -197,7 +200,7 @@ export class ClientProcess {
     });
   }
 
-  #isAsked({ type }: FromClient): boolean {
+  #isExpected({ type }: FromClient): boolean {
     if (type === 'thawed') return this.#thawed !== undefined;
     return type !== 'left' || this.#left !== undefined;
   }
@@ -206,7 +209,7 @@ export class ClientProcess {
     if (this.#child.connected) this.#child.send(message, () => {});
   }
 
-  /** Stops its main thread as a long garbage collection would; resolves when it stands. */
+  /** Freezes the main thread, like a long garbage collection pause. Resolves when the thread is frozen. */
   async freeze(): Promise<void> {
     let done = (): void => {};
     const frozen = new Promise<void>((resolve) => {
@@ -219,19 +222,19 @@ export class ClientProcess {
     this.#frozen.delete(done);
   }
 
-  /** Puts its clock so far ahead of the right time, ms; less than 0: behind. */
+  /** Skews the process's clock by `ahead` milliseconds. A negative value sets the clock back. */
   setClock(ahead: number): void {
     this.send({ type: 'clock', ahead });
   }
 
-  /** The line of its code that its main thread is in, even in an endless loop; undefined where that cannot be told. */
+  /** Returns the line of client code being executed, even in an infinite loop, or undefined if it is unknown. */
   async currentLine(sourceRoot: string): Promise<SourceLine | undefined> {
     // Starts the inspector from outside. Source: https://nodejs.org/api/process.html#signal-events
     if (process.platform === 'win32' || !this.#child.kill('SIGUSR1')) return undefined;
     return findBlockedLine(await this.#inspector.promise, sourceRoot);
   }
 
-  /** Lets it run again; resolves when it does. */
+  /** Resumes a frozen process. Resolves when it is running again. */
   thaw(): Promise<void> {
     if (!this.#isFrozen) return Promise.resolve();
     this.#isFrozen = false;
@@ -245,12 +248,12 @@ export class ClientProcess {
     });
   }
 
-  #tooMuch(): void {
+  #killForFlooding(): void {
     this.#excess ??= 'output';
     this.#child.kill('SIGKILL');
   }
 
-  /** Ends it at once, whatever it does. */
+  /** Kills the process immediately and waits for it to exit. */
   async kill(): Promise<void> {
     this.#killed = true;
     this.#child.kill('SIGKILL');

@@ -74,9 +74,9 @@ export function loadAdvice(error: string): Text {
   }
   if (what === 'module') {
     return text(
-      "Check the path. An import names its file with the ending: './helper.ts'.",
+      "Check the path. An import must include the file extension, as in './helper.ts'.",
       "请检查路径。import 要写上文件的扩展名，比如 './helper.ts'。",
     );
   }
-  return text('Mend that, save, and run it again.', '改好后保存，再运行一次。');
+  return text('Fix the error, save the file and run again.', '改好后保存，再运行一次。');
 }

@@ -1,29 +1,35 @@
-/** Tells a client that hangs from one that a busy machine keeps waiting. */
+/** Distinguishes a hung client from one that is waiting for CPU time on a busy machine. */
 import type { SourceLine } from '../../protocol/history.ts';
 import type { ClientProcess } from './client-process.ts';
 import { cpuWaitTime } from './process-monitor.ts';
 
-/** A main thread that stands still for so long while it has something to do hangs, ms. */
+/**
+ * How long a main thread may be blocked before it counts as hung, in milliseconds. Excludes time spent waiting for a
+ * CPU.
+ */
 const hanging = 5000;
-/** The same where a busy machine kept it from its work, ms: before what it was asked for, or its loading, is given up without a line to blame. */
+/**
+ * The limit including time spent waiting for a CPU, in milliseconds. It is shorter than the operation and load
+ * timeouts, which cannot report a source line.
+ */
 const longest = 10_000;
 
 /**
- * Watches a client whose main thread has begun to stand still.
- * @param hung told when that has lasted too long, with the line where it stands
- * @returns what ends the watch
+ * Watches a client whose main thread has just blocked.
+ * @param hung Called with the current source line if the thread stays blocked for too long.
+ * @returns A function that stops watching.
  */
 export function watchForHang(client: ClientProcess, sourceRoot: string, hung: (line?: SourceLine) => void): () => void {
-  const [began, kept] = [performance.now(), cpuWaitTime(client.pid)];
-  let asked: Promise<SourceLine | undefined> | undefined;
-  const look = (): void => {
-    // At the first suspicion: on a busy machine the answer takes seconds, too. It may be ended while it is asked.
-    asked ??= Promise.race([client.currentLine(sourceRoot), client.exited.then(() => undefined)]);
+  const [began, initialWait] = [performance.now(), cpuWaitTime(client.pid)];
+  let currentLine: Promise<SourceLine | undefined> | undefined;
+  const check = (): void => {
+    // Request the line early, because that can take seconds on a busy machine. The client may exit in the meantime.
+    currentLine ??= Promise.race([client.currentLine(sourceRoot), client.exited.then(() => undefined)]);
     const passed = performance.now() - began;
-    const left = Math.min(hanging - passed + (cpuWaitTime(client.pid) - kept), longest - passed);
-    if (left <= 0) void asked.then(hung);
-    else timer = setTimeout(look, left);
+    const left = Math.min(hanging - passed + (cpuWaitTime(client.pid) - initialWait), longest - passed);
+    if (left <= 0) void currentLine.then(hung);
+    else timer = setTimeout(check, left);
   };
-  let timer = setTimeout(look, hanging);
+  let timer = setTimeout(check, hanging);
   return () => clearTimeout(timer);
 }

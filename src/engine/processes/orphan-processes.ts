@@ -1,7 +1,7 @@
-/** Processes that a client's code has started and that have outlived it: found by a mark in their environment. */
+/** Finds child processes that outlived the client that started them, using a mark in their environment. */
 import { killMarked } from '../../platform/processes/marked-processes.ts';
 
-/** Variable that a client and all that it starts have in their environment. */
+/** The environment variable that marks a client and all of its descendants. */
 export const markVariable = 'DISTRIBUTED_LAB_RUN';
 
 /** Kills every process whose mark starts with `mark`. */

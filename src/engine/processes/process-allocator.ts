@@ -1,4 +1,4 @@
-/** The client processes of one run: where each comes from, and what becomes of it afterwards. */
+/** Allocates a run's client processes, and kills them or returns them to a pool afterward. */
 
 import { randomBytes } from 'node:crypto';
 import { isModule } from '../../platform/programming-languages.ts';
@@ -19,9 +19,9 @@ export interface ProcessOptions extends Pick<LoadOptions, 'plan' | 'debug'> {
 export class ProcessAllocator {
   readonly #options: ProcessOptions;
   readonly #mark = randomBytes(12).toString('hex');
-  /** Each with where it is kept afterwards, if it is. */
+  /** The run's processes, each with the pool that it returns to, if any. */
   readonly #all = new Map<ClientProcess, ProcessPool | undefined>();
-  /** Whether code that is not ours runs under this run's mark. */
+  /** Whether untrusted code is running under this run's mark. */
   #mayHaveOrphans = false;
   #isOver = false;
 
@@ -29,30 +29,35 @@ export class ProcessAllocator {
     this.#options = options;
   }
 
-  /** A process for these clients: one that was kept, or a new one. */
+  /** Returns a pooled or newly forked process for these clients. */
   take(participants: readonly ProcessSpec[]): ClientProcess {
     const { plan, debug, kept } = this.#options;
     const watchdog = debug !== undefined || participants.some(({ trusted }) => !trusted);
     const isProgram = plan.processes.some(({ file }) => !isModule(file));
     const isUnderTest = participants.every(({ fixture }) => !fixture);
-    const keeper = watchdog ? (isUnderTest ? kept?.searched : undefined) : isProgram ? undefined : kept?.trusted;
-    const mark = keeper?.mark ?? this.#mark + randomBytes(4).toString('hex');
-    const taken = keeper?.take() ?? new ClientProcess(mark, watchdog);
-    this.#all.set(taken, keeper);
-    this.#mayHaveOrphans ||= !keeper && (watchdog || isProgram);
-    // A program dies with its client; what is left after that goes with the run.
+    const pool = watchdog ? (isUnderTest ? kept?.searched : undefined) : isProgram ? undefined : kept?.trusted;
+    const mark = pool?.mark ?? this.#mark + randomBytes(4).toString('hex');
+    const taken = pool?.take() ?? new ClientProcess(mark, watchdog);
+    this.#all.set(taken, pool);
+    this.#mayHaveOrphans ||= !pool && (watchdog || isProgram);
+    // Kill a program when its client exits. Anything left over is killed at the end of the run.
     if (isProgram) taken.exited.then(() => (this.#isOver ? undefined : killOrphanProcesses(mark))).catch(() => {});
     return taken;
   }
 
-  /** Ends all, and what they have started; resolves when the last is gone. Some are kept instead, unless the run was aborted. */
+  /**
+   * Kills all processes and their descendants, and waits for them to exit. Reusable processes return to their pool
+   * instead, unless the run was aborted.
+   */
   async end(): Promise<void> {
     const { signal, log } = this.#options;
     this.#isOver = true;
     await Promise.all(
-      [...this.#all].map(([one, keeper]) => (keeper && !signal.aborted ? void keeper.keep(one) : one.kill())),
+      [...this.#all].map(([one, pool]) => (pool && !signal.aborted ? void pool.keep(one) : one.kill())),
     );
     if (!this.#mayHaveOrphans) return;
-    await killOrphanProcesses(this.#mark).catch((error) => log(`what clients started could not be ended: ${error}`));
+    await killOrphanProcesses(this.#mark).catch((error) =>
+      log(`Could not kill the clients' child processes: ${error}`),
+    );
   }
 }

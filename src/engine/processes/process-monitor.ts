@@ -1,17 +1,18 @@
 /**
- * Watches over a client from outside, on Linux: a worker thread inside costs as much as all the rest of its start. The kernel ends
- * the client with the lab process, whatever it does, and tells its memory; its turns it tells itself.
+ * Monitors a client from outside its process on Linux, because a watchdog thread would double its startup time. The
+ * kernel reports the client's memory usage and kills it when the lab process exits. The client reports its own event
+ * loop turns.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { HealthCheck, memoryOf, sampleInterval } from '../../platform/processes/health-check.ts';
 
-/** Has the kernel end what follows when its parent ends. Source: prctl(2), PR_SET_PDEATHSIG. */
+/** A command prefix that makes the kernel kill a process when its parent exits. Source: prctl(2), PR_SET_PDEATHSIG. */
 export const dieWithParent = ['setpriv', '--pdeathsig', 'KILL'] as const;
 
 let possible: boolean | undefined;
 
-/** Whether that can be done here; a small system may have another `setpriv`, or none. */
+/** Returns whether external monitoring is supported. Minimal systems may lack a compatible `setpriv`. */
 export function canMonitor(): boolean {
   const [command, ...options] = dieWithParent;
   possible ??= process.platform === 'linux' && spawnSync(command, [...options, 'true']).status === 0;
@@ -19,9 +20,10 @@ export function canMonitor(): boolean {
 }
 
 /**
- * Looks at a process from now on.
- * @param at its turns so far, and whether it was told to stand still; undefined before its first turn
- * @returns what ends that
+ * Starts monitoring a process.
+ * @param at Returns the number of event loop turns so far and whether the process is deliberately frozen, or undefined
+ * before the first turn.
+ * @returns A function that stops monitoring.
  */
 export function monitorProcess(
   pid: number,
@@ -37,8 +39,9 @@ export function monitorProcess(
 }
 
 /**
- * How long the main thread of a process has stood ready and had no processor, ms: a busy machine kept it, and not its code.
- * 0 where the system does not tell. Source: https://docs.kernel.org/scheduler/sched-stats.html#proc-pid-schedstat
+ * Returns the total time that a process's main thread has been runnable but waiting for a CPU, in milliseconds, or 0 if
+ * the system does not report it. This delay is caused by machine load, not by the code.
+ * Source: https://docs.kernel.org/scheduler/sched-stats.html#proc-pid-schedstat
  */
 export function cpuWaitTime(pid: number | undefined): number {
   try {

@@ -1,42 +1,42 @@
 /**
- * Client processes that go from one run to the next, once all in them has come to rest: most of a short run is their start. All
- * that are kept together have run the same: the code of our labs, or the one file that is being searched.
+ * Reuses idle client processes across runs, because process startup dominates a short run. All processes in a pool have
+ * run the same code: either built-in lab code or the one file being searched.
  */
 import { randomBytes } from 'node:crypto';
 import type { ClientProcess } from './client-process.ts';
 
-/** One that has not come to rest after so long is ended, ms. */
-const settling = 2000;
-/** One that nobody has needed for so long is ended, ms. */
-const unneeded = 10_000;
+/** How long a process may take to become idle before it is killed, in milliseconds. */
+const settleTimeout = 2000;
+/** How long an unused process is kept, in milliseconds. */
+const idleTimeout = 10_000;
 
-type Kept = Pick<ClientProcess, 'leave' | 'kill' | 'exited'>;
+type Poolable = Pick<ClientProcess, 'leave' | 'kill' | 'exited'>;
 
-export class ProcessPool<Client extends Kept = ClientProcess> {
-  /** Of these processes, and of all that they start. */
+export class ProcessPool<Client extends Poolable = ClientProcess> {
+  /** The environment mark shared by the pool's processes and their descendants. */
   readonly mark = randomBytes(12).toString('hex');
-  /** Each with the timer that ends it. */
+  /** The pooled processes, each with the timer that will kill it. */
   readonly #all = new Map<Client, NodeJS.Timeout>();
   readonly #resting = new Set<Client>();
 
-  /** One that is ready for another run. */
+  /** Takes an idle process from the pool, if there is one. */
   take(): Client | undefined {
-    // The last to come, so that those which are too many are ended in time.
+    // Take the most recently used process, so that surplus processes time out.
     const client = [...this.#resting].at(-1);
     if (client) this.#forget(client);
     return client;
   }
 
-  /** Has a process leave its run. Resolves when it is ready for another, or gone. */
+  /** Detaches a process from its run and adds it to the pool. Resolves when it is ready for reuse or has exited. */
   async keep(client: Client): Promise<void> {
-    this.#endAfter(settling, client);
+    this.#endAfter(settleTimeout, client);
     if (!(await client.leave()) || !this.#all.has(client)) return this.#end(client);
-    this.#endAfter(unneeded, client);
+    this.#endAfter(idleTimeout, client);
     this.#resting.add(client);
     void client.exited.then(() => this.#forget(client));
   }
 
-  /** Ends all; resolves when the last is gone. */
+  /** Kills all pooled processes and waits for them to exit. */
   async close(): Promise<void> {
     await Promise.all([...this.#all.keys()].map((client) => this.#end(client)));
   }

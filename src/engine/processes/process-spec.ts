@@ -6,24 +6,24 @@ export interface Participant {
   /** Unique among processes and servers, because faults and links refer to both by name. */
   readonly name: string;
   readonly runs: ClientEntry;
-  /** Its own code. Without a file it runs the code under test. */
+  /** The process's source file. Defaults to the code under test. */
   readonly file?: string;
-  /** IDs of the servers that it has links to. Defaults to all. */
+  /** IDs of the servers that the process has links to. Defaults to all. */
   readonly reaches?: readonly string[];
-  /** Its login on those servers. Defaults to the administrator. */
+  /** The login to use on those servers. Defaults to the administrator. */
   readonly as?: string;
-  /** Names of the processes that it may call, each over a separate link ('orders>accounts'). */
+  /** Names of the processes that this process may call, each over a separate link ('orders>accounts'). */
   readonly calls: readonly string[];
-  /** The timeout of such a call, in milliseconds. */
+  /** Timeout for calls to other processes, in milliseconds. */
   readonly callLimit: number;
 }
 
 export interface ProcessSpec extends Participant {
   /** An absolute path. */
   readonly file: string;
-  /** It supports the test and is not itself under test. */
+  /** Whether the process only supports the test and is not itself under test. */
   readonly fixture?: boolean;
-  /** Its code ships with the product, so it needs no watchdog and its process can be reused. */
+  /** Whether the code ships with the product, in which case it needs no watchdog and its process can be reused. */
   readonly trusted?: boolean;
 }
 
@@ -31,31 +31,34 @@ export interface ProcessLayout {
   readonly processes: readonly ProcessSpec[];
   /** Groups that share one operating system process, and thus its faults. Each member has its own sessions and links. */
   readonly sharing?: readonly (readonly string[])[] | undefined;
-  /** Processes block their main thread on purpose, so that is not reported as a hang. */
+  /** Whether processes block their main thread on purpose, which disables hang detection. */
   readonly allowBlocking?: boolean | undefined;
   /** The folder of the trusted code. Histories name its source files relative to this folder. */
   readonly sourceRoot?: string;
 }
 
-/** So long a call waits for its reply where nothing else is said, ms: far above what a busy machine adds. */
-const usualCallLimit = 2000;
+/** Default call timeout in milliseconds, well above the latency that a busy machine adds. */
+const defaultCallTimeout = 2000;
 
-/** Clients that all run the same, the default export of the chosen code, and reach all services: what they are is their role. */
+/** Declares clients that run the selected code's default export in the given role and can reach every server. */
 export function clients(role: string, ...names: readonly string[]): Participant[] {
-  return names.map((name) => ({ name, runs: { role }, calls: [], callLimit: usualCallLimit }));
+  return names.map((name) => ({ name, runs: { role }, calls: [], callLimit: defaultCallTimeout }));
 }
 
 interface PartOptions extends Partial<Pick<Participant, 'file' | 'reaches' | 'as' | 'calls' | 'callLimit'>> {
-  /** Name of the export; absent: that of the process. */
+  /** The name of the export. Defaults to the process name. */
   readonly part?: string;
-  /** What it is asked for, by the scene or by others: the export has a method for each. */
+  /** The operations that the scene or other processes invoke. The export must provide a method for each. */
   readonly operations: readonly string[];
 }
 
-/** A process with a part of its own: a named export of the chosen code, or of a file of the lab. It reaches what is listed, and nothing else. */
+/**
+ * Declares a process that runs a named export of the selected code or of a lab file. The process can reach only the
+ * listed servers and processes.
+ */
 export function part(
   name: string,
-  { part = name, operations, reaches = [], calls = [], callLimit = usualCallLimit, ...of }: PartOptions,
+  { part = name, operations, reaches = [], calls = [], callLimit = defaultCallTimeout, ...of }: PartOptions,
 ): Participant {
   return { name, runs: { part, operations }, reaches, calls, callLimit, ...of };
 }
@@ -64,28 +67,28 @@ export function namesOf(participants: readonly Participant[]): string[] {
   return participants.map(({ name }) => name);
 }
 
-/** Of those that run a part of their own: its name, by theirs. */
+/** Maps process names to part names, for the processes that run a part. */
 export function partsOf(participants: readonly Participant[]): Record<string, string> {
   return Object.fromEntries(participants.flatMap(({ name, runs }) => ('part' in runs ? [[name, runs.part]] : [])));
 }
 
-/** A connection that a scene has: of a process to a service, or to another process. */
+/** A connection from a process to a server or to another process. */
 export interface Connection {
-  /** 'A>redis' */
+  /** The link name, such as 'A>redis'. */
   readonly name: string;
   readonly to: string;
   readonly kind: 'service' | 'process';
 }
 
 /**
- * All connections of a scene.
- * @param services ids of those that clients can reach
- * @throws Error when a process has a service's name, or reaches what is not there
+ * Returns all connections in a scene.
+ * @param services IDs of the servers that clients can reach.
+ * @throws Error if a name is used twice, or if a process connects to an unknown target.
  */
 export function connectionsOf(participants: readonly Participant[], services: readonly string[]): Connection[] {
   const names = namesOf(participants);
-  const twice = [...names, ...services].find((name, i, all) => all.indexOf(name) < i);
-  if (twice !== undefined) throw new Error(`Two of the scene have the name ${twice}.`);
+  const duplicate = [...names, ...services].find((name, i, all) => all.indexOf(name) < i);
+  if (duplicate !== undefined) throw new Error(`The scene has more than one process or server named ${duplicate}.`);
   return participants.flatMap(({ name, reaches = services, calls }) => [
     ...reaches.map((to) => connection(name, to, 'service', services)),
     ...calls.map((to) => connection(name, to, 'process', names)),

@@ -1,14 +1,14 @@
-/** Whether a learner's file can be loaded a second time in its process as if that were new. */
+/** Determines whether a learner's file can be reloaded in the same process without carrying over any state. */
 
 import { readUserFile } from '../../platform/files/size-limits.ts';
 import { decodeSource } from '../../platform/files/text-encoding.ts';
 import { isModule } from '../../platform/programming-languages.ts';
 
-/** Modules of Node that remember nothing of who has used them. */
+/** Built-in Node modules that keep no state between uses. */
 const stateless = /^(node:)?(assert(\/strict)?|crypto|events|os|perf_hooks|timers(\/promises)?|util)$/;
 
-/** Ways to leave something in a process that no module holds, or a timer that is not seen. */
-const reaching = [
+/** Constructs that can leave state outside the module or create an untracked timer. */
+const leakPatterns = [
   /\bglobalThis\b|\bglobal\s*[.[]\s*['"`\w]/,
   /\bprocess\.(?!pid\b|hrtime\b)\w|\bprocess\s*\[/,
   /\b(import|require)\s*\(|\.prototype\b/,
@@ -16,16 +16,20 @@ const reaching = [
 ];
 
 /**
- * Whether all that a source keeps goes with its module. It is read, not run: a doubt costs the start of a process. This guards
- * no more than the verdict, and only against mishaps: whatever the code does, it meets nobody but itself there.
+ * Returns whether the source keeps all of its state inside its module. The check is static and conservative, since a
+ * false negative only costs a process start. It protects verdicts from accidental state leaks and is not a security
+ * boundary: a reused process only ever runs the same code.
  */
 export function isReloadable(source: string): boolean {
   const code = source.replaceAll(/\bimport\s+type\b[^;'"]*['"][^'"]*['"]/g, '');
   const imported = [...code.matchAll(/\b(?:from|import)\s*['"]([^'"]*)['"]/g)].map(([, name = '']) => name);
-  return imported.every((name) => stateless.test(name)) && !reaching.some((way) => way.test(code));
+  return imported.every((name) => stateless.test(name)) && !leakPatterns.some((pattern) => pattern.test(code));
 }
 
-/** The same of a file; a program is not, nor is what cannot be read: its run says why. */
+/**
+ * Applies {@link isReloadable} to a file. Returns false for programs in other languages and for unreadable files. The
+ * run itself reports any read error.
+ */
 export async function isReloadableFile(file: string): Promise<boolean> {
   if (!isModule(file)) return false;
   return readUserFile(file)

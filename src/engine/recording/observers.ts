@@ -25,9 +25,9 @@ export class Observers {
   readonly #recorder: Recorder;
   readonly #owners: ValueOwners;
   readonly #observations = new Map<string, Observation>();
-  /** By server, the keys that existed when last reported. */
+  /** The keys that existed when last reported, by server. */
   readonly #keys = new Map<string, Set<string>>();
-  /** By server, the time up to which every change is known to be recorded. */
+  /** The time up to which every change is known to be recorded, by server. */
   readonly #caughtUp = new Map<string, number>();
   /** Servers that a fault has stopped and that have no new observer yet, each with its latest stop. */
   readonly #stopped = new Map<string, symbol>();
@@ -94,7 +94,7 @@ export class Observers {
     return !this.#stopped.has(id) || hasSessions || this.#isEnsembleMember(id);
   }
 
-  /** Records the current state of every server that no fault keeps from responding. */
+  /** Records the current state of every server, except those that a fault has made unresponsive. */
   async refresh(isSilent: (id: string) => boolean): Promise<void> {
     const looks = [...this.#observations].map(async ([id, observation]) => {
       if (isSilent(id)) return;
@@ -112,7 +112,7 @@ export class Observers {
     await within(catchUpTimeoutMs, this.#look(id), () => new NoResponseError()).catch(() => {});
   }
 
-  /** Later disconnections no longer affect the verdict. */
+  /** Marks the end of the workload. Later disconnections do not affect the verdict. */
   endWorkload(): void {
     this.#workloadEnded = true;
   }

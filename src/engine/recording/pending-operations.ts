@@ -1,9 +1,9 @@
-/** What the clients of a run were asked for and have sent, until it has an outcome. No client's word is recorded unchecked. */
+/** Tracks operations and commands until they complete, and validates client reports before recording them. */
 import type { FromClient } from '../../protocol/client-messages.ts';
 import type { Recorder } from './recorder.ts';
 import type { ValueOwners } from './value-owners.ts';
 
-interface Asked {
+interface Invocation {
   readonly op: number;
   readonly operation: string;
   readonly key?: string;
@@ -25,50 +25,56 @@ export class PendingOperations {
   readonly #recorder: () => Recorder | undefined;
   /** Operations and commands without an outcome yet, by `op`. */
   readonly #open = new Map<number, Open>();
-  /** Number of the next command of each client, among its own. */
+  /** Each client's next command number. */
   readonly #nextCommand = new Map<string, number>();
   #operations = 0;
 
-  /** @param recorder undefined before the run and after it */
+  /** @param recorder Returns undefined before and after the run. */
   constructor(names: readonly string[], owners: ValueOwners, recorder: () => Recorder | undefined) {
     this.#names = names;
     this.#owners = owners;
     this.#recorder = recorder;
   }
 
-  /** A client is asked for an operation. When that begins and when it ends is for us to say, not for the client. */
-  ask(process: string, operation: string, key: string | undefined, value: unknown): Asked {
+  /** Records the invocation of an operation. Start and end times are set by the engine, never by the client. */
+  ask(process: string, operation: string, key: string | undefined, value: unknown): Invocation {
     const op = this.#operations++;
-    const asked = { op, operation, ...(key === undefined ? {} : { key }), ...(value === undefined ? {} : { value }) };
+    const invocation = {
+      op,
+      operation,
+      ...(key === undefined ? {} : { key }),
+      ...(value === undefined ? {} : { value }),
+    };
     this.#record((time) => {
-      this.#open.set(op, { process, time, ...asked });
-      return { type: 'invoke', time, process, ...asked };
+      this.#open.set(op, { process, time, ...invocation });
+      return { type: 'invoke', time, process, ...invocation };
     });
-    return asked;
+    return invocation;
   }
 
-  /** An operation has ended: by this client's word, at this moment, and only if it had been asked for it. */
+  /** Records an operation's completion at the current time. Ignores operations that were not invoked on this client. */
   done(name: string, op: number, outcome: Extract<FromClient, { type: 'done' }>['outcome']): void {
-    const asked = this.#open.get(op);
-    if (!asked || asked.process !== name || asked.parent !== undefined) return;
+    const invocation = this.#open.get(op);
+    if (!invocation || invocation.process !== name || invocation.parent !== undefined) return;
     this.#open.delete(op);
-    const { operation, key, time: from, value: wanted } = asked;
+    const { operation, key, time: from, value: wanted } = invocation;
     this.#record((time) => {
-      const { lease, ...told } = outcome;
-      // A lease is as long as it was asked for, and cannot have begun before.
+      const { lease, ...reported } = outcome;
+      // A lease has the requested duration and cannot start before it was requested.
       const length = Number(wanted) * 1e6;
       const granted = lease && length > 0 && { ...lease, from: Math.min(time, Math.max(from, lease.from)), length };
-      return { ...told, time, process: name, operation, op, key, ...(granted ? { lease: granted } : {}) };
+      return { ...reported, time, process: name, operation, op, key, ...(granted ? { lease: granted } : {}) };
     });
   }
 
-  /** A command, by the client's word: for the picture and for the line that is to blame. */
-  command(name: string, told: Extract<FromClient, { type: 'event' }>['event']): void {
-    const op = told.type === 'watch' ? told.setBy : told.op;
+  /** Records a command reported by a client. Commands are used for the timeline and to locate the faulty line. */
+  command(name: string, reported: Extract<FromClient, { type: 'event' }>['event']): void {
+    const op = reported.type === 'watch' ? reported.setBy : reported.op;
     const recorder = this.#recorder();
-    if (!recorder || told.parent === undefined || Math.floor(op / 1_000_000) !== this.#names.indexOf(name) + 1) return;
-    // A client speaks for itself, and not of the future.
-    const event = { ...told, process: name, time: Math.min(told.time, recorder.now()) };
+    if (!recorder || reported.parent === undefined || Math.floor(op / 1_000_000) !== this.#names.indexOf(name) + 1)
+      return;
+    // A client cannot report events for another client or with a future timestamp.
+    const event = { ...reported, process: name, time: Math.min(reported.time, recorder.now()) };
     if (event.type === 'invoke') {
       this.#nextCommand.set(name, (event.op % 1_000_000) + 1);
       this.#open.set(event.op, event);
@@ -79,12 +85,12 @@ export class PendingOperations {
     recorder.record(event);
   }
 
-  /** Where a client that is started again goes on numbering its commands. */
+  /** Returns the command number from which a restarted client continues. */
   nextCommand(name: string): number {
     return this.#nextCommand.get(name) ?? 0;
   }
 
-  /** What a dead client had under way may have happened or not. */
+  /** Records an unknown outcome for every operation and command that was pending when the client exited. */
   died(name: string): void {
     for (const [op, { operation, process, key, parent }] of this.#open) {
       if (process !== name) continue;

@@ -1,13 +1,15 @@
-/** Collects the events of a run, from all processes, into one history; wakes whoever waits for an event. */
+/** Collects events from all of a run's processes into one history, and lets callers wait for events. */
 import type { HistoryEvent, Unrecorded } from '../../protocol/history.ts';
 import { redactEvent } from '../../redaction/events.ts';
 import { waitTimeoutError } from './wait-timeout.ts';
 
-/** Events of different processes arrive in slightly different order than they happened; so long they are kept to be sorted, ms. */
+/**
+ * How long events are buffered for sorting, in milliseconds. Events from different processes can arrive out of order.
+ */
 const settling = 3;
 
 export interface Wait {
-  /** What is waited for, for the message when it does not come. */
+  /** A description of the expected event, used in the timeout message. */
   readonly what: string;
   readonly limit: number;
   readonly signal: AbortSignal;
@@ -23,49 +25,49 @@ export class Recorder {
   readonly #unsettled: Unrecorded[] = [];
   readonly #events: HistoryEvent[] = [];
   readonly #listeners = new Set<(event: Unrecorded) => void>();
-  /** Of the waits under way. */
+  /** The timeout timers of pending waits. */
   readonly #limits = new Set<NodeJS.Timeout>();
-  #excuses = 0;
+  #suspensions = 0;
   readonly #settled: (events: readonly HistoryEvent[]) => void;
   #timer: NodeJS.Timeout | undefined;
 
-  /** @param settled called with redacted events once they are numbered and in order */
+  /** @param settled Called with redacted events once they are sorted and numbered. */
   constructor(settled: (events: readonly HistoryEvent[]) => void) {
     this.#settled = settled;
   }
 
-  /** Zero of the run's clock, of `process.hrtime`. */
+  /** The `process.hrtime` value at which the run's clock started. */
   get epoch(): bigint {
     return this.#epoch;
   }
 
-  /** Now, ns since the run began. */
+  /** Returns the time since the run began, in nanoseconds. */
   now(): number {
     return Number(process.hrtime.bigint() - this.#epoch);
   }
 
-  /** The arrival number of the next event. */
+  /** Returns the arrival number of the next event. */
   mark(): number {
     return this.#arrived.length;
   }
 
-  /** The latest arrival that fits. */
-  last(fits: (event: Unrecorded) => boolean): Unrecorded | undefined {
-    return this.#arrived.findLast(fits);
+  /** Returns the most recently received event that matches. */
+  last(matches: (event: Unrecorded) => boolean): Unrecorded | undefined {
+    return this.#arrived.findLast(matches);
   }
 
-  /** How many arrivals fit. */
-  count(fits: (event: Unrecorded) => boolean): number {
-    return this.#arrived.filter(fits).length;
+  /** Counts the received events that match. */
+  count(matches: (event: Unrecorded) => boolean): number {
+    return this.#arrived.filter(matches).length;
   }
 
-  /** Tells `listener` of each event as it arrives, from now on; returns what ends that. */
+  /** Calls `listener` with each new event. Returns a function that unsubscribes. */
   listen(listener: (event: Unrecorded) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Takes an event; whoever waits for it is told at once. */
+  /** Records an event and notifies listeners synchronously. */
   record(event: Unrecorded): void {
     this.#arrived.push(event);
     this.#unsettled.push(event);
@@ -73,7 +75,7 @@ export class Recorder {
     for (const listener of this.#listeners) listener(event);
   }
 
-  /** Numbers and passes on all events older than so many ms; 0: all. */
+  /** Numbers and emits the buffered events that are older than `age` milliseconds. An age of 0 flushes all events. */
   settle(age = 0): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -93,32 +95,33 @@ export class Recorder {
     this.#settled(numbered);
   }
 
-  /** All events so far, sorted by time. Only the verdict is redacted. */
+  /** Returns all events so far, sorted by time. Only the verdict is redacted. */
   sorted(): HistoryEvent[] {
     this.settle();
     return this.#events.toSorted((a, b) => a.time - b.time || a.index - b.index);
   }
 
-  /** Work of the lab's own, such as a server's start: no wait runs out meanwhile, and each has its whole limit again afterwards. */
+  /** Suspends wait timeouts during the engine's own work, such as starting a server, then restarts them from zero. */
   async suspendTimeouts(work: Promise<void> | void): Promise<void> {
     if (!work) return;
-    this.#excuses += 1;
+    this.#suspensions += 1;
     try {
       await work;
     } finally {
-      this.#excuses -= 1;
+      this.#suspensions -= 1;
       for (const limit of this.#limits) limit.refresh();
     }
   }
 
   /**
-   * The first event that fits, of those that arrived since `wait.after` (default: from now on).
-   * @throws HumanError 'scene-stuck' when it does not come within `limit` ms; the signal's reason when it aborts
+   * Resolves with the first matching event since `wait.after`. By default, only new events count.
+   * @throws HumanError 'scene-stuck' if no event matches within `wait.limit` milliseconds.
+   * @throws The signal's reason if aborted.
    */
-  until<E extends Unrecorded>(fits: (event: Unrecorded) => event is E, wait: Wait): Promise<E>;
-  until(fits: (event: Unrecorded) => boolean, wait: Wait): Promise<Unrecorded>;
-  until(fits: (event: Unrecorded) => boolean, wait: Wait): Promise<Unrecorded> {
-    const past = wait.after === undefined ? undefined : this.#arrived.slice(wait.after).find(fits);
+  until<E extends Unrecorded>(matches: (event: Unrecorded) => event is E, wait: Wait): Promise<E>;
+  until(matches: (event: Unrecorded) => boolean, wait: Wait): Promise<Unrecorded>;
+  until(matches: (event: Unrecorded) => boolean, wait: Wait): Promise<Unrecorded> {
+    const past = wait.after === undefined ? undefined : this.#arrived.slice(wait.after).find(matches);
     if (past) return Promise.resolve(past);
     return new Promise((resolve, reject) => {
       const done = (): void => {
@@ -128,7 +131,7 @@ export class Recorder {
         wait.signal.removeEventListener('abort', aborted);
       };
       const listener = (event: Unrecorded): void => {
-        if (!fits(event)) return;
+        if (!matches(event)) return;
         done();
         resolve(event);
       };
@@ -137,11 +140,11 @@ export class Recorder {
         reject(wait.signal.reason);
       };
       const timer = setTimeout(() => {
-        if (this.#excuses > 0) return;
+        if (this.#suspensions > 0) return;
         done();
         reject(waitTimeoutError(wait.what, wait.limit));
       }, wait.limit);
-      // A scene may end before something comes that it waits for: that keeps no process alive.
+      // A scene may end with waits still pending. Their timers must not keep the process alive.
       timer.unref();
       this.#limits.add(timer);
       if (wait.signal.aborted) return aborted();

@@ -1,4 +1,4 @@
-/** Who a value belongs to. A client's token is learned from the commands it sends, so a server's word can be read as 'A's'. */
+/** Maps values stored on a server to the clients that own them. Tokens are learned from each client's commands. */
 export class ValueOwners {
   readonly #names: ReadonlySet<string>;
   readonly #byValue = new Map<string, string>();
@@ -8,7 +8,7 @@ export class ValueOwners {
     this.#names = new Set(processes);
   }
 
-  /** Takes note of what a process sent. A value that two processes send names neither. */
+  /** Records the arguments that a process sent. A value sent by two processes identifies neither. */
   note(process: string, args: unknown): void {
     if (!Array.isArray(args)) return;
     for (const arg of args) {
@@ -23,7 +23,7 @@ export class ValueOwners {
     }
   }
 
-  /** The process that a value names, itself or by a token; null where that is not known. */
+  /** Returns the process whose name or token is in the value, or null if the owner is unknown. */
   of(value: string | null): string | null {
     if (value === null) return null;
     return this.#named(value) ?? this.#ofParts(value);
@@ -33,10 +33,10 @@ export class ValueOwners {
     return this.#names.has(value) ? value : this.#byValue.get(value);
   }
 
-  /** A hash names its owner in a field or in a field's value; what a script has put together, in one of its parts ('<token>:7'). */
+  /** Looks for the owner in a hash's fields and values, or in the parts of a composite value such as '<token>:7'. */
   #ofParts(value: string): string | null {
     const parts = value.startsWith('{') ? partsOf(value) : value.split(/[:|,;/\s]/);
-    // A number counts something: anybody may have sent the same.
+    // Skip numbers. They are counters, so any client could have sent the same one.
     const owners = new Set(parts.flatMap((part) => (/^\d*$/.test(part) ? [] : (this.#named(part) ?? []))));
     const [owner, another] = owners;
     return owner !== undefined && another === undefined ? owner : null;

@@ -1,17 +1,17 @@
-/** A wait of a scene that did not end. */
+/** The error for a scene that times out while waiting for an event. */
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 
-/** @param limit how long it was waited for, ms */
+/** @param limit The timeout in milliseconds. */
 export function waitTimeoutError(what: string, limit: number): HumanError {
   const seconds = limit / 1000;
   return new HumanError(
     'scene-stuck',
     text(
-      `The scene waited ${seconds} s for this, and it did not come: ${what}.`,
+      `The scene timed out after ${seconds} s while waiting for this condition: ${what}.`,
       `场景等了 ${seconds} 秒，仍未等到：${what}。`,
     ),
-    text('Look at the timeline for the last thing that happened.', '请在时间线上查看最后发生了什么。'),
+    text('Check the last events on the timeline.', '请在时间线上查看最后发生了什么。'),
   );
 }
 

@@ -8,19 +8,21 @@ import { maxLag } from '../scheduling/concurrency-limit.ts';
 
 type Outcome = Omit<CheckResult, 'outcome' | 'name'> & Pick<Verdict, 'outcome' | 'name' | 'reason'>;
 
-/** What may come of a violation that was proven before: the violation is the verdict then. */
+/**
+ * Failures that an earlier invariant violation can cause. If the history proves a violation, it becomes the verdict.
+ */
 const consequences = ['scene-stuck', 'operation-failed', 'hung', 'threw'];
 
-/** What may come of it that somebody got his turn too late. */
+/** Failures that scheduling lag can cause. */
 const disturbances = ['scene-stuck', 'operation-failed', 'threw'];
 
 /** Failures that a scene can run into while it waits for events that an observer has missed. */
 const afterMissedEvents = [...consequences, 'timeout'];
 
 /**
- * @param failure what ended it before its time
- * @param late the latest turn in it came so much too late, ms
- * @param missedEvents why the history is incomplete; no checker reads such a history
+ * @param failure The error that ended the run early, if any.
+ * @param late The run's worst scheduling lag, in milliseconds.
+ * @param missedEvents Why the history is incomplete. An incomplete history is not checked.
  */
 export function outcomeOf(
   check: () => CheckResult,
@@ -38,7 +40,7 @@ export function outcomeOf(
   return failure === undefined ? check() : abortedOutcome(failure, check);
 }
 
-/** The verdict of a run that did not come to its end. */
+/** Returns the outcome of a run that ended early. */
 function abortedOutcome(failure: unknown, check: () => CheckResult): Outcome {
   const { code: reason, text: sentence, next: cause } = reportOf(failure);
   if (consequences.includes(reason)) {
@@ -49,22 +51,22 @@ function abortedOutcome(failure: unknown, check: () => CheckResult): Outcome {
   return { outcome: 'aborted', reason, sentence, cause, operations: [], line };
 }
 
-/** Leases and limits went on while somebody waited for a processor: what came of that is nobody's doing. */
+/** Returns the outcome of a CPU-starved run. Leases and timeouts kept running, so the code is not to blame. */
 function starved(sentence: Text): Outcome {
-  const cause = text('Run the scene again when less is going on.', '请在机器空闲一些时重新运行场景。');
+  const cause = text('Run the scene again when the machine is less busy.', '请在机器空闲一些时重新运行场景。');
   return { outcome: 'aborted', reason: 'starved', sentence, cause, operations: [] };
 }
 
 function waited(late: number): Text {
   const seconds = (late / 1000).toFixed(2);
   return text(
-    `This machine was too busy: a process of this run waited ${seconds} s for its turn, so it says nothing about the code.`,
+    `This run is inconclusive because the machine was too busy: a process waited ${seconds} s for CPU time.`,
     `这台机器太忙：有进程等了 ${seconds} 秒才轮到执行，这次运行不能说明代码的对错。`,
   );
 }
 
-/** A server does not tell how long it waits for its turns. */
+/** Servers do not report their scheduling lag, so this message has no figure. */
 const slowServer = text(
-  'A server did not answer the lab in time, so this run says nothing about the code.',
-  '有台服务器没能及时应答，这次运行不能说明代码的对错。',
+  'This run is inconclusive because a server did not respond in time.',
+  '有服务器未能及时响应，这次运行不能说明代码的对错。',
 );

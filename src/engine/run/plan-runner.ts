@@ -20,7 +20,7 @@ export class PlanRunner {
   readonly #log: (line: string) => void;
   readonly #trusted = new ProcessPool();
 
-  /** @param newRuntime called once for each server set */
+  /** @param newRuntime Called once for each server set. */
   constructor(newRuntime: () => Promise<Runtime>, options: ServerSetOptions = { log: () => {} }) {
     const { log } = options;
     const more = (): ServerSet => new ServerSet({ ...options, changed: () => {} });
@@ -31,10 +31,15 @@ export class PlanRunner {
 
   /**
    * Runs a plan on servers that no other run is using. The duration, in milliseconds, excludes the wait for them.
-   * @param searched a pool through which processes under test are reused
-   * @throws HumanError if the servers cannot start; the signal's reason if it aborts before the run begins
+   * @param searched A pool for reusing the processes under test.
+   * @throws HumanError if the servers cannot start.
+   * @throws The signal's reason if aborted before the run begins.
    */
-  run(request: RunRequest, company?: Parallelism, searched?: ProcessPool): Promise<RunResult & { duration: number }> {
+  run(
+    request: RunRequest,
+    parallelism?: Parallelism,
+    searched?: ProcessPool,
+  ): Promise<RunResult & { duration: number }> {
     const options = { ...request, kept: { trusted: this.#trusted, searched }, log: this.#log };
     return this.scheduler.schedule(
       request.plan.servers,
@@ -53,7 +58,7 @@ export class PlanRunner {
           ...run.timing,
         };
       },
-      company,
+      parallelism,
     );
   }
 

@@ -44,7 +44,7 @@ export interface RunRequest extends Pick<ProcessOptions, 'signal' | 'debug'> {
 export interface RunOptions extends RunRequest, Pick<ProcessOptions, 'kept' | 'log'> {
   /** The plan's servers must be running in this set. */
   readonly services: ServerSet;
-  /** No other run is in progress, so a late process is not excused by load. */
+  /** Whether this is the only run in progress, in which case a client's scheduling lag is not attributed to load. */
   readonly alone?: boolean | undefined;
   /** The run's clock starts when this resolves. */
   onHeader(header: RunHeader): Promise<void> | void;
@@ -59,17 +59,17 @@ export class Run {
   #recorder: Recorder | undefined;
   #faults: ActiveFaults | undefined;
   readonly #links = new Map<string, Link>();
-  /** By service, for external servers only. */
+  /** This run's claims on external servers, by server ID. */
   readonly #claimed = new Map<string, ClaimedRun>();
   #observers: Observers | undefined;
   readonly #leaders: Failover;
   readonly #logins: Logins;
   #over = false;
   #turns: LagMonitor | undefined;
-  /** The latest turn came so much too late, ms. */
+  /** The worst scheduling lag so far, in milliseconds. */
   #late = 0;
   #verdict: Verdict | undefined;
-  /** The first service that ended by itself. */
+  /** Resolves with the error for the first server that exits unexpectedly. */
   readonly #gone = Promise.withResolvers<HumanError>();
 
   constructor(options: RunOptions) {
@@ -81,12 +81,12 @@ export class Run {
     this.#leaders = new Failover(this.#servers);
   }
 
-  /** Time of the run's clock, ns; -1 before it begins. */
+  /** Returns the time since the run began in nanoseconds, or -1 if it has not begun. */
   now(): number {
     return this.#recorder?.now() ?? -1;
   }
 
-  /** How the machine has treated it. */
+  /** How machine load affected the run. */
   get timing(): RunTiming {
     return { late: this.#late, starved: this.#verdict?.reason === 'starved' };
   }
@@ -156,8 +156,9 @@ export class Run {
       this.#observers?.endWorkload();
       this.#turns?.end();
       clearTimeout(overdue);
-      await this.#faults?.endAll().catch((error) => log(`a fault could not be undone: ${error}`));
-      // In one turn: a client that is kept closes its sessions, and no server is to hear of that.
+      await this.#faults?.endAll().catch((error) => log(`Could not heal a fault: ${error}`));
+      // Close the links in the same tick. A pooled client closes its sessions, and those requests must not reach a
+      // server.
       await Promise.all([group.stop(), ...[...links.values()].map((link) => link.close())]);
       await this.#observers?.close();
       failure = (await this.#endClaimedRuns()) ?? failure;
@@ -165,7 +166,7 @@ export class Run {
     return this.#check(failure);
   }
 
-  /** @returns the reason, if foreign data makes the run's result meaningless */
+  /** Ends the claims on external servers. Returns an error if foreign data has invalidated the run's result. */
   async #endClaimedRuns(): Promise<HumanError | undefined> {
     let reason: HumanError | undefined;
     for (const [id, run] of this.#claimed) {
@@ -197,7 +198,7 @@ export class Run {
     }
   }
 
-  /** Has every service say what it holds, but those that a fault keeps from speaking. */
+  /** Records the current state of every server, except those that a fault has made unresponsive. */
   async #look(): Promise<void> {
     await this.#observers?.refresh((id) => this.#faults?.isSilenced(id) ?? false);
   }
@@ -262,18 +263,19 @@ export class Run {
     const gone = new HumanError(
       'service-down',
       text(
-        `${service} ended in mid-scene (${reason}), so this run says nothing about the clients.`,
+        `This run is inconclusive because ${service} exited unexpectedly during the scene (${reason}).`,
         `场景进行中 ${service} 意外退出（${reason}），这次运行不能说明客户端的对错。`,
       ),
-      text('Run the scene again; the log has the server’s last words.', '请重新运行场景；服务器最后的输出见日志。'),
+      text('Run the scene again. The server’s final output is in the log.', '请重新运行场景；服务器最后的输出见日志。'),
     );
     this.#gone.resolve(gone);
     this.abort(gone);
   }
 
   /**
-   * A service that is gone is to blame for what clients made of it, even where their error was heard of first: its port
-   * refuses by then, and its end is told in a moment. undefined: all are there, or a fault has ended them.
+   * Returns the error for a crashed server, or undefined if every server is running or was killed by a fault. A server
+   * crash takes precedence over the client errors that it causes, even if they arrive first. By then the server's port
+   * refuses connections, and its exit is reported shortly afterward.
    */
   async #serviceGone(): Promise<HumanError | undefined> {
     for (const [id, { node }] of this.#servers) {
@@ -285,7 +287,7 @@ export class Run {
 
   async #check(failure: unknown): Promise<Verdict> {
     const { plan, isExpected } = this.#options;
-    // A run that failed before it began has a history too: one that says why.
+    // A run that failed during setup still gets a history, which records the reason.
     const recorder = this.#recorder ?? (await this.#begin(undefined));
     const events = recorder.sorted();
     const missed = this.#observers?.missedEvents(events);
@@ -301,11 +303,11 @@ export class Run {
 function timeout(): HumanError {
   return new HumanError(
     'timeout',
-    text(`The scene was not over after ${limit / 1000} s.`, `场景在 ${limit / 1000} 秒内没有结束。`),
+    text(`The scene did not finish within ${limit / 1000} s.`, `场景在 ${limit / 1000} 秒内没有结束。`),
   );
 }
 
-/** Whether anybody listens there; a server that is frozen or busy still does. */
+/** Returns whether a server is listening on the endpoint. A frozen or busy server counts as listening. */
 async function isListening({ host, port }: Endpoint): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>();
   const socket = connect({ host, port });

@@ -1,22 +1,22 @@
-/** How many runs go side by side: one more whenever the processors have time left, as long as all get their turns in time. */
+/** Limits the number of parallel runs. Admits another run while there is spare CPU and scheduling lag stays low. */
 import { availableParallelism, cpus } from 'node:os';
 
-/** A run may wait for a turn for so long, ms: its leases and limits are many times that. */
+/** Maximum acceptable scheduling lag in milliseconds. Leases and timeouts are many times longer. */
 export const maxLag = 200;
-/** The processors are looked at so often while a run waits for its turn, ms: by then the last one to begin shows in their load. */
+/** CPU sampling interval while a run is queued, in milliseconds. Long enough for the newest run's load to show. */
 export const loadSampleInterval = 150;
-/** Runs wait most of the time, so a processor carries more than one; not more than so many. */
-const mostEach = 8;
-/** What a run with its servers may take of the machine's memory, bytes: three servers on Java are the largest. */
-const memoryEach = 1.2 * 2 ** 30;
-/** So many processors are idle before one more run begins: on servers that are there, and on ones that have to be started. */
+/** Maximum runs per processor. Runs spend most of their time waiting, so one processor can handle several. */
+const maxRunsPerCpu = 8;
+/** Memory needed for a run and its servers, in bytes. The worst case is three Java servers. */
+const memoryPerRun = 1.2 * 2 ** 30;
+/** Idle processors required to admit another run, on running servers (`run`) or on new ones (`servers`). */
 const spare = { run: 0.2, servers: 0.75 };
 
 export interface Machine {
   readonly processors: number;
-  /** Bytes that are left. */
+  /** Returns the available memory in bytes. */
   memory(): number;
-  /** Begins to measure. What it returns tells how many processors have been idle since, on average. */
+  /** Starts a measurement. The returned function gives the average number of idle processors since the start. */
   idle(): () => number;
 }
 
@@ -31,44 +31,44 @@ export const thisMachine: Machine = {
   },
 };
 
-/** What is going on when a run asks whether it may begin. */
+/** The machine's load at the time a run requests admission. */
 export interface Load {
   readonly running: number;
-  /** Processors that have been idle since the last run began. */
+  /** The average number of idle processors since the last run began. */
   readonly idle: number;
-  /** Whether there are servers that nobody uses. */
+  /** Whether an unused server set is available. */
   readonly hasServers: boolean;
 }
 
 export class ConcurrencyLimit {
   readonly #machine: Machine;
-  /** Idle processors are not always ours to have, as in a container with a quota: this is found by runs that came late. */
+  /** An adaptive limit, lowered when runs lag. Idle processors may be unusable, as in a container with a CPU quota. */
   #limit: number;
 
   constructor(machine: Machine) {
     this.#machine = machine;
-    this.#limit = machine.processors * mostEach;
+    this.#limit = machine.processors * maxRunsPerCpu;
   }
 
-  /** So many may run, however busy the machine looks. */
+  /** The number of runs allowed regardless of CPU load. */
   get least(): number {
     return Math.min(this.#machine.processors, Math.floor(this.#limit));
   }
 
-  /** Whether one more may begin. */
+  /** Returns whether another run may start. */
   admits({ running, idle, hasServers }: Load): boolean {
     if (running === 0) return true;
-    if (running + 1 > this.#limit || this.#machine.memory() < memoryEach) return false;
+    if (running + 1 > this.#limit || this.#machine.memory() < memoryPerRun) return false;
     return running < this.least || idle >= (hasServers ? spare.run : spare.servers);
   }
 
   /**
-   * A run has ended.
-   * @param late the latest turn in it came so much too late, ms
-   * @param others so many went beside it
+   * Adjusts the limit after a run ends.
+   * @param late The run's worst scheduling lag, in milliseconds.
+   * @param others The number of other runs in progress.
    */
   ended(late: number, others: number): void {
     if (late > maxLag) this.#limit = Math.max(1, Math.min(this.#limit - 1, others));
-    else if (late <= maxLag / 2) this.#limit = Math.min(this.#machine.processors * mostEach, this.#limit + 0.5);
+    else if (late <= maxLag / 2) this.#limit = Math.min(this.#machine.processors * maxRunsPerCpu, this.#limit + 0.5);
   }
 }

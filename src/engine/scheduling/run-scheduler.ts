@@ -1,4 +1,4 @@
-/** Runs that nobody watches go side by side, each on servers of its own; as many as the machine carries. */
+/** Schedules as many background runs in parallel as the machine can handle, each on its own servers. */
 
 import type { ServerSet } from '../servers/server-set.ts';
 import type { ServerSpec } from '../servers/server-spec.ts';
@@ -9,11 +9,11 @@ export interface SchedulerOptions extends ServerPoolOptions {
   readonly machine: Machine;
 }
 
-/** What came of a run. */
+/** How machine load affected a run. */
 export interface RunTiming {
-  /** The latest turn in it came so much too late, ms. */
+  /** The worst scheduling lag, in milliseconds. */
   readonly late: number;
-  /** It got its turns too late to be judged. */
+  /** Whether the lag was too high for a reliable verdict. */
   readonly starved: boolean;
 }
 
@@ -24,12 +24,14 @@ interface Waiting {
   begin(): void;
 }
 
-/** A run that was starved so often has the machine to itself from then on. */
-const together = 2;
-/** After so many tries in all something else keeps the machine busy, and the run says so. */
+/** The number of starved attempts after which a run is retried alone. */
+const parallelAttempts = 2;
+/**
+ * Maximum attempts per run. If all are starved, another program is loading the machine and the verdict reports that.
+ */
 const attempts = 6;
-/** Servers that nobody needs any more are kept so long for the next run, ms. */
-const kept = 10_000;
+/** How long idle servers are kept for the next run, in milliseconds. */
+const idleTimeout = 10_000;
 
 export class RunScheduler {
   readonly #options: SchedulerOptions;
@@ -48,7 +50,7 @@ export class RunScheduler {
     this.#pool = new ServerPool(options);
   }
 
-  /** So many are worth asking for at present: those that go side by side, and one that is ready for the next free moment. */
+  /** How many runs callers should submit at once: those that can run in parallel, plus one for the next free slot. */
   get width(): number {
     return Math.min(this.#pool.most, Math.max(this.#pace.least, this.#running + 1));
   }
@@ -59,19 +61,18 @@ export class RunScheduler {
   }
 
   /**
-   * Has a run played when its turn comes, on servers that nobody else uses meanwhile. One that was starved is played again, by
-   * itself if need be.
-   * @param run is told whether the run has the machine to itself
-   * @throws what `run` throws; what a runtime throws that cannot start the servers even once; the signal's reason
+   * Queues a run and executes it with exclusive use of a server set. A starved run is retried, alone if necessary.
+   * @param run Receives the servers and whether this is the only run in progress.
+   * @throws Any error from `run`, the runtime's error if no server set can start, or the signal's reason if aborted.
    */
   async schedule<T extends RunTiming>(
     specs: readonly ServerSpec[],
     signal: AbortSignal,
     run: (services: ServerSet, alone: boolean) => Promise<T>,
-    company: Parallelism = 'beside-others',
+    parallelism: Parallelism = 'beside-others',
   ): Promise<T> {
     for (let times = 1; ; times++) {
-      const alone = company === 'alone' || times > together;
+      const alone = parallelism === 'alone' || times > parallelAttempts;
       const ended = await this.#inTurn(alone, alone || times > 1, signal, async () => {
         const services = await this.#pool.take(specs, signal);
         try {
@@ -82,11 +83,11 @@ export class RunScheduler {
       });
       this.#pace.ended(ended.late, this.#running);
       if (!ended.starved || times >= attempts) return ended;
-      this.#options.log(`A run got its turn ${Math.round(ended.late)} ms too late, and is played again.`);
+      this.#options.log(`Retrying a run that was delayed by ${Math.round(ended.late)} ms of scheduling lag.`);
     }
   }
 
-  /** Stops the servers that are not the first. */
+  /** Stops all idle server sets except the primary one. */
   async close(): Promise<void> {
     clearTimeout(this.#idle);
     await this.#pool.close();
@@ -99,17 +100,20 @@ export class RunScheduler {
       signal.throwIfAborted();
       return await work();
     } finally {
-      // What comes next may need the machine to itself.
+      // The next run may need the machine to itself.
       if (this.#running === 1) await this.#pool.cancelStarts();
       this.#running -= 1;
       this.#alone = false;
       this.#next();
       const close = (): void => void this.close().catch((error) => this.#options.log(String(error)));
-      if (this.#running === 0) this.#idle = setTimeout(close, kept).unref();
+      if (this.#running === 0) this.#idle = setTimeout(close, idleTimeout).unref();
     }
   }
 
-  /** Resolves when it may begin. @param first before all others that wait */
+  /**
+   * Resolves when the run may start.
+   * @param first Whether to put the run at the front of the queue.
+   */
   #begins(alone: boolean, first: boolean, signal: AbortSignal): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const waiting: Waiting = { alone, begin: resolve };
@@ -127,7 +131,10 @@ export class RunScheduler {
     return promise.finally(() => signal.removeEventListener('abort', giveUp));
   }
 
-  /** Lets those begin whose turn it is. @param idle processors, as they were just measured */
+  /**
+   * Starts as many queued runs as the limit allows.
+   * @param idle The most recently measured number of idle processors.
+   */
   #next(idle = 0): void {
     const [next] = this.#waiting;
     const running = this.#running;

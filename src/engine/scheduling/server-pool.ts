@@ -1,4 +1,4 @@
-/** The servers of runs that go side by side: a set for each, and more sets when all are in use. */
+/** A pool of server sets, one for each parallel run. The pool grows when all sets are in use. */
 
 import { unlessAborted } from '../../platform/timeouts.ts';
 import type { Runtime } from '../../runtimes/runtime.ts';
@@ -6,11 +6,11 @@ import type { ServerSet } from '../servers/server-set.ts';
 import type { ServerSpec } from '../servers/server-spec.ts';
 
 export interface ServerPoolOptions {
-  /** The servers of the run in sight; while none is, one of the others uses them. */
+  /** The primary set, used by the run shown in the panel. Background runs borrow it when it is free. */
   readonly first: ServerSet;
-  /** Servers that nobody is told of. */
+  /** Creates an additional set whose status is not reported. */
   more(): ServerSet;
-  /** One more runtime, of the kind that the first servers run on. */
+  /** Creates another runtime of the same kind as the primary set's. */
   another(): Promise<Runtime>;
   log(line: string): void;
 }
@@ -18,14 +18,14 @@ export interface ServerPoolOptions {
 export class ServerPool {
   readonly #options: ServerPoolOptions;
   readonly #free: ServerSet[];
-  /** All but the first, also those that are starting. */
+  /** The additional sets, including those that are still starting. */
   readonly #made = new Set<ServerSet>();
   readonly #starts = new Set<Promise<void>>();
   #starting = new AbortController();
-  /** So many runs wait for servers. */
+  /** The number of runs waiting for servers. */
   #takers = 0;
   #freed = Promise.withResolvers<void>();
-  /** No more sets can be had. */
+  /** The maximum number of sets, lowered when a set fails to start. */
   #most = Number.POSITIVE_INFINITY;
 
   constructor(options: ServerPoolOptions) {
@@ -33,25 +33,25 @@ export class ServerPool {
     this.#free = [options.first];
   }
 
-  /** So many sets there are. */
+  /** The current number of sets. */
   get size(): number {
     return this.#made.size + 1;
   }
 
-  /** So many there can be; servers of the user's are there once. */
+  /** The maximum number of sets. With external servers, there is only one. */
   get most(): number {
     return this.#options.first.runtime?.kind === 'external' ? 1 : this.#most;
   }
 
   /**
-   * Takes a set with these servers. Where all are in use more are started, and the run takes whichever are free sooner:
-   * some take longer to start than a run takes.
-   * @throws what a runtime throws that cannot start the first servers; the signal's reason
+   * Acquires a set with these servers. If all sets are in use, starts another and takes whichever is available first,
+   * because some servers take longer to start than a run takes to finish.
+   * @throws The runtime's error if the primary set cannot start, or the signal's reason if aborted.
    */
   async take(specs: readonly ServerSpec[], signal: AbortSignal): Promise<ServerSet> {
     for (;;) {
       const ready = this.#free.filter((services) => services.has(specs));
-      // The first ones where they are free: they are those that can be looked at afterwards.
+      // Prefer the primary set, because the user can inspect its servers afterward.
       const found = ready.find((services) => services === this.#options.first) ?? ready[0] ?? this.#free.at(-1);
       if (!found) {
         await this.#untilFreed(specs, signal);
@@ -68,14 +68,14 @@ export class ServerPool {
     this.#freed = Promise.withResolvers();
   }
 
-  /** Gives up the servers that are still starting; resolves when nothing is left of them. */
+  /** Cancels the sets that are still starting. Resolves when they have been cleaned up. */
   async cancelStarts(): Promise<void> {
     this.#starting.abort();
     this.#starting = new AbortController();
     await Promise.all(this.#starts);
   }
 
-  /** Stops the servers that are not the first. */
+  /** Stops all idle sets except the primary one. */
   async close(): Promise<void> {
     const cancelled = this.cancelStarts();
     const idle = this.#free.filter((services) => services !== this.#options.first);
@@ -103,7 +103,7 @@ export class ServerPool {
     }
   }
 
-  /** Resolves with whether they run; if not, there are no more sets from now on than are left. */
+  /** Starts a set and returns whether it succeeded. A failure caps the pool at its remaining size. */
   async #start(services: ServerSet, specs: readonly ServerSpec[], signal: AbortSignal): Promise<boolean> {
     const { first, another, log } = this.#options;
     try {
@@ -115,7 +115,7 @@ export class ServerPool {
       signal.throwIfAborted();
       if (services === first) throw error;
       this.#most = this.size;
-      log(`No more than ${this.#most} runs go side by side: ${error}`);
+      log(`Limiting parallel runs to ${this.#most}: ${error}`);
       return false;
     }
   }

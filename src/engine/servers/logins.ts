@@ -1,4 +1,4 @@
-/** The logins of a run's servers: each has a password that is made for this run, and that only the processes know which log in by it. */
+/** The server logins for a run. Each password is generated for the run and given only to the processes that use it. */
 import { randomBytes } from 'node:crypto';
 import { processRedactor } from '../../redaction/process-secrets.ts';
 import type { Login } from '../../servers/core/admin.ts';
@@ -12,16 +12,16 @@ export class Logins {
     this.#services = services;
   }
 
-  /** Those that a service has to know. */
+  /** Returns the logins to create on a server. */
   of(service: string): Login[] {
     const { logins = [] } = this.#services.find(({ id }) => id === service) ?? {};
     return logins.map((user) => ({ user, password: this.#passwordOf(user) }));
   }
 
   /**
-   * What a process reaches a service by.
-   * @param as its login; undefined: the lab's own
-   * @throws Error when the service does not have it
+   * Returns the credentials that a process uses for a server.
+   * @param as The login name, or undefined for the administrator.
+   * @throws Error if the server has no such login.
    */
   for(service: string, as: string | undefined): Partial<Login> {
     if (as === undefined) return {};

@@ -15,7 +15,7 @@ interface Status extends Pick<ServerNode, 'id' | 'kind' | 'version'> {
 export interface ServerSetOptions {
   /** Replaces the built-in server definitions. */
   serviceOf?(kind: ServerKind): ServerAdmin;
-  /** Called at each change with the state of all. */
+  /** Called with the status of all servers whenever one changes. */
   changed?(status: Status[]): void;
   log(line: string): void;
 }
@@ -34,7 +34,7 @@ export class ServerSet {
     return this.#runtime;
   }
 
-  /** Whether all of these are ready. Two plans may use one ID for servers of different kinds. */
+  /** Returns whether all of these servers are ready. Two plans may use one ID for servers of different kinds. */
   has(wanted: readonly ServerSpec[]): boolean {
     return wanted.every((service) => this.#isReady(service));
   }
@@ -55,8 +55,9 @@ export class ServerSet {
   }
 
   /**
-   * Starts what does not run yet, side by side, on `runtime`. When one fails, the others of this call are stopped again.
-   * @throws HumanError of the runtime; the signal's reason when aborted
+   * Starts the missing servers in parallel on `runtime`. If one fails, stops the others that this call started.
+   * @throws HumanError if the runtime cannot start a server.
+   * @throws The signal's reason if aborted.
    */
   async start(
     runtime: Runtime,
@@ -109,7 +110,7 @@ export class ServerSet {
     }
   }
 
-  /** Stops all servers; safe to call at any time, twice too. */
+  /** Stops all servers. Idempotent and safe to call at any time. */
   async close(): Promise<void> {
     const runtime = this.#runtime;
     this.#runtime = undefined;
@@ -123,7 +124,7 @@ export class ServerSet {
     this.#set(describe(id, node, this.#runtime));
     node.onDown((reason) => {
       if (this.#running.get(id)?.node !== node) return;
-      this.#options.log(`${id} ended: ${reason}`);
+      this.#options.log(`${id} exited: ${reason}`);
       this.#set({ ...describe(id, node, this.#runtime), state: 'failed' });
     });
   }

@@ -1,4 +1,4 @@
-/** A client as a scene sees it: somebody who is asked for operations. */
+/** The handle that a scene uses to invoke operations on a client. */
 import type { ClientGroup } from '../processes/client-group.ts';
 import type { Recorder, WaitBounds } from '../recording/recorder.ts';
 import { isCompletion, Operation } from './operation.ts';
@@ -19,8 +19,8 @@ export class ClientHandle {
   }
 
   /**
-   * Boundaries between commands that it has passed so far: one before each that was sent, one after each that is over.
-   * Whoever arms a crash point at the n-th, for each n that an operation had, has visited them all.
+   * The number of command boundaries that the client has passed: one before each command and one after each completion.
+   * To visit every boundary of an operation, arm a crash point for each `nth` up to the operation's count.
    */
   get boundaries(): number {
     return this.#recorder.count(
@@ -29,12 +29,12 @@ export class ClientHandle {
     );
   }
 
-  /** Asks the process for an operation of its part, with a request that JSON can carry; it begins at once. */
+  /** Starts an operation of the process's part. The request must be JSON-serializable. */
   ask(operation: string, request: unknown): Operation {
     return this.#begin(operation, undefined, request);
   }
 
-  /** Asks the client for an operation of its role; it begins at once. */
+  /** Starts an operation of the client's role. */
   invoke(operation: string, key: string, value?: unknown): Operation {
     return this.#begin(operation, key, value);
   }
@@ -45,19 +45,20 @@ export class ClientHandle {
   }
 
   /**
-   * Resolves when the client connects to `service` the next time: to be asked for while that is down, and awaited once it is
-   * there again, as a client does not find that at once, and may give up meanwhile. Resolves at once in a run without faults.
-   * @throws HumanError 'scene-stuck' when it does not
+   * Resolves when the client next connects to `service`, or immediately in a run without faults. Call this while the
+   * server is down and await it after the restart: reconnecting takes time, and an operation started too early may
+   * fail.
+   * @throws HumanError 'scene-stuck' if the client does not connect in time.
    */
   connects(service: string): Promise<void> {
     if (this.#stage.faultless) return Promise.resolve();
     const { limit, signal } = this.#stage.bounds;
     const over = new AbortController();
     const wait = { what: `${this.name} connects to ${service}`, limit, signal: AbortSignal.any([signal, over.signal]) };
-    // No event tells of a connection, but the limit is the recorder's: that leaves out the time of a server's start.
+    // Connections produce no history event. Use the recorder only for its timeout, which excludes server startup time.
     const late = this.#recorder.until(() => false, wait).then(() => {});
     const back = Promise.race([this.#group.connects(this.name, service), late]).finally(() => over.abort());
-    // A scene may end, or fail, before it looks at this.
+    // The scene may end or fail before it awaits this promise.
     back.catch(() => {});
     return back;
   }

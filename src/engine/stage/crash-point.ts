@@ -1,28 +1,28 @@
-/** A place between two commands at which a process of a scene is to stand: there the scene kills it, freezes it or lets it go. */
+/** A point between two commands where a process waits for the scene to kill, freeze or resume it. */
 import type { Boundary } from '../../protocol/client-messages.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';
 import type { ClientGroup } from '../processes/client-group.ts';
 import type { Operation } from './operation.ts';
 
-/** Which boundary; the n-th that fits, by default the first. */
+/** Selects the nth matching command boundary, by default the first. */
 export type CrashPointFilter = Omit<Boundary, 'nth'> & Partial<Pick<Boundary, 'nth'>>;
 
 export class CrashPoint {
-  /** Resolves when the process stands there; never, when it does not come there. */
+  /** Resolves when the process reaches the crash point. Has no timeout. */
   readonly hit: Promise<true>;
-  readonly #comes: () => void;
-  #takeAway: () => void = () => {};
-  #letGo: (() => void) | undefined;
+  readonly #onHit: () => void;
+  #disarm: () => void = () => {};
+  #resume: (() => void) | undefined;
 
   constructor() {
     const { promise, resolve } = Promise.withResolvers<true>();
     this.hit = promise;
-    this.#comes = () => resolve(true);
+    this.#onHit = () => resolve(true);
   }
 
   /**
-   * Has a process stand there, and resolves once the process knows.
-   * @param faults undefined: the scene's faults are left out, and nothing stands
+   * Arms a crash point. Resolves when the process acknowledges it.
+   * @param faults Undefined if the scene runs without faults, in which case the process never waits.
    */
   static async arm(
     process: string,
@@ -32,27 +32,27 @@ export class CrashPoint {
   ): Promise<CrashPoint> {
     const point = new CrashPoint();
     if (!faults) return point;
-    point.#takeAway = await group.crashPoint(process, { nth: 1, ...where }, (at, go) => {
-      point.#letGo = faults.recordInjected({ fault: 'stop', target: process, by: 'scene', at }, go);
-      point.#comes();
+    point.#disarm = await group.crashPoint(process, { nth: 1, ...where }, (at, go) => {
+      point.#resume = faults.recordInjected({ fault: 'stop', target: process, by: 'scene', at }, go);
+      point.#onHit();
     });
     return point;
   }
 
   /**
-   * Resolves with true when the process stands there; with false when the operation is over before that, and nothing will
-   * stand there any more: code may never come to such a place.
+   * Resolves with true when the process reaches the crash point. Some code never does, so if the operation completes
+   * first, this disarms the point and resolves with false.
    */
   async reached(during: Operation): Promise<boolean> {
     const over = during.done.then(() => false);
     const reached = await Promise.race([this.hit, over]);
-    if (!reached) this.#takeAway();
+    if (!reached) this.#disarm();
     return reached;
   }
 
-  /** Lets it go on, or not stand there at all. */
+  /** Resumes the process, or disarms the crash point if it has not been reached. */
   release(): void {
-    this.#takeAway();
-    this.#letGo?.();
+    this.#disarm();
+    this.#resume?.();
   }
 }

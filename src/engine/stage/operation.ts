@@ -1,4 +1,4 @@
-/** An operation that a scene has asked for, and the moments of it that can be waited for. */
+/** An operation invoked by a scene, with methods for waiting on its progress. */
 import { isPreparation } from '../../protocol/command-classification.ts';
 import { HumanError } from '../../protocol/errors.ts';
 import type { Completion, Invoke, Unrecorded } from '../../protocol/history.ts';
@@ -10,12 +10,12 @@ import { isWaitTimeout } from '../recording/wait-timeout.ts';
 export class Operation {
   readonly op: number;
   readonly process: string;
-  /** Rejects with HumanError 'hung' when it does not come to its end. */
+  /** The operation's completion. Rejects with HumanError 'hung' if the operation times out. */
   readonly done: Promise<Completion>;
   readonly #who: { readonly operation: string; readonly process: string };
   readonly #bounds: WaitBounds;
   readonly #recorder: Recorder;
-  /** The arrival number of its first event. */
+  /** The arrival number of the operation's first event. */
   readonly #began: number;
 
   constructor(
@@ -33,13 +33,13 @@ export class Operation {
     this.done = ended.catch((error) => {
       throw isWaitTimeout(error) ? clientError({ kind: 'hung', ...who, error: '', stack: '' }) : error;
     }) as Promise<Completion>;
-    // A scene may end, or fail, before it looks at this operation.
+    // The scene may end or fail before it awaits this operation.
     this.done.catch(() => {});
   }
 
   /**
-   * Resolves when it has succeeded.
-   * @throws HumanError 'threw' when the client's code did; 'operation-failed' when it was refused, or ended otherwise
+   * Resolves when the operation succeeds.
+   * @throws HumanError 'threw' if the client's code threw, or 'operation-failed' for any other failure.
    */
   async ok(): Promise<Completion> {
     const end = await this.done;
@@ -51,41 +51,46 @@ export class Operation {
     );
     if (!gone && end.type === 'info')
       throw clientError({ kind: 'threw', ...this.#who, error, stack: '', line: end.line });
-    const what = `${process} ${operation}`;
-    throw new HumanError('operation-failed', text(`${what} failed: ${error}.`, `${what} 失败：${error}。`));
+    throw new HumanError(
+      'operation-failed',
+      text(`${process}'s ${operation} failed: ${error}.`, `${process} 的 ${operation} 失败：${error}。`),
+    );
   }
 
-  /** Resolves when it has sent a command to `service`, answered or not; or when it is over. */
+  /** Resolves when the operation has sent a command to `service` or has completed. Does not wait for the response. */
   async sent(service: string): Promise<void> {
     const { process, operation } = this.#who;
     const sending = this.#recorder.until(
       (event) => event.type === 'invoke' && event.parent === this.op && event.service === service,
-      { what: `${process} ${operation}: a command to ${service}`, ...this.#bounds, after: this.#began },
+      { what: `${process}'s ${operation} sends a command to ${service}`, ...this.#bounds, after: this.#began },
     );
     sending.catch(() => {});
     await Promise.race([sending, this.done]);
   }
 
-  /** Resolves when, from now on, it has asked a service for something and has the answer; or when it is over. */
+  /**
+   * Resolves when the operation's next command, ignoring setup commands, gets a response, or when the operation
+   * completes.
+   */
   async asked(): Promise<void> {
     const after = this.#recorder.mark();
     const over = this.done.then(() => undefined);
-    const asks = (event: Unrecorded): boolean =>
+    const isRequest = (event: Unrecorded): boolean =>
       event.type === 'invoke' && event.parent === this.op && !isPreparation(event.operation);
-    const ask = (async () => {
-      const sent = (await this.#recorder.until(asks, {
-        what: `${this.#who.process} ${this.#who.operation}: a command`,
+    const roundTrip = (async () => {
+      const sent = (await this.#recorder.until(isRequest, {
+        what: `${this.#who.process}'s ${this.#who.operation} sends a command`,
         ...this.#bounds,
         after,
       })) as Unrecorded<Invoke>;
       await this.#recorder.until((event) => isCompletion(event) && event.op === sent.op, {
-        what: `${this.#who.process} ${this.#who.operation}: ${sent.operation}`,
+        what: `${this.#who.process}'s ${this.#who.operation} gets a response to ${sent.operation}`,
         ...this.#bounds,
         after,
       });
     })();
-    ask.catch(() => {});
-    await Promise.race([ask, over]);
+    roundTrip.catch(() => {});
+    await Promise.race([roundTrip, over]);
   }
 }
 

@@ -11,29 +11,29 @@ import { ClientHandle } from './client-handle.ts';
 import { CrashPoint, type CrashPointFilter } from './crash-point.ts';
 import { isCompletion, type Operation } from './operation.ts';
 
-// Whoever writes a scene needs this file alone.
+// Re-exported so that scenes only need to import this file.
 export { type ClientHandle, isCompletion, type Operation };
 
-/** No event of a scene takes longer, ms: a lease is 1.5 s. The time that a server takes to come back does not count. */
+/** Timeout for each wait, in milliseconds, excluding server restarts. For comparison, a lease lasts 1.5 s. */
 const waitTimeout = 15_000;
 
 export interface StageOptions {
   readonly group: ClientGroup;
-  /** undefined: the scene's faults are left out. */
+  /** Undefined if the scene runs without faults. */
   readonly faults: ActiveFaults | undefined;
   readonly recorder: Recorder;
   readonly signal: AbortSignal;
-  /** Has every service say now what it holds. */
+  /** Records the current state of every server. */
   readonly look: () => Promise<void>;
-  /** No wait has a limit. */
+  /** Whether the run is being debugged, which disables wait timeouts. */
   readonly debugging: boolean;
-  /** The client that has a debugger. */
+  /** The name of the client being debugged. */
   readonly debugged?: string | undefined;
 }
 
 export class Stage {
   readonly signal: AbortSignal;
-  /** The client that somebody steps through; the others of the scene do not wait for a person. */
+  /** The name of the client being debugged. The other clients keep running while the user steps through it. */
   readonly debugged: string | undefined;
   readonly #limit: number;
   readonly #look: () => Promise<void>;
@@ -55,7 +55,7 @@ export class Stage {
     );
   }
 
-  /** A client of the scene. */
+  /** Returns the client with this name. */
   client(name: string): ClientHandle {
     const actor = this.#actors.get(name);
     if (!actor) throw new Error(`The scene has no client ${name}.`);
@@ -66,46 +66,49 @@ export class Stage {
     return [...this.#actors.values()];
   }
 
-  /** Places a fault on a client ('A'), a service ('redis') or a link ('A>redis'). It ends with the scene at the latest. */
+  /** Injects a fault into a client ('A'), server ('redis') or link ('A>redis'). The fault never outlasts the scene. */
   async fault(kind: FaultKind, target: string): Promise<void> {
     await this.#faults?.begin(kind, target, 'scene');
   }
 
   /**
-   * Has a process stand at a boundary between two of its commands, counted from now on: before one is sent, or after its
-   * reply has come. Only what comes there stands; the process serves others meanwhile. Resolves once the process knows.
+   * Makes a process wait at a command boundary, either before a command is sent or after its response arrives.
+   * Boundaries are counted from this call. Only the operation that reaches the boundary waits; the process keeps
+   * serving other requests. Resolves when the process acknowledges the crash point.
    */
   async crashPoint(process: string, where: CrashPointFilter): Promise<CrashPoint> {
     return CrashPoint.arm(process, where, this.#group, this.#faults);
   }
 
-  /** Undoes a fault. */
   async heal(kind: FaultKind, target: string): Promise<void> {
     await this.#faults?.end(kind, target);
   }
 
-  /** Has the run go on when a process crashes the next time: as {@link ClientGroup.tolerateCrash}. */
+  /** Lets the run continue after the process's next crash. See {@link ClientGroup.tolerateCrash}. */
   tolerateCrash(process: string, crashed: () => void): void {
     this.#group.tolerateCrash(process, crashed);
   }
 
-  /** Resolves when a reply, or a request, on a link ('A>redis') is held back. */
+  /** Resolves when a link ('A>redis') is holding back a response or request. */
   async held(link: string, direction: 'requests' | 'replies' = 'replies'): Promise<void> {
     await this.#faults?.link(link).held(direction);
   }
 
-  /** Resolves when the reply to a command is held back on its link. */
+  /** Resolves when the command's link is holding back its response. */
   async answered({ process, service, time }: Unrecorded<Invoke>): Promise<void> {
     const ago = (this.#recorder.now() - time) / 1e6;
     await this.#faults?.link(`${process}>${service}`).answered(performance.now() - ago);
   }
 
-  /** Has every service say now what it holds, and resolves when all have: who listens has heard it by then. */
+  /** Records the current state of every server. Listeners have received the events by the time this resolves. */
   refreshState(): Promise<void> {
     return this.#look();
   }
 
-  /** As {@link refreshState}, and the history has it with this time where a service has no `key`: of that no server speaks. */
+  /**
+   * Calls {@link refreshState}, then records an event if `key` does not exist, since servers do not report missing
+   * keys.
+   */
   async refreshKey(service: string, key: string): Promise<void> {
     await this.#look();
     if (this.latestValue(service, key) !== null) return;
@@ -113,44 +116,46 @@ export class Stage {
     this.#recorder.record(stateEvent(service, seen, this.#recorder.now(), this.#group.owners));
   }
 
-  /** Loses the reply by which `service` tells a client that it has `key`: it never arrives, and the connection breaks. */
-  loseGrant(asking: Operation, service: string, key: string): Promise<void> {
-    return this.atGrant(asking, service, key, () => this.fault('sever', `${asking.process}>${service}`));
+  /** Drops the response in which `service` grants `key` to the client, and severs the connection. */
+  loseGrant(pending: Operation, service: string, key: string): Promise<void> {
+    return this.atGrant(pending, service, key, () => this.fault('sever', `${pending.process}>${service}`));
   }
 
-  /** Has something happen while the reply is held by which `service` tells a client that it has `key`: as {@link atReply}. */
-  atGrant(asking: Operation, service: string, key: string, meanwhile: () => Promise<void>): Promise<void> {
-    const { process } = asking;
-    // A value that names nobody is whoever's asks: a server may have made it, and only its reply tells.
+  /** Runs `meanwhile` while holding back the response that grants `key` to the client. See {@link atReply}. */
+  atGrant(pending: Operation, service: string, key: string, meanwhile: () => Promise<void>): Promise<void> {
+    const { process } = pending;
+    // Attribute an unowned value to the requester. The server may have generated it, so only the response would
+    // identify it.
     const isGranted = (): boolean => {
       const isAbout = (event: Unrecorded): event is Unrecorded<ServerState> =>
         event.type === 'state' && event.key === key && event.service === service;
       const last = this.#recorder.last(isAbout) as Unrecorded<ServerState> | undefined;
-      // What a queue itself holds, before anybody stands in it, is nobody's lock.
+      // The data in an empty queue's parent znode is not a lock.
       return last !== undefined && last.value !== null && last.session !== null && (last.owner ?? process) === process;
     };
-    return this.atReply(asking, service, isGranted, meanwhile);
+    return this.atReply(pending, service, isGranted, meanwhile);
   }
 
   /**
-   * Has something happen while a certain reply of `service` is held. Each is held until the servers have said what they have, and
-   * goes on its way unless `isIt` then. Resolves when that is done, or when the client's operation `asking` is over without it.
+   * Runs `meanwhile` while holding back a specific response from `service`. Each response is held until the server
+   * state has been refreshed, then delivered unless `isTarget` returns true. Resolves when `meanwhile` has finished, or
+   * when the `pending` operation completes without a matching response.
    */
   async atReply(
-    asking: Operation,
+    pending: Operation,
     service: string,
-    isIt: () => boolean,
+    isTarget: () => boolean,
     meanwhile: () => Promise<void>,
   ): Promise<void> {
-    const target = `${asking.process}>${service}`;
+    const target = `${pending.process}>${service}`;
     const link = this.#faults?.link(target);
     await this.fault('hold', target);
     while (link) {
-      const over = await Promise.race([asking.done.then(() => true), link.held('replies').then(() => false)]);
-      // Whatever comes next is not to be held any more.
+      const over = await Promise.race([pending.done.then(() => true), link.held('replies').then(() => false)]);
+      // Stop holding responses, so that later operations are unaffected.
       if (over) return this.heal('hold', target);
       await this.#look();
-      if (isIt()) break;
+      if (isTarget()) break;
       link.releaseHeld('replies');
     }
     await meanwhile();
@@ -158,46 +163,45 @@ export class Stage {
   }
 
   /**
-   * Resolves when the server itself says that `key` belongs to the process `owner` (null: to nobody).
-   * @param service whose word counts, where there are several that may have the key
+   * Resolves when a server reports that the process `owner` owns `key` or, if `owner` is null, that the key is free.
+   * @param service The server to watch, if several may have the key.
    */
   async owned(key: string, owner: string | null, service?: string): Promise<ServerState> {
     const about = (event: Unrecorded): event is Unrecorded<ServerState> =>
       event.type === 'state' && event.key === key && (service === undefined || event.service === service);
-    const fits = (event: Unrecorded): boolean =>
+    const matches = (event: Unrecorded): boolean =>
       about(event) && (owner === null ? event.value === null : event.owner === owner);
     const last = this.#recorder.last(about);
-    if (last && fits(last)) return last as ServerState;
+    if (last && matches(last)) return last as ServerState;
     const what = `${owner === null ? `${key} is free` : `${key} = ${owner}`}${service ? ` on ${service}` : ''}`;
-    return (await this.#recorder.until(fits, { what, ...this.bounds })) as ServerState;
+    return (await this.#recorder.until(matches, { what, ...this.bounds })) as ServerState;
   }
 
   /**
-   * Resolves when the server itself has said of so many nodes of `process` that they stand in the queue for `key`, with the
-   * last of them.
+   * Waits until the server has reported `nodes` znodes owned by `process` in the queue for `key`. Returns the last one.
    */
   async queued(key: string, process: string, nodes = 1): Promise<ServerState> {
-    const stood = new Set<string>();
-    const fits = (event: Unrecorded): boolean => {
+    const queuedNodes = new Set<string>();
+    const matches = (event: Unrecorded): boolean => {
       if (event.type !== 'state' || event.queue !== key || event.owner !== process || event.value === null)
         return false;
-      return stood.add(event.key).size === nodes;
+      return queuedNodes.add(event.key).size === nodes;
     };
-    const what = `${process} has ${nodes > 1 ? 'another' : 'an'} ephemeral node below ${key}`;
-    return (await this.#recorder.until(fits, { what, ...this.bounds, after: 0 })) as ServerState;
+    const what = `${process} has ${nodes > 1 ? 'another' : 'an'} ephemeral node under ${key}`;
+    return (await this.#recorder.until(matches, { what, ...this.bounds, after: 0 })) as ServerState;
   }
 
   /**
-   * Resolves when a server has said what `fits`, now or before in this run: that a transaction is prepared, that a row is
-   * there, that somebody waits.
-   * @param what for the message when it does not come: 'o-1 is prepared in accounts'
+   * Resolves when a server reports a matching state, such as a prepared transaction, a row or a blocked session.
+   * Earlier events in this run also count.
+   * @param what The condition, for the timeout message: 'o-1 is prepared in accounts'.
    */
-  async waitForState(what: string, fits: (said: Unrecorded<ServerState>) => boolean): Promise<ServerState> {
-    const isIt = (event: Unrecorded): boolean => event.type === 'state' && fits(event);
-    return (await this.#recorder.until(isIt, { what, ...this.bounds, after: 0 })) as ServerState;
+  async waitForState(what: string, matches: (state: Unrecorded<ServerState>) => boolean): Promise<ServerState> {
+    const isTarget = (event: Unrecorded): boolean => event.type === 'state' && matches(event);
+    return (await this.#recorder.until(isTarget, { what, ...this.bounds, after: 0 })) as ServerState;
   }
 
-  /** What a server has said last of a key; null: that it has none, or nothing yet. */
+  /** Returns a key's last reported value, or null if the key does not exist or has not been reported. */
   latestValue(service: string, key: string): string | null {
     const last = this.#recorder.last(
       (event) => event.type === 'state' && event.service === service && event.key === key,
@@ -205,17 +209,17 @@ export class Stage {
     return last?.type === 'state' ? last.value : null;
   }
 
-  /** Tells `listener` of each event as it arrives, from now on; returns what ends that. */
+  /** Calls `listener` with each new event. Returns a function that unsubscribes. */
   listen(listener: (event: Unrecorded) => void): () => void {
     return this.#recorder.listen(listener);
   }
 
-  /** Whether it is played without the faults that belong to it. */
+  /** Whether the scene is running without its faults. */
   get faultless(): boolean {
     return this.#faults === undefined;
   }
 
-  /** Limit and signal for a wait. */
+  /** The timeout and abort signal for waits. */
   get bounds(): WaitBounds {
     return { limit: this.#limit, signal: this.signal };
   }

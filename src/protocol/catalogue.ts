@@ -1,4 +1,4 @@
-/** What is known of the labs without running one: read by trees, palettes, the panel and the command line. */
+/** Static lab metadata, used by tree views, quick picks, the panel and the CLI. */
 import * as v from 'valibot';
 import { meanings } from './lab-data-annotations.ts';
 import type { Text } from './text.ts';
@@ -8,7 +8,7 @@ import { bilingual } from './text-schema.ts';
 export const track = v.picklist(['locks', 'transactions', 'services']);
 export type Track = v.InferOutput<typeof track>;
 
-/** In the order in which they are offered. */
+/** Track titles, in display order. */
 export const trackTitles: Readonly<Record<Track, Text>> = {
   locks: text('Locks', '锁'),
   transactions: text('Transactions', '事务'),
@@ -18,71 +18,74 @@ export const trackTitles: Readonly<Record<Track, Text>> = {
 export const sceneInfo = v.object({
   id: v.string(),
   title: bilingual,
-  /** What happens and what to look at; Markdown with `code` and **bold** only. */
+  /** The scene's description, including what to watch for. Markdown, limited to `code` and **bold**. */
   text: bilingual,
   processes: v.array(v.string()),
-  /** The lanes that its text asks to look at: a process, a server, or those rows of one that have a word in their key ('orders:prepared'). */
+  /**
+   * The lanes that the description refers to: a process, a server, or a server's rows whose keys contain a given word
+   * ('orders:prepared').
+   */
   look: v.optional(v.array(v.string())),
-  /** It shows what no client's code can mend: no part of the exercise. */
+  /** Whether the scene shows a problem that no client code can fix, which excludes it from the exercise. */
   beyond: v.optional(v.boolean()),
 });
 export type SceneInfo = v.InferOutput<typeof sceneInfo>;
 
-/** What the learner writes. Files are relative to the folder of labs, '/'-separated. */
+/** A lab's exercise. File paths are relative to the labs folder and use '/' as the separator. */
 export const exercise = v.object({
-  /** As it is given. */
+  /** The starter file. */
   file: v.string(),
-  /** Ours. */
+  /** The built-in solution file. */
   solution: v.string(),
-  /** What is to be done, in a sentence or two. */
+  /** The task, in one or two sentences. */
   text: bilingual,
-  /** Markdown, each telling more than the one before. */
+  /** Hints in Markdown, each revealing more than the previous one. */
   hints: v.array(bilingual),
 });
 
-/** What is asked about the lab's subject in an interview. All texts are Markdown. */
+/** An interview question about the lab's topic. All text is Markdown. */
 export const card = v.object({
   question: bilingual,
-  /** What one says in half a minute. */
+  /** An answer that takes about 30 seconds to say. */
   answer: bilingual,
-  /** What is asked then, each with a scene that shows the answer. */
+  /** Follow-up questions, each with a scene that demonstrates the answer. */
   next: v.array(
     v.object({ question: bilingual, answer: bilingual, lab: v.string(), scene: v.string(), client: v.string() }),
   ),
 });
 export type InterviewCard = v.InferOutput<typeof card>;
 
-/** The client whose code is the learner's. */
+/** The ID of the client that runs the learner's code. */
 export const mine = 'mine';
 
 export const labInfo = v.object({
   id: v.string(),
-  /** Absolute path of its folder, for a lab of the workspace; its files are absolute paths, too. */
+  /** The absolute path of a workspace lab's folder. A workspace lab's file paths are also absolute. */
   folder: v.optional(v.string()),
   track,
   title: bilingual,
   summary: bilingual,
-  /** What the client 'reference' does, by which it holds. */
+  /** An explanation of why the reference client passes. */
   why: v.optional(bilingual),
-  /** About how long it takes to read its guide and to play its scenes. */
+  /** The estimated time to read the guide and run the scenes. */
   minutes: v.optional(v.number()),
-  /** `version`: the oldest that will do; absent: any. */
+  /** The required servers. `version` is the minimum version, if there is one. */
   services: v.array(v.object({ id: v.string(), kind: v.string(), version: v.optional(v.string()) })),
   scenes: v.array(sceneInfo),
-  /** The code a client can run; `file` is relative to the folder of labs, '/'-separated. */
+  /** The available client implementations. `file` is relative to the labs folder and uses '/' as the separator. */
   clients: v.array(v.object({ id: v.string(), title: bilingual, file: v.string() })),
   exercise,
-  /** Absent: nobody has written one. */
+  /** The interview card, if the lab has one. */
   card: v.optional(card),
   meanings: v.optional(meanings),
-  /** Break My Code can search what a client does in it. */
+  /** Whether the lab supports Break My Code. */
   searched: v.optional(v.boolean()),
 });
 export type LabInfo = v.InferOutput<typeof labInfo>;
 
 export const catalogue = v.array(labInfo);
 
-/** Labs by track, in the order of the tracks; a track without labs is left out. */
+/** Groups labs by track, in display order. Omits empty tracks. */
 export function byTrack(labs: readonly LabInfo[]): { track: Track; labs: LabInfo[] }[] {
   return (Object.keys(trackTitles) as Track[])
     .map((track) => ({ track, labs: labs.filter((lab) => lab.track === track) }))

@@ -1,4 +1,4 @@
-/** Whose code the clients of a lab can run: ours, the learner's, a library's. */
+/** The code that a lab's clients can run: a built-in client, the learner's exercise or a third-party library. */
 import { type LabInfo, mine } from './catalogue.ts';
 import { librariesIn, sourceOf } from './library-list.ts';
 import type { Text } from './text.ts';
@@ -8,11 +8,11 @@ export interface CodeChoice {
   readonly id: string;
   readonly title: Text;
   readonly whose: 'lab' | 'learner' | 'library';
-  /** The one to read, relative to the folder of labs; the learner's is not known here. */
+  /** The source file to display, relative to the labs folder. Absent for the learner's code. */
   readonly file?: string;
 }
 
-/** In the order in which they are offered. */
+/** Returns a lab's choices in display order. */
 export function codeChoices(lab: Pick<LabInfo, 'id' | 'clients'>): readonly CodeChoice[] {
   return [
     ...lab.clients.map((client): CodeChoice => ({ ...client, whose: 'lab' })),

@@ -1,21 +1,26 @@
-/** Between the lab process and a client whose main thread does nothing else. */
+/**
+ * The control channels between the lab process and a client. They work even while the client's main thread is blocked.
+ */
 
-/** The JavaScript heap of a client, MiB. */
+/** A client's JavaScript heap limit, in MiB. */
 export const clientHeap = 256;
 
-/** Given to a client that is to have a watchdog of its own, or to tell its turns to the lab process, which watches it. */
+/**
+ * Flags that make a client run its own watchdog (`inside`) or report its event loop turns to the lab process
+ * (`outside`).
+ */
 export const watchdogFlags = { inside: '--watched', outside: '--tells-turns' } as const;
 
-/** The descriptors after stdin, stdout, stderr and Node's own channel: for a frozen main thread, and for whoever watches it. */
+/** File descriptors for freeze control and the watchdog. They follow stdin, stdout, stderr and Node's IPC channel. */
 export const descriptors = { control: 4, watchdog: 5 } as const;
 
 export const controlLine = {
-  /** The main thread stands, and reads nothing but the next line. */
+  /** The main thread is frozen until it reads the next control line. */
   frozen: 'frozen',
   thaw: 'thaw',
-  /** The watchdog's. */
+  /** The watchdog detected a blocked main thread. */
   paused: 'paused',
   resumed: 'resumed',
-  /** It has more memory than it may have, and ends itself. */
+  /** The client exceeded its memory limit and is terminating. */
   memory: 'memory',
 } as const;

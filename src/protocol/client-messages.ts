@@ -1,4 +1,4 @@
-/** Messages between the lab process and a client process. The client's code is not trusted: what it sends is checked. */
+/** Messages between the lab process and a client process. Client code is untrusted, so its messages are validated. */
 import * as v from 'valibot';
 import { completion, invoke, passed, type SourceLine, sourceLine, watch } from './history.ts';
 
@@ -6,7 +6,7 @@ const { index: _i, ...invokeFields } = invoke.entries;
 const { index: _j, ...completionFields } = completion.entries;
 const { index: _k, ...watchFields } = watch.entries;
 
-/** How a client reaches a service: always one of the lab's proxies. */
+/** A client's connection settings for a server. The address is always one of the lab's proxies. */
 export interface ClientLink {
   readonly kind: string;
   readonly host: string;
@@ -14,44 +14,44 @@ export interface ClientLink {
   readonly user?: string;
   readonly password?: string;
   readonly database?: string;
-  /** After how much silence a session is to end, ms; where a service has sessions. */
+  /** Session timeout in milliseconds, for servers that have sessions. */
   readonly sessionTimeout?: number;
 }
 
-/** How a client asks other processes, and lets itself be asked. */
+/** Settings for calls between processes. */
 export interface PeerCalls {
-  /** By name of the process: the port of the link to it, on 127.0.0.1. */
+  /** The port of the link to each process on 127.0.0.1, by process name. */
   readonly ports: Readonly<Record<string, number>>;
-  /** Whether others may ask it. */
+  /** Whether the client accepts calls from other processes. */
   readonly serves: boolean;
-  /** Known to the processes of the run alone. */
+  /** A secret shared only by the run's processes. */
   readonly token: string;
-  /** So long it waits for a reply, ms. */
+  /** Call timeout in milliseconds. */
   readonly limit: number;
 }
 
-/** What a client runs of its code. */
+/** The export that a client runs. */
 export type ClientEntry =
-  /** The default export, as what the role asks for: 'lock'. */
+  /** The default export, which implements a role such as 'lock'. */
   | { readonly role: string }
-  /** The export of this name, which makes an object with a method for each of the operations. */
+  /** A named export that creates an object with a method for each operation. */
   | { readonly part: string; readonly operations: readonly string[] };
 
-/** Where a client is to stand: at the n-th boundary that fits. What is left out fits whatever is there. */
+/** Selects the nth matching command boundary at which a client should wait. Omitted fields match anything. */
 export interface Boundary {
-  /** Before a command is sent; after its reply has come, before the code has it. */
+  /** Either before a command is sent, or after its response arrives but before the code receives it. */
   readonly side?: 'before' | 'after';
-  /** Of the command: 'postgres.query', 'call reserve', 'redis.xadd'. */
+  /** The command's operation name: 'postgres.query', 'call reserve', 'redis.xadd'. */
   readonly operation?: string;
-  /** The server, or the process, that the command goes to. */
+  /** The server or process that the command is sent to. */
   readonly service?: string;
-  /** What the statement, the arguments or the request contain, in capitals or not: 'commit prepared'. */
+  /** Case-insensitive text that the statement, arguments or request must contain, such as 'commit prepared'. */
   readonly words?: string;
   /** The operation that issues the command: 'release'. */
   readonly during?: string;
-  /** Where in the client's code it is issued. */
+  /** The source line that issues the command. */
   readonly line?: SourceLine;
-  /** Counts from 1. */
+  /** The occurrence number, starting at 1. */
   readonly nth: number;
 }
 
@@ -59,85 +59,88 @@ export type ToClient =
   | {
       readonly type: 'load';
       readonly name: string;
-      /** Its place among the clients of the run, from 0. */
+      /** The client's zero-based index in the run. */
       readonly ordinal: number;
-      /** Number of its first command: one that was started again goes on counting. */
+      /** The number of the client's first command. A restarted client continues its numbering. */
       readonly firstCommand: number;
       readonly runs: ClientEntry;
       /** Absolute path of the code to run. */
       readonly file: string;
-      /** Waits for a debugger before it loads the code, and tells where it listens. */
+      /** Whether to report a debug port and wait for a debugger before loading the code. */
       readonly debug: boolean;
-      /** Lines are reported relative to this folder where they lie below `root`. */
+      /** The labs folder. Source lines in built-in labs and patterns are reported relative to it. */
       readonly labs: string;
       readonly links: Readonly<Record<string, ClientLink>>;
       readonly calling: PeerCalls;
     }
-  /** The run begins. `epoch`: zero of its clock, `process.hrtime.bigint()` of the lab process as a decimal string. */
+  /** Starts the run. `epoch` is time zero: the lab process's `process.hrtime.bigint()` as a decimal string. */
   | { readonly type: 'begin'; readonly epoch: string }
   | {
       readonly type: 'invoke';
-      /** Which of the process's clients is asked. */
+      /** The target client within the process. */
       readonly name: string;
       readonly op: number;
       readonly operation: string;
       readonly key?: string;
       readonly value?: unknown;
     }
-  /** Arms a crash point, which is confirmed; it is for one time. */
+  /** Arms a one-shot crash point. The client acknowledges with `armed`. */
   | { readonly type: 'arm'; readonly name: string; readonly id: number; readonly boundary: Boundary }
-  /** Takes a crash point away, and lets go on what stands there. */
+  /** Disarms a crash point and resumes any operation that is waiting there. */
   | { readonly type: 'go'; readonly name: string; readonly id: number }
-  /** How far its clock is ahead from now on, ms; less than 0: behind. */
+  /** Sets the clock skew in milliseconds. A negative value sets the clock back. */
   | { readonly type: 'clock'; readonly ahead: number }
   | { readonly type: 'freeze' }
-  /** The run is over, and the process is kept for another. */
+  /** Ends the run and prepares the process for reuse. */
   | { readonly type: 'leave' };
 
-/** Which of the process's clients it is that speaks. */
-const speaker = { client: v.string() };
+/** The client within the process that sent the message. */
+const sender = { client: v.string() };
 const port = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535));
 const failure = { error: v.string(), stack: v.string(), line: v.optional(sourceLine) };
 
 export const fromClient = v.variant('type', [
-  /** `port`: where it can be asked, on 127.0.0.1. */
-  v.object({ type: v.literal('loaded'), ...speaker, port: v.optional(port) }),
-  /** The code cannot be run. 'compile': it is no TypeScript that runs; 'shape': it exports the wrong thing; 'threw': it threw while it was loaded. */
-  v.object({ type: v.literal('unfit'), why: v.picklist(['compile', 'shape', 'threw']), ...speaker, ...failure }),
-  /** An error that nobody caught, of whichever of its clients; the process ends with it. */
+  /** The code has loaded. `port` is where the client accepts calls on 127.0.0.1. */
+  v.object({ type: v.literal('loaded'), ...sender, port: v.optional(port) }),
+  /**
+   * The code cannot run: it does not compile ('compile'), has the wrong exports ('shape') or threw while loading
+   * ('threw').
+   */
+  v.object({ type: v.literal('unfit'), why: v.picklist(['compile', 'shape', 'threw']), ...sender, ...failure }),
+  /** One of the process's clients threw an uncaught error, and the process is exiting. */
   v.object({ type: v.literal('crashed'), ...failure }),
-  /** A command to a service: its invoke, then its completion; and what a watch tells that it has set. */
+  /** A command's invocation or completion, or a notification from a watch that a command set. */
   v.object({
     type: v.literal('event'),
-    ...speaker,
+    ...sender,
     event: v.variant('type', [v.object(invokeFields), v.object(completionFields), v.object(watchFields)]),
   }),
-  /** An operation that was asked for has ended; when, is for the lab process to say. */
+  /** An invoked operation has completed. The lab process assigns the timestamp. */
   v.object({
     type: v.literal('done'),
-    ...speaker,
+    ...sender,
     op: completionFields.op,
     outcome: v.pick(v.object(completionFields), ['type', 'value', 'token', 'fence', 'lease', 'error', 'line']),
   }),
-  /** A debugger can attach here, on 127.0.0.1. */
-  v.object({ type: v.literal('debugger'), ...speaker, port }),
-  /** It will stand where it was told to. */
-  v.object({ type: v.literal('armed'), ...speaker, id: v.number() }),
-  /** It stands there. */
-  v.object({ type: v.literal('crash-point'), ...speaker, id: v.number(), at: passed }),
+  /** The port on 127.0.0.1 that a debugger can attach to. */
+  v.object({ type: v.literal('debugger'), ...sender, port }),
+  /** Acknowledges `arm`. */
+  v.object({ type: v.literal('armed'), ...sender, id: v.number() }),
+  /** The client is waiting at a crash point. */
+  v.object({ type: v.literal('crash-point'), ...sender, id: v.number(), at: passed }),
   v.object({ type: v.literal('thawed') }),
-  /** Nothing of the run that it was to leave goes on any more. */
+  /** Acknowledges `leave`, once all activity from the run has stopped. */
   v.object({ type: v.literal('left') }),
-  /** Its main thread got a turn so much too late, ms, and not for what it was doing itself. */
+  /** The main thread's scheduling lag in milliseconds. Delays caused by its own work do not count. */
   v.object({ type: v.literal('late'), late: v.number() }),
-  /** It has connected to a service anew: commands sent before that were refused. */
-  v.object({ type: v.literal('connected'), ...speaker, service: v.string() }),
-  /** It has a session at a service: what the server says of that session it says of this client. */
+  /** The client has reconnected to a server. Commands sent while it was disconnected were rejected. */
+  v.object({ type: v.literal('connected'), ...sender, service: v.string() }),
+  /** The client has opened a session. Server state that belongs to the session is attributed to this client. */
   v.object({
     type: v.literal('session'),
-    ...speaker,
+    ...sender,
     service: v.string(),
-    /** What it speaks to the service by. */
+    /** The driver library used for the session. */
     library: v.pipe(v.string(), v.maxLength(100)),
     id: v.string(),
   }),

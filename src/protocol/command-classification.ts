@@ -1,4 +1,4 @@
-/** What a command of the history means, where that is the same for every lab. */
+/** Classifies the commands in a history, independently of any lab. */
 import type { Completion, HistoryEvent } from './history.ts';
 
 const preparing: ReadonlySet<string> = new Set(
@@ -8,25 +8,25 @@ const preparing: ReadonlySet<string> = new Set(
 );
 
 /**
- * Whether a command only prepares what is to be asked for, as a subscription to the channel on which an answer may come:
- * whoever has sent nothing else stands in no queue yet.
- * @param operation 'redis.subscribe'
+ * Returns whether a command only sets up a later request, for example by subscribing to a notification channel. A
+ * client that has sent only setup commands is not yet queued for a lock.
+ * @param operation An operation name such as 'redis.subscribe'.
  */
 export function isPreparation(operation: string): boolean {
   return preparing.has(operation);
 }
 
-/** Whether a command is SQL. @param operation 'postgres.query' */
+/** Returns whether an operation, such as 'postgres.query', is a SQL statement. */
 export const isStatement = (operation: string): boolean => operation.endsWith('.query');
 
 const verb = /^\s*((?:commit|rollback)\s+prepared|prepare\s+transaction|xa\s+[a-z]+|[a-z]+)/i;
 
-/** What a statement of SQL does, as people call it: 'UPDATE', 'COMMIT PREPARED', 'XA COMMIT'. */
+/** Returns a SQL statement's command name, such as 'UPDATE', 'COMMIT PREPARED' or 'XA COMMIT'. */
 export function verbOf(statement: string): string {
   return (verb.exec(statement)?.[1] ?? '').toUpperCase().replace(/\s+/g, ' ');
 }
 
-/** Whether a transaction is open after a statement. Of several in one it is not known, and taken for ended. */
+/** Returns whether a transaction is open after a statement. A multi-statement string is assumed to end it. */
 export function leavesTransactionOpen(statement: string, wasOpen: boolean): boolean {
   const does = verbOf(statement);
   if (/;\s*\S/.test(statement) || /COMMIT|ROLLBACK|PREPARE|^END/.test(does)) return false;
@@ -36,8 +36,9 @@ export function leavesTransactionOpen(statement: string, wasOpen: boolean): bool
 const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper\.(get|exists|children))$/;
 
 /**
- * What a command does to what others see. In doubt it writes: a SELECT may lock, or call a function that does.
- * @param words what is sent, in a line
+ * Classifies a command's effect on shared state. Uncertain cases count as writes, because a SELECT may take locks or
+ * call a function that writes.
+ * @param words The command's text, on one line.
  */
 export function effectOf(operation: string, words: string): 'none' | 'reads' | 'writes' {
   if (!isStatement(operation)) return reading.test(operation) ? 'reads' : 'writes';
@@ -45,12 +46,12 @@ export function effectOf(operation: string, words: string): 'none' | 'reads' | '
   return verbOf(words) === 'SELECT' && !/[(;…]|\b(for|into|lock)\b/i.test(words) ? 'reads' : 'writes';
 }
 
-/** Whether a command calls a script by its hash, and so counts on the server to know it. */
+/** Returns whether a command calls a script by hash, and therefore depends on the server's script cache. */
 export function isCallByHash(operation: string): boolean {
   return operation === 'redis.evalsha';
 }
 
-/** Whether a server has refused a command since it does not know the script. */
+/** Returns whether the server rejected a command because its script was not cached. */
 export function isUnknownScript(event: HistoryEvent): event is Completion {
   return (event.type === 'fail' || event.type === 'info') && event.error?.includes('NOSCRIPT') === true;
 }

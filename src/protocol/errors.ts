@@ -2,8 +2,8 @@ import type { Text } from './text.ts';
 import { text } from './text.ts';
 
 /**
- * An error meant for the person at the keyboard: what went wrong and what to do next, in both languages.
- * Anything else that is thrown is a bug of ours and is reported with its stack.
+ * A user-facing error that gives the cause and the next step in both languages. Any other error is treated as a bug in
+ * Distributed Lab and is reported with its stack trace.
  */
 export class HumanError extends Error {
   readonly code: string;
@@ -11,9 +11,9 @@ export class HumanError extends Error {
   readonly next: Text | undefined;
 
   /**
-   * @param code stable, kebab-case, for tests and `--json` ('no-engine', 'image-stalled')
-   * @param cause what happened, one sentence
-   * @param next the next step, one sentence or one command
+   * @param code A stable kebab-case ID for tests and `--json`, such as 'no-engine' or 'image-stalled'.
+   * @param cause What happened, in one sentence.
+   * @param next The next step, as one sentence or one command.
    */
   constructor(code: string, cause: Text, next?: Text, options?: ErrorOptions) {
     super(next ? `${cause.en} ${next.en}` : cause.en, options);
@@ -25,14 +25,14 @@ export class HumanError extends Error {
 }
 
 export function cancelledError(): HumanError {
-  return new HumanError('cancelled', text('Cancelled.', '已取消。'));
+  return new HumanError('cancelled', text('Canceled.', '已取消。'));
 }
 
 export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** An error as it travels between processes. */
+/** An error serialized for sending between processes. */
 export interface ErrorReport {
   readonly code: string;
   readonly text: Text;
@@ -40,19 +40,21 @@ export interface ErrorReport {
   readonly stack?: string | undefined;
 }
 
-/** Turns anything thrown into an {@link ErrorReport}; a non-human error keeps its stack and says that it is our bug. */
+/**
+ * Converts a thrown value to an {@link ErrorReport}. Anything but a HumanError is reported as a bug, with its stack.
+ */
 export function reportOf(error: unknown): ErrorReport {
   if (error instanceof HumanError) return { code: error.code, text: error.text, next: error.next };
   const e = error instanceof Error ? error : new Error(String(error));
   return {
     code: 'bug',
-    text: text(`Distributed Lab failed: ${e.message}`, `Distributed Lab 内部出错：${e.message}`),
-    next: text('The log has the details; please report it.', '详情见日志，欢迎反馈这个问题。'),
+    text: text(`Internal error in Distributed Lab: ${e.message}`, `Distributed Lab 内部出错：${e.message}`),
+    next: text('Please report this bug. The log has the details.', '详情见日志，欢迎反馈这个问题。'),
     stack: e.stack,
   };
 }
 
-/** The reverse of {@link reportOf}, on the receiving side. */
+/** Rebuilds an error from a report created by {@link reportOf}. */
 export function errorOf(report: ErrorReport): HumanError {
   const error = new HumanError(report.code, report.text, report.next);
   if (report.stack) error.stack = report.stack;

@@ -1,7 +1,9 @@
 /**
- * The history of a run: what is written to the file, what the checkers read and what the panel draws.
- * One JSON object a line, the header first. The tables of `docs/history.md` are made of the fields and their comments.
- * Operations follow Jepsen: an `invoke`, then one of `ok` (it happened), `fail` (it did not) or `info` (nobody knows).
+ * The schema of a run's history, which is saved to a file, read by the checkers and drawn by the panel. The file has
+ * one JSON object per line, starting with the header. The tables in `docs/history.md` are generated from these fields
+ * and their comments.
+ * Operations follow Jepsen's model: an `invoke` is followed by `ok` (it took effect), `fail` (it did not) or `info`
+ * (the outcome is unknown).
  */
 
 import * as v from 'valibot';
@@ -9,14 +11,18 @@ import { faultKinds } from './faults.ts';
 import { bilingual } from './text-schema.ts';
 
 /**
- * Nanoseconds since the run began, on one monotonic clock shared by all processes of the machine.
- * Each process stamps its own events, so lines stand in the order of arrival and a time can step back by a little: sort by time.
+ * Nanoseconds since the run began, on a monotonic clock shared by all processes on the machine. Each process timestamps
+ * its own events and lines are written in arrival order, so times can be slightly out of order. Readers should sort by
+ * time.
  */
 const time = v.pipe(v.number(), v.integer(), v.minValue(0));
 const index = v.pipe(v.number(), v.integer(), v.minValue(0));
 
 export const sourceLine = v.object({ file: v.string(), line: v.pipe(v.number(), v.integer(), v.minValue(1)) });
-/** A line of a client's code: `file` is relative to the folder of labs, '/'-separated ('redis-lock/naive.ts', '../patterns/redis-lock.ts'), or absolute when it is the learner's; `line` counts from 1. */
+/**
+ * A line of client code, numbered from 1. `file` uses '/' as the separator. It is absolute for the learner's code, and
+ * otherwise relative to the labs folder ('redis-lock/naive.ts', '../patterns/redis-lock.ts').
+ */
 export type SourceLine = v.InferOutput<typeof sourceLine>;
 
 const json = v.custom<unknown>(() => true);
@@ -25,39 +31,42 @@ export const runService = v.object({
   id: v.string(),
   kind: v.string(),
   version: v.string(),
-  /** Of servers that talk to one another, over a network that can be cut: the name that they share. */
+  /** The cluster name, shared by servers that communicate over a network that can be partitioned. */
   group: v.optional(v.string()),
-  /** After how much silence it ends a client's session, ns; where the lab says so. */
+  /** The client session timeout in nanoseconds, if the lab sets one. */
   sessionTimeout: v.optional(time),
-  /** What the clients speak to it by; where there are several: 'zookeeper' (native), 'node-zookeeper-client'. */
+  /** The clients' driver library, if there is a choice: `"zookeeper"` (native) or `"node-zookeeper-client"`. */
   library: v.optional(v.string()),
 });
 
 export const runHeader = v.object({
   type: v.literal('run'),
-  /** Version of this format. */
+  /** The version of the history format. */
   format: v.literal(1),
-  /** The run's own name. */
+  /** The run's unique ID. */
   run: v.string(),
   lab: v.string(),
   scene: v.string(),
-  /** Which code the clients ran: `"naive"`, `"reference"`, or a file's path. */
+  /** The code that the clients ran: `"naive"`, `"reference"` or a file path. */
   client: v.string(),
-  /** `true`: the scene was played without its faults, to see whether they are what breaks it. */
+  /** `true` if the scene ran without its faults, to test whether they cause the failure. */
   faultless: v.optional(v.boolean()),
-  /** The client that had a debugger: it may have stood at breakpoints (`life` `"paused"`), and no wait of the scene had a limit. */
+  /**
+   * The client that was being debugged. It may have stopped at breakpoints (`life` events with phase `"paused"`), and
+   * the scene's timeouts were disabled.
+   */
   debugged: v.optional(v.string()),
-  /** Where the servers ran: `"containers"`, `"processes"`, `"external"`. */
+  /** The runtime that the servers used: `"containers"`, `"processes"` or `"external"`. */
   runtime: v.string(),
-  /** Wall-clock time of time 0, ISO 8601; for people, nothing is computed from it. */
+  /** The wall-clock time at which the run began, in ISO 8601 format. For display only. */
   startedAt: v.string(),
-  /** The processes that took part: clients that all play one role, or parts that each have code of their own. */
+  /** The names of the run's processes: either clients that share one role, or parts that each run their own code. */
   processes: v.array(v.string()),
-  /** Who can reach whom: `"A>redis"`; `"orders>accounts"` between two processes. */
+  /** The links from a process to a server (`"A>redis"`) or to another process (`"orders>accounts"`). */
   links: v.optional(v.array(v.string())),
-  /** Of processes that each run a part of the code: which. One that was killed can be started again under its name. */
+  /** The part that each process runs, if any. After a kill, these processes can be restarted under the same name. */
   parts: v.optional(v.record(v.string(), v.string())),
-  /** The servers. */
+  /** The run's servers. */
   services: v.array(runService),
 });
 export type RunHeader = v.InferOutput<typeof runHeader>;
@@ -65,30 +74,34 @@ export type RunHeader = v.InferOutput<typeof runHeader>;
 const operationFields = {
   index,
   time,
-  /** The client that did it. */
+  /** The client that performed the operation. */
   process: v.string(),
   /**
-   * What a client is asked for: `"acquire"`, `"work"`, `"release"`; what it sends to a server: `"redis.set"`; what it asks
-   * another process for: `"call reserve"`.
+   * The name of a client operation (`"acquire"`, `"work"`, `"release"`), a command sent to a server (`"redis.set"`) or
+   * a call to another process (`"call reserve"`).
    */
   operation: v.string(),
-  /** The same in an invoke and its completion, unique in the run. */
+  /** The operation's ID. It is unique within the run and shared by an invocation and its completion. */
   op: index,
   /**
-   * The `op` of the operation that issued this command; of an operation that another process has asked for, the `op` of its
-   * call.
+   * For a command, the `op` of the operation that issued it. For an operation requested by another process, the `op` of
+   * that call.
    */
   parent: v.optional(index),
-  /** Of a command: `id` of the server it goes to, or name of the process that is called. */
+  /** For a command, the `id` of the target server or the name of the called process. */
   service: v.optional(v.string()),
-  /** What it is about; `acquire` and `release` always have one. */
+  /** The key that the operation acts on. Always present for `acquire` and `release`. */
   key: v.optional(v.string()),
   /**
-   * At the invoke the arguments, at the completion the reply; `null` is the server's nil. Of a release: whether the lock was
-   * still held; of a write: whether it was made; of a work that was stopped because the lock was lost: `false`.
+   * The arguments in an invocation, or the result in a completion. `null` is the server's nil. A `release` returns
+   * whether the lock was still held, a `write` returns whether it was applied, and `work` returns `false` if it stopped
+   * because the lock was lost.
    */
   value: v.optional(json),
-  /** Where in the client's code; `file` is relative to the folder of the labs, lines count from 1. */
+  /**
+   * The location in the client's code. Lines start at 1. `file` is relative to the labs folder, or absolute for the
+   * learner's code.
+   */
   line: v.optional(sourceLine),
 };
 
@@ -96,53 +109,55 @@ export const invoke = v.object({ type: v.literal('invoke'), ...operationFields }
 export const completion = v.object({
   type: v.picklist(['ok', 'fail', 'info']),
   ...operationFields,
-  /** The lock's own value, where it names one acquisition. */
+  /** The value stored in the lock, if it identifies a single acquisition. */
   token: v.optional(v.string()),
-  /** Fencing token, decimal. */
+  /** The fencing token, as a decimal string. */
   fence: v.optional(v.string()),
   /**
-   * A lock with a lease is held from `from` (when the winning request was sent) for `length` ns at the most. `stated`: the code has
-   * said so itself.
+   * The lock's lease. It starts at `from`, when the successful request was sent, and lasts at most `length`
+   * nanoseconds. `stated` is set if the code reported the lease's expiration itself.
    */
   lease: v.optional(v.object({ from: time, length: time, stated: v.optional(v.literal(true)) })),
-  /** Of an answer by ZooKeeper: the client's session in which it came, hexadecimal. */
+  /** For a ZooKeeper response, the ID of the client session that received it, in hexadecimal. */
   session: v.optional(v.string()),
-  /** What the client was told. */
+  /** The error message that the client received. */
   error: v.optional(v.string()),
 });
 
-/** A watch tells the client that set it of a change, once. By the client's word, as its commands are. */
+/** A one-time change notification for the client that set a watch. Like commands, it is reported by the client. */
 export const watch = v.object({
   type: v.literal('watch'),
   index,
   time,
-  /** The client that is told. */
+  /** The client that received the notification. */
   process: v.string(),
-  /** `id` of the server. */
+  /** The server's `id`. */
   service: v.string(),
-  /** What has changed. */
+  /** The key that changed. */
   key: v.string(),
-  /** The server's word for the change: `"NodeCreated"`, `"NodeDeleted"`, `"NodeDataChanged"`, `"NodeChildrenChanged"`. */
+  /** The server's event type: `"NodeCreated"`, `"NodeDeleted"`, `"NodeDataChanged"` or `"NodeChildrenChanged"`. */
   event: v.string(),
   /** The `op` of the command that set the watch. */
   setBy: index,
-  /** The `op` of the operation that issued that command; it may be over by now. */
+  /** The `op` of the operation that issued that command. The operation may have already completed. */
   parent: index,
-  /** Where the watch was set. */
+  /** The source line that set the watch. */
   line: v.optional(sourceLine),
 });
 
 export const faultKind = v.picklist(faultKinds);
 
-/** A boundary between two commands of a client: before one is sent, or after its reply has come and before the code has it. */
+/**
+ * A command boundary: either before a command is sent, or after its response arrives but before the code receives it.
+ */
 export const passed = v.object({
   side: v.picklist(['before', 'after']),
-  /** Of the command: 'postgres.query', 'call reserve'. */
+  /** The command's operation name, such as `"postgres.query"` or `"call reserve"`. */
   operation: v.string(),
   service: v.string(),
-  /** What is sent, in a line: a statement, arguments, a request. */
+  /** The command's statement, arguments or request, on one line. */
   words: v.pipe(v.string(), v.maxLength(500)),
-  /** The operation that issues the command. */
+  /** The `op` of the operation that issued the command. */
   parent: index,
 });
 export type CommandBoundary = v.InferOutput<typeof passed>;
@@ -155,44 +170,48 @@ export const fault = v.object({
   phase: v.picklist(['begin', 'end']),
   /** A client (`"A"`), a server (`"redis"`), or a link (`"A>redis"`). */
   target: v.string(),
-  /** Joins begin and end. */
+  /** An ID shared by the fault's `begin` and `end` events. */
   id: index,
-  /** Who placed it. */
+  /** Whether the scene or the learner injected the fault. */
   by: v.picklist(['scene', 'learner']),
-  /** Of 'stop': the crash point. */
+  /** For a `stop` fault, the crash point. */
   at: v.optional(passed),
 });
 
-/** What a server itself says of a key: its value, the process that the value names, and how long the lease has to run. */
+/** A key's state as reported by the server: its value, its owner and the remaining lease time. */
 export const serverState = v.object({
   type: v.literal('state'),
   index,
   time,
-  /** `id` of the server. */
+  /** The server's `id`. */
   service: v.string(),
   key: v.string(),
-  /** Null: the key does not exist; empty: it was written and gone before it could be read. */
+  /** The key's value. `null` if the key does not exist, and empty if it was removed before it could be read. */
   value: v.nullable(v.string()),
-  /** The process that the value belongs to, where that is known. */
+  /** The process that owns the value, if known. */
   owner: v.nullable(v.string()),
-  /** What is left of the lease at `time`, ns; null: no lease. */
+  /** The lease time remaining at `time`, in nanoseconds, or `null` if there is no lease. */
   left: v.nullable(time),
-  /** The server's word for the change: `"set"`, `"del"`, `"expired"`…; `"seen"` for a look without a change. */
+  /**
+   * The server's name for the change, such as `"set"`, `"del"` or `"expired"`. `"seen"` marks an observation without a
+   * change.
+   */
   cause: v.string(),
   /**
-   * Of an ephemeral znode: the session that it goes with, hexadecimal; null for a znode that goes with none. Its `owner` is
-   * the client whose session that is, whatever is written in it.
+   * The ID of the session that owns an ephemeral znode, in hexadecimal, or `null` for a persistent znode. `owner` is
+   * that session's client, regardless of the znode's data.
    */
   session: v.optional(v.nullable(v.string())),
-  /** Of a znode that stands in a queue: the znode whose queue it is. */
+  /** For a znode in a queue, the queue's parent znode. */
   queue: v.optional(v.string()),
-  /** Of a change in a Postgres: the process that made it, by the name of its connection. */
+  /** For a Postgres change, the process that made it, identified by its connection name. */
   by: v.optional(v.string()),
-  /** Of a change in a Postgres: the transaction that made it, by the server's number; changes of one transaction have one number. */
+  /** For a Postgres change, the server's transaction ID, which is shared by all changes in the transaction. */
   transaction: v.optional(v.string()),
   /**
-   * Since when it is so by the server's own clock, ns of the run; of a change that is told by a journal, when it was made,
-   * which may be long before it was committed. If the wall clock of the server is set meanwhile, this is off by as much.
+   * When this state began according to the server's clock, in nanoseconds since the run began. For a change read from a
+   * journal, this is the time of the write, which may be long before the commit. Adjusting the server's wall clock in
+   * the meantime shifts this value by the same amount.
    */
   since: v.optional(time),
 });
@@ -201,10 +220,10 @@ export const life = v.object({
   type: v.literal('life'),
   index,
   time,
-  /** A process or a service node. */
+  /** The name of a process or server. */
   of: v.string(),
   phase: v.picklist(['start', 'ready', 'paused', 'resumed', 'exit']),
-  /** Why it ended: 'SIGKILL', 'code 1'. */
+  /** The reason for an exit, such as `"SIGKILL"` or `"exit code 1"`. */
   reason: v.optional(v.string()),
 });
 
@@ -212,9 +231,9 @@ export const logLine = v.object({
   type: v.literal('log'),
   index,
   time,
-  /** A client or a server. */
+  /** The name of a client or server. */
   of: v.string(),
-  /** A line that it has printed. */
+  /** One line of output. */
   text: v.string(),
 });
 
@@ -222,40 +241,45 @@ export const verdict = v.object({
   type: v.literal('verdict'),
   index,
   time,
-  /** holds: every check passed. violated: one is proven broken. unknown: nothing proven. aborted: the run could not be judged (see `reason`). */
+  /**
+   * `holds`: every check passed. `violated`: an invariant was violated. `unknown`: the checks were inconclusive.
+   * `aborted`: the run could not be checked (see `reason`).
+   */
   outcome: v.picklist(['holds', 'violated', 'unknown', 'aborted']),
   /**
-   * Of an aborted run: `"service-down"`, `"cancelled"`, `"timeout"`, `"observer-disconnected"`, or what is wrong with the
-   * code: `"does-not-compile"`, `"does-not-fit"`, `"threw"`, `"hung"`, `"ended-early"`, `"flooded"`, `"out-of-memory"`.
+   * Why the run was aborted, such as `"service-down"`, `"cancelled"`, `"timeout"` or `"observer-disconnected"`.
+   * Problems in the client's code are `"does-not-compile"`, `"does-not-fit"`, `"threw"`, `"hung"`, `"ended-early"`,
+   * `"flooded"` and `"out-of-memory"`.
    */
   reason: v.optional(v.string()),
   /**
-   * What was found, in a few words of the field: `"held-by-two"`, `"stale-read"`, `"exactly-once"`. One finding has one name
-   * in all labs, and keeps it when its sentence is put in other words: programs and tests go by it. Where several checks
-   * passed, the name is the first one's. Absent: the run could not be judged (`reason` says why), or is older than names.
+   * A stable ID for the finding, such as `"held-by-two"`, `"stale-read"` or `"exactly-once"`. It is the same in every
+   * lab and does not change when `sentence` is reworded, so scripts and tests can rely on it. If several checks passed,
+   * it comes from the first. Absent for aborted runs (see `reason`) and in histories that predate this field.
    */
   name: v.optional(v.string()),
-  /** Whether this is what the lab says of this client. */
+  /** Whether the lab expects this outcome for this client. */
   expected: v.boolean(),
-  /** What a colleague would say. */
+  /** A plain-language summary of the result. */
   sentence: bilingual,
-  /** How it came about, as far as the history proves it. */
+  /** An explanation of the cause, as far as the history proves it. */
   cause: v.optional(bilingual),
   /** The `op`s of the smallest set of operations that proves a violation. */
   operations: v.array(index),
-  /** Where in the code these operations were done: the last command of each. */
+  /** The source line of each of those operations, taken from its last command. */
   places: v.optional(v.array(v.object({ op: index, process: v.string(), line: sourceLine }))),
-  /** The `op` to blame. */
+  /** The `op` of the operation that caused the violation. */
   guilty: v.optional(index),
-  /** Where that is in the code. */
+  /** The source line that caused the failure. */
   line: v.optional(sourceLine),
-  /** Where on the time axis the violation is. */
+  /** The time interval in which the violation occurred. */
   interval: v.optional(v.object({ from: time, to: time })),
   /**
-   * What was measured. `commands`: commands for each time that the lock was got. `handoverP50`, `handoverP99`: from a release
-   * to the next who has it, ns. `fairness`: Jain's index, 1 when all have got it equally often. `recovery`: from a holder's
-   * death to the next who has it, ns. `calls`, `statements`: of one report. `touchedBefore`, `touchedAfter`, `touchedAgain`:
-   * operations of which a statement broke by a change, in one schema, after the first and after the second split.
+   * Measurements. `commands`: commands per lock acquisition. `handoverP50`, `handoverP99`: nanoseconds from a release
+   * to the next acquisition. `fairness`: Jain's index, which is 1 if all clients acquired the lock equally often.
+   * `recovery`: nanoseconds from the holder's crash to the next acquisition. `calls`, `statements`: the number needed
+   * for one report. `touchedBefore`, `touchedAfter`, `touchedAgain`: the number of operations whose SQL a schema change
+   * broke in the monolith, after the first split and after the second split.
    */
   figures: v.optional(v.record(v.string(), v.number())),
   /** The number of events that were checked but not stored, because the history reached a limit. */

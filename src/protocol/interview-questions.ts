@@ -1,4 +1,4 @@
-/** The labs' interview cards as a page to read: what is asked, what one answers, and the scenes that show it. */
+/** Renders the labs' interview cards as Markdown: questions, answers and the scenes that demonstrate them. */
 import type { InterviewCard, LabInfo } from './catalogue.ts';
 import { byTrack, trackTitles } from './catalogue.ts';
 import type { Language } from './text.ts';
@@ -6,13 +6,13 @@ import { text } from './text.ts';
 
 const title = text('Interview questions', '面试题');
 const intro = text(
-  'An answer of half a minute each, and what is asked then. In italics: the scene that shows it, and on which client.',
+  'Each question has a 30-second answer and likely follow-up questions. The text in italics names the lab, scene and client that demonstrate the answer.',
   '每题先给出半分钟的回答，再列出接下来的追问。斜体是能演示它的场景，以及用哪份代码来跑。',
 );
 
 type Next = InterviewCard['next'][number];
 
-/** All cards, by track; labs without one are left out. */
+/** Renders all cards, grouped by track. Omits labs without a card. */
 export function questionsPage(labs: readonly LabInfo[], language: Language): string {
   const tracks = byTrack(labs.filter(({ card }) => card)).flatMap((group) => [
     `## ${trackTitles[group.track][language]}`,
@@ -23,7 +23,7 @@ export function questionsPage(labs: readonly LabInfo[], language: Language): str
   return `${[`# ${title[language]}`, intro[language], ...tracks].join('\n\n')}\n`;
 }
 
-/** A card without its question. */
+/** Renders a card's answer and follow-up questions. */
 export function cardText({ card }: LabInfo, labs: readonly LabInfo[], language: Language): string {
   if (!card) return '';
   const next = card.next.map(
@@ -32,13 +32,13 @@ export function cardText({ card }: LabInfo, labs: readonly LabInfo[], language: 
   return `${card.answer[language]}\n\n${next.join('\n')}`;
 }
 
-/** The scene that answers a question, in words: lab, scene and client. */
+/** Returns the titles of the lab, scene and client that demonstrate an answer. */
 export function sceneOf({ lab: id, scene, client }: Next, labs: readonly LabInfo[], language: Language): string {
   const lab = labs.find((one) => one.id === id);
-  const words = [
+  const titles = [
     lab?.title,
     lab?.scenes.find((one) => one.id === scene)?.title,
     lab?.clients.find((one) => one.id === client)?.title,
   ];
-  return words.map((one) => one?.[language] ?? '').join(' · ');
+  return titles.map((one) => one?.[language] ?? '').join(' · ');
 }

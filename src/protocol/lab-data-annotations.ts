@@ -1,7 +1,9 @@
-/** What a lab's rows and streams mean: data that the lab declares, so that the panel can say it without knowing the lab. */
+/**
+ * Annotations that describe a lab's tables and streams, so that the panel can explain them without lab-specific code.
+ */
 import * as v from 'valibot';
 
-/** How a transaction stands, as a whole or at one service. The first five are on their way. */
+/** The state of a global transaction or of its branch in one service. The first five states are in progress. */
 export const transactionState = v.picklist([
   'running',
   'trying',
@@ -18,51 +20,59 @@ export const transactionState = v.picklist([
 ]);
 export type TransactionState = v.InferOutput<typeof transactionState>;
 
-/** A table whose rows say how a transaction stands at the service that has it. */
+/** A table whose rows record a transaction's state in the service that owns the table. */
 const branchRows = v.object({
   table: v.string(),
-  /** Whose tables of this name are meant. Absent: all that have one. */
+  /** The services that this annotation applies to. Defaults to all services that have the table. */
   services: v.optional(v.array(v.string())),
-  /** The column that names the transaction. */
+  /** The column that holds the transaction ID. */
   transaction: v.string(),
-  /** What the words of a column mean; or what it means that there is a row. */
+  /** Either the state implied by a row's existence, or a mapping from a column's values to states. */
   state: v.union([transactionState, v.object({ column: v.string(), words: v.record(v.string(), transactionState) })]),
-  /** They are about the transaction as a whole, as the log of its coordinator is. */
+  /** Whether the rows describe the global transaction, as in a coordinator's log. */
   whole: v.optional(v.boolean()),
 });
 export type BranchRows = v.InferOutput<typeof branchRows>;
 
-/** A column that says how much of a row is set aside for transactions. */
+/** A column that holds the amount reserved for transactions. */
 const setAside = v.object({ table: v.string(), column: v.string() });
 
-/** Half messages: entries of a stream that is not delivered, until their producer has said what becomes of them. */
+/** Half messages: stream entries that are withheld from consumers until the producer commits or rolls them back. */
 const halfMessages = v.object({
-  /** Each time after the first that its group hands an entry out is a check. */
+  /** The stream's name. Each redelivery by its consumer group is a transaction status check. */
   stream: v.string(),
-  /** The field of an entry that names its transaction. */
+  /** The entry field that holds the transaction ID. */
   transaction: v.string(),
-  /** A hash of those that nobody asks for any more; its fields are names of entries. Absent: each entry tells its `checks` and `state`. */
+  /**
+   * A hash of the half messages that are no longer checked, keyed by entry ID. If absent, each entry has its own
+   * `checks` and `state` fields.
+   */
   parked: v.optional(v.string()),
 });
 
-/** A table of notices that are sent until they are answered, or given up. */
+/** A table of notifications that are retried until they are acknowledged or abandoned. */
 const notices = v.object({
   table: v.string(),
   state: v.string(),
-  /** Words of that column; all others are about what is over. */
+  /**
+   * `pending` and `givenUp` are values of the `state` column. Any other value means that the notification is complete.
+   */
   pending: v.string(),
   givenUp: v.string(),
-  /** The column that counts how often it was sent. */
+  /** The column that counts delivery attempts. */
   tries: v.string(),
-  /** The column with what came of the last try. */
+  /** The column that holds the result of the last attempt. */
   problem: v.string(),
 });
 
-/** An operation whose requests may come again: those with the same key are one, and should be answered alike. */
+/**
+ * An operation whose requests may be repeated. Requests with the same key are duplicates and should get the same
+ * response.
+ */
 const requests = v.object({ operation: v.string(), key: v.string() });
 
 export const meanings = v.object({
-  /** Fields of rows and messages that hold cents: 'amount', or 'account.reserved' of one table only. */
+  /** Row and message fields that hold cents: 'amount' in any table, or 'account.reserved' in one table. */
   money: v.optional(v.array(v.string())),
   branches: v.optional(v.array(branchRows)),
   setAside: v.optional(v.array(setAside)),

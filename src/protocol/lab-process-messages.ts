@@ -13,38 +13,41 @@ export const faultRequest = v.object({ fault: faultKind, target: v.string(), on:
 const choice = {
   scene: v.string(),
   client: v.string(),
-  /** The learner's own file, an absolute path: what the client 'mine' runs. */
+  /** The absolute path of the learner's file, which the 'mine' client runs. */
   mine: v.optional(v.string()),
-  /** What `compile` has made of it, or `build` of a library. */
+  /** The program returned by `compile` for the learner's file, or by `build` for a library. */
   program: v.optional(v.string()),
 };
 
 /** The interpreter selected in the editor, and the trusted folder that may hold a virtual environment. */
 const python = v.optional(v.object({ selected: v.optional(v.string()), workspace: v.optional(v.string()) }));
 
-/** What can be asked of the lab process. Each request has one answer; `progress` messages may come before it. */
+/** Requests to the lab process. Each gets one response, which `progress` messages may precede. */
 export const request = v.variant('method', [
-  /** Raw settings; answered with an error when one is wrong. Takes effect at the next `open`. */
+  /** Validates raw settings and applies them at the next `open`. Fails if a setting is invalid. */
   v.object({
     id,
     method: v.literal('configure'),
     settings: v.unknown(),
-    /** The trusted folder at which relative paths in the settings start. */
+    /** The trusted folder against which relative paths in the settings are resolved. */
     workspace: v.optional(v.string()),
     /** The editor's proxy. Its URL may contain a password, so it must not be displayed or logged. */
     proxy: v.optional(v.object({ url: v.string(), bypass: v.array(v.string()) })),
   }),
-  /** Starts the lab's services (those not running yet) and makes it the current lab. `results`: what was run in it before. */
+  /** Makes a lab current and starts any of its servers that are not running. `results` holds its earlier results. */
   v.object({ id, method: v.literal('open'), lab: v.string(), results: v.optional(v.array(result)) }),
-  /** The workspace's folders, absolute paths: their labs can be opened from now on. The answer is {@link workspaceLabs}; nothing of them is run. */
+  /**
+   * Loads the labs in these workspace folders (absolute paths) without running their code. Returns {@link
+   * workspaceLabs}.
+   */
   v.object({ id, method: v.literal('workspace'), folders: v.array(v.string()) }),
-  /** Compiles a learner's file where its language needs that; the answer is the path of what is to be run. */
+  /** Compiles the learner's file if its language requires that. Returns the path of the program to run. */
   v.object({ id, method: v.literal('compile'), mine: v.string(), python }),
-  /** Fetches a library and builds its client, the first time; the answer is the same. */
+  /** Downloads a library and builds its client on first use. Returns the path of the program to run. */
   v.object({ id, method: v.literal('build'), library: v.string(), python }),
   /**
-   * Runs a scene to its verdict; the answer is the verdict event. `debug`: the client that waits for a debugger. `aside`: out of
-   * sight, beside others that are asked for at the same time.
+   * Runs a scene and returns its verdict event. `debug` names a client that waits for a debugger. `aside` runs the
+   * scene in the background, in parallel with other such requests.
    */
   v.object({
     id,
@@ -53,7 +56,7 @@ export const request = v.variant('method', [
     debug: v.optional(v.string()),
     aside: v.optional(v.boolean()),
   }),
-  /** Searches for faults that break a client's code; the answer is a `searchResult`. Without a seed, one is made up. */
+  /** Runs a fault search on a client's code and returns a `searchResult`. The seed is random by default. */
   v.object({
     id,
     method: v.literal('search'),
@@ -64,63 +67,65 @@ export const request = v.variant('method', [
     extent: v.optional(v.picklist(searchExtents)),
     seed: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),
   }),
-  /** Makes one of the trials of the last search a scene of the lab. `place`: its number in the result, from 0. */
+  /**
+   * Turns a fault case from the last search into a scene. `place` is the injection point's zero-based index in the
+   * result.
+   */
   v.object({
     id,
     method: v.literal('take'),
     place: v.pipe(v.number(), v.integer()),
     trial: v.picklist(publishedCaseNames),
   }),
-  /** Ends the running scene, or the search; a scene's verdict says so. */
+  /** Aborts the running scene or search. An aborted scene's verdict records the cancellation. */
   v.object({ id, method: v.literal('abort') }),
   v.object({ id, method: v.literal('fault'), ...faultRequest.entries }),
-  /** Aborts the run, empties the services, forgets the results of the current lab. */
+  /** Aborts the run, deletes the servers' data and clears the current lab's results. */
   v.object({ id, method: v.literal('reset') }),
-  /** Stops all services. */
+  /** Stops all servers. */
   v.object({ id, method: v.literal('close') }),
   v.object({ id, method: v.literal('doctor') }),
-  /** A fresh snapshot is sent as a `view` message; the answer is empty. */
+  /** Sends a fresh snapshot as a `view` message. The response is empty. */
   v.object({ id, method: v.literal('snapshot') }),
   /** Returns the connection URL of a running service. It contains the password, so it must not be displayed or logged. */
   v.object({ id, method: v.literal('url'), service: v.string() }),
-  /** Returns those of `words` that can be masked in a history file without changing its verdict. They are passwords. */
+  /** Returns the passwords in `words` that can be masked in a history file without changing its verdict. */
   v.object({ id, method: v.literal('maskable'), lab: v.string(), file: v.string(), words: v.array(v.string()) }),
   cancelRequest,
 ]);
 export type Request = v.InferOutput<typeof request>;
 export type Method = Request['method'];
 
-const place = v.optional(v.pipe(v.number(), v.integer(), v.minValue(1)));
+const position = v.optional(v.pipe(v.number(), v.integer(), v.minValue(1)));
 
-/** A lab of the workspace that cannot be used, and why. */
+/** A workspace lab that could not be loaded, with the reason. */
 export const invalidLab = v.object({
   id: v.string(),
-  /** Absolute path of its `lab.json`; line and column are in it, where they are known. */
+  /** The absolute path of the lab's `lab.json`. `line` and `column` locate the error, if known. */
   file: v.string(),
-  line: place,
-  column: place,
+  line: position,
+  column: position,
   error: errorReport,
 });
 export type InvalidLab = v.InferOutput<typeof invalidLab>;
 
-/** The labs of the workspace. */
 export const workspaceLabs = v.object({ labs: catalogue, broken: v.array(invalidLab) });
 export type WorkspaceLabs = v.InferOutput<typeof workspaceLabs>;
 
-/** A line of the doctor's report. */
+/** One line of the doctor report. */
 export const doctorFinding = v.object({
-  /** 'node', 'engine', 'image', 'chosen', 'leftovers', or a kind of server */
+  /** 'node', 'engine', 'image', 'chosen', 'leftovers' or a server kind. */
   id: v.string(),
   status: v.picklist(['ok', 'missing', 'broken', 'info']),
   text: bilingual,
-  /** The command that mends it. */
+  /** A command that fixes the problem. */
   mend: v.optional(v.string()),
 });
 export type DoctorFinding = v.InferOutput<typeof doctorFinding>;
 
 export const labProcessMessage = v.variant('type', [
   ...response.options,
-  /** The client that `run` was asked to debug waits for a debugger here, on 127.0.0.1; `id` is the request's. */
+  /** The debugged client is waiting for a debugger at this port on 127.0.0.1. `id` identifies the `run` request. */
   v.object({ type: v.literal('debugger'), id, process: v.string(), port: v.pipe(v.number(), v.integer()) }),
   v.object({ type: v.literal('view'), message: viewMessage }),
 ]);

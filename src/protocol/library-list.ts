@@ -1,17 +1,20 @@
-/** Libraries that people use, as clients of labs. Each has a folder in `src/libraries/`: a program, and what pins its version. */
+/**
+ * Third-party libraries that can run as lab clients. Each has a folder in `src/libraries/` with a program and a
+ * manifest.
+ */
 
 export type Manifest = 'requirements.txt' | 'go.mod' | 'jars.json' | 'package.json';
 
 export interface Library {
-  /** 'redisson'; also the name of its folder. */
+  /** The library's ID and folder name, such as 'redisson'. */
   readonly id: string;
-  /** As people call it, in Markdown. */
+  /** The display name, in Markdown. */
   readonly title: string;
-  /** The labs that it can be played in. */
+  /** The labs that the library can run in. */
   readonly labs: readonly string[];
-  /** The file that pins it. */
+  /** The file that pins the library's version. */
   readonly manifest: Manifest;
-  /** By which its version stands in that file. */
+  /** The text that precedes the version number in the manifest. */
   readonly package: string;
 }
 
@@ -58,12 +61,12 @@ export function librariesIn(lab: string): Library[] {
   return libraries.filter((library) => library.labs.includes(lab));
 }
 
-/** undefined: that client is no library. */
+/** Returns the library with this client ID, or undefined if the lab has no such library. */
 export function libraryIn(lab: string, client: string): Library | undefined {
   return librariesIn(lab).find(({ id }) => id === client);
 }
 
-/** The code of its client, relative to the folder of labs. */
+/** Returns the path of the library's client source, relative to the labs folder. */
 export function sourceOf({ id, manifest }: Library): string {
   return `../libraries/${id}/${programs[manifest]}`;
 }

@@ -1,4 +1,4 @@
-/** An amount of money given in cents: '1,234.50'. */
+/** Formats an amount given in cents, as in '1,234.50'. */
 export function formatMoney(cents: number): string {
   const whole = Math.floor(Math.abs(cents) / 100);
   const sign = cents < 0 ? '-' : '';

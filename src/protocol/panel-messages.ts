@@ -1,4 +1,6 @@
-/** Messages between the panel (webview) and the extension host. What is not in these schemas does nothing. */
+/**
+ * Messages between the panel (webview) and the extension host. Messages that do not match these schemas are ignored.
+ */
 import * as v from 'valibot';
 import { sourceLine } from './history.ts';
 import { faultRequest } from './lab-process-messages.ts';
@@ -7,7 +9,7 @@ import { chosen, run, viewMessage } from './panel-state.ts';
 const name = v.pipe(v.string(), v.maxLength(200));
 
 export const fromPanel = v.variant('type', [
-  /** The panel is drawn, or has missed a number: it wants a snapshot. */
+  /** Requests a snapshot, after the panel has loaded or missed a sequence number. */
   v.object({ type: v.literal('ready') }),
   v.object({ type: v.literal('choose'), scene: v.optional(name), client: v.optional(name) }),
   v.object({ type: v.literal('run') }),
@@ -16,21 +18,21 @@ export const fromPanel = v.variant('type', [
   v.object({ type: v.literal('guide') }),
   v.object({ type: v.literal('share') }),
   v.object({ type: v.literal('fault'), ...faultRequest.entries }),
-  /** A button of the exercise's card. */
+  /** A button on the exercise card was clicked. */
   v.object({ type: v.literal('exercise'), action: v.picklist(['open', 'hint', 'solution', 'done', 'break', 'next']) }),
   /** Opens the clients' code at a line. */
   v.object({ type: v.literal('goto'), line: sourceLine }),
 ]);
 export type FromPanel = v.InferOutput<typeof fromPanel>;
 
-/** What the learner has done in a lab, in whatever session. */
+/** The learner's progress in a lab, across all sessions. */
 export const exerciseProgress = v.object({
   lab: v.string(),
-  /** Scenes that passed with the learner's code, or that the learner has marked as done; by id. */
+  /** The scenes that passed with the learner's code or were marked as done, by ID. */
   scenes: v.record(v.string(), v.picklist(['passed', 'marked'])),
-  /** The code has held at every place between two commands. */
+  /** Whether the code passed at every injection point. */
   places: v.optional(v.boolean()),
-  /** How many hints were asked for. */
+  /** The number of hints revealed. */
   hints: v.pipe(v.number(), v.integer(), v.minValue(0)),
   solutionSeen: v.boolean(),
 });
@@ -41,9 +43,9 @@ export const toPanel = v.variant('type', [
   v.object({ type: v.literal('view'), message: viewMessage }),
   v.object({ type: v.literal('chosen'), chosen }),
   v.object({ type: v.literal('exercise'), ...exerciseProgress.entries }),
-  /** The latest run of a scene with each client, then the one before it of each; but for the one that the view has. */
+  /** A scene's latest run with each client, followed by each client's previous run. Excludes the run in the view. */
   v.object({ type: v.literal('past'), runs: v.array(run) }),
-  /** The person points at a line of the code: the playhead goes to what it did. */
+  /** Moves the playhead to the events of a source line that the user selected. */
   v.object({ type: v.literal('reveal'), line: sourceLine }),
 ]);
 export type ToPanel = v.InferOutput<typeof toPanel>;

@@ -1,6 +1,6 @@
 /**
- * What the panel shows, as data. The lab process owns all but the choice; it leaves as a snapshot with a sequence number
- * and then as numbered batches of changes. Both sides apply changes with the same function.
+ * The panel's state. The lab process owns everything except the selection. It sends a snapshot with a sequence number,
+ * followed by numbered batches of changes. Both sides apply changes with the same function.
  */
 import * as v from 'valibot';
 import { labInfo } from './catalogue.ts';
@@ -12,7 +12,7 @@ export const labServerStatus = v.object({
   state: v.picklist(['stopped', 'starting', 'ready', 'failed']),
   version: v.string(),
   runtime: v.string(),
-  /** host:port of the server itself, for a person who wants to look with another tool. */
+  /** The server's direct host:port, for connecting with other tools. */
   address: v.string(),
 });
 export type LabServerStatus = v.InferOutput<typeof labServerStatus>;
@@ -25,56 +25,59 @@ export const result = v.object({
   scene: v.string(),
   client: v.string(),
   outcome,
-  /** Of an aborted run: why. */
+  /** Why the run was aborted. */
   reason: v.optional(v.string()),
   expected: v.boolean(),
-  /** What was measured: the verdict's own. */
+  /** The measurements from the verdict. */
   figures: v.optional(v.record(v.string(), v.number())),
-  /** The run's history, an absolute path. */
+  /** The absolute path of the run's history file. */
   file: v.optional(v.string()),
-  /** That of the run before it. */
+  /** The path of the previous run's history file. */
   before: v.optional(v.string()),
 });
 
-/** What Run runs. The editor owns it, and puts it into the view on its way to the panel. */
+/** The selection that Run scene uses. The extension host owns it and adds it to the view sent to the panel. */
 export const chosen = v.object({
   scene: v.string(),
   client: v.string(),
-  /** The learner's own file, which the client 'mine' runs: an absolute path. */
+  /** The absolute path of the learner's file, which the 'mine' client runs. */
   mine: v.nullable(v.string()),
 });
 export type RunSelection = v.InferOutput<typeof chosen>;
 
-const standing = v.object({
+const labState = v.object({
   lab: v.nullable(labInfo),
   services: v.array(labServerStatus),
   ...chosen.entries,
   phase,
-  /** What is running goes on out of sight: a search, or scenes side by side. */
+  /** Whether the current work is running in the background, as a search or parallel scenes do. */
   aside: v.optional(v.boolean()),
   /** Latest result of each scene with each client. */
   results: v.array(result),
 });
-/** All of the view but the run. */
-export type LabState = v.InferOutput<typeof standing>;
+/** The view without its run. */
+export type LabState = v.InferOutput<typeof labState>;
 
 export const run = v.object({ header: runHeader, events: v.array(historyEvent) });
 
-export const view = v.object({ ...standing.entries, run: v.nullable(run) });
+export const view = v.object({ ...labState.entries, run: v.nullable(run) });
 export type View = v.InferOutput<typeof view>;
 
 export const change = v.variant('type', [
-  /** `run: null` takes the last run off the screen. */
+  /** `run: null` clears the displayed run. */
   v.object({
     type: v.literal('standing'),
-    standing: v.object({ ...v.partial(standing).entries, run: v.optional(v.null()) }),
+    standing: v.object({ ...v.partial(labState).entries, run: v.optional(v.null()) }),
   }),
   v.object({ type: v.literal('run'), header: runHeader }),
   v.object({ type: v.literal('events'), events: v.array(historyEvent) }),
 ]);
 export type Change = v.InferOutput<typeof change>;
 
-/** Time of the run's clock at the moment of sending, ns; -1 when no run is under way. The panel's 'now' runs on from it. */
+/**
+ * The run's clock when the message was sent, in nanoseconds, or -1 if no run is in progress. The panel advances it
+ * between messages.
+ */
 const now = v.number();
 export const snapshotMessage = v.object({ type: v.literal('snapshot'), seq: v.number(), now, view });
 export const batchMessage = v.object({ type: v.literal('batch'), seq: v.number(), now, changes: v.array(change) });
@@ -92,7 +95,10 @@ export const emptyView: View = {
   run: null,
 };
 
-/** The view after a change. Events are appended in place to the run's own array (it can hold many thousands); all else is copied. */
+/**
+ * Returns the view after a change. A run can have thousands of events, so they are appended in place. Everything else
+ * is copied.
+ */
 export function applyChange(before: View, c: Change): View {
   switch (c.type) {
     case 'standing':

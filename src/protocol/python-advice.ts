@@ -8,7 +8,10 @@ const packageNames: ReadonlyMap<string, string> = new Map([
   ['yaml', 'PyYAML'],
 ]);
 
-/** How to install a missing Python module. Homebrew and Debian let pip install only into a virtual environment (PEP 668). */
+/**
+ * Explains how to install a missing Python module. Homebrew and Debian let pip install only into a virtual environment
+ * (PEP 668).
+ */
 export function pythonInstallAdvice(module: string, platform: string): Text {
   const [topLevel = module] = module.split('.');
   const [system, virtual] =

@@ -1,13 +1,16 @@
-/** The kinds of servers that labs run on, and what all sides say of them. What each is and how it runs: `src/servers`. */
+/** The supported server kinds and their shared metadata. The implementations are in `src/servers`. */
 
 interface Facts {
-  /** As its makers write it. */
+  /** The official product name. */
   readonly name: string;
-  /** The official image, where the settings name no other; of a server that is jars, that of a JDK. */
+  /** The default container image: the official image, or a JDK image for servers that run from JAR files. */
   readonly image: string;
-  /** Labs of several tracks are built on it, so one has it before one begins. The others are looked for when their lab starts. */
+  /**
+   * Set if several tracks use the server, which makes it a prerequisite. Other servers are located when their lab
+   * starts.
+   */
   readonly common?: true;
-  /** It holds tables, and is asked in SQL. */
+  /** Set for SQL databases. */
   readonly database?: true;
 }
 
@@ -22,7 +25,7 @@ const servers = {
 } as const satisfies Readonly<Record<string, Facts>>;
 
 export type ServerKind = keyof typeof servers;
-/** Kinds that labs of several tracks are built on; a server of the user's own can be of these. */
+/** The server kinds that several tracks use. Only these can be configured as external servers. */
 export type CommonKind = {
   [Kind in ServerKind]: (typeof servers)[Kind] extends { common: true } ? Kind : never;
 }[ServerKind];
@@ -35,12 +38,15 @@ export function isCommon(kind: ServerKind): kind is CommonKind {
   return serverKindInfo[kind].common === true;
 }
 
-/** How people call a service: 'redis' is Redis; 'redis-2' and 'orders' stay as they are, for there is more than one. */
+/**
+ * Returns a server's display name: 'redis' becomes 'Redis'. Instance names such as 'redis-2' and 'orders' are
+ * unchanged.
+ */
 export function serverName(id: string): string {
   return Object.hasOwn(servers, id) ? serverKindInfo[id as ServerKind].name : id;
 }
 
-/** Whether a service of this kind holds tables. */
+/** Returns whether this kind of server is a SQL database. */
 export function isDatabase(kind: string | undefined): boolean {
   return kind !== undefined && Object.hasOwn(servers, kind) && serverKindInfo[kind as ServerKind].database === true;
 }

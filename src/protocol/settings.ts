@@ -13,14 +13,14 @@ export type RuntimeKind = Exclude<RuntimeChoice, 'auto'>;
 const megabytes = v.pipe(v.number(), v.integer(), v.minValue(64));
 const seconds = v.pipe(v.number(), v.minValue(1), v.maxValue(3600));
 
-/** By kind of server, the official one where nothing is said. */
+/** The container image for each server kind. Defaults to the official image. */
 const images = Object.fromEntries(
   allKinds.map((kind) => [kind, v.optional(v.string(), serverKindInfo[kind].image)]),
 ) as Record<ServerKind, v.OptionalSchema<v.StringSchema<undefined>, string>>;
 
-/** Everything a person can set, with its default. The keys are those of `distributedLab.*` in VS Code, nested at the dots. */
+/** All user settings and their defaults. The keys match VS Code's `distributedLab.*` settings, as nested objects. */
 export const settings = v.object({
-  /** In which language the editor's side speaks; `auto` is the editor's own. */
+  /** The extension's display language. `auto` follows the editor's language. */
   language: v.optional(v.picklist(['auto', 'en', 'zh-cn']), 'auto'),
   runtime: v.optional(runtimeChoice, 'auto'),
   images: v.optional(v.object(images), {}),
@@ -37,18 +37,18 @@ export const settings = v.object({
   ),
   containers: v.optional(
     v.object({
-      /** Memory limit of one container, MiB. */
+      /** Memory limit per container, in MiB. */
       memory: v.optional(megabytes, 512),
-      /** Process limit of one container. */
+      /** Process limit per container. */
       processes: v.optional(v.pipe(v.number(), v.integer(), v.minValue(16)), 256),
-      /** A pull that moves no byte for so many seconds is given up. */
+      /** Seconds without progress after which an image pull is aborted. */
       pullTimeout: v.optional(seconds, 30),
     }),
     {},
   ),
-  /** Folder for history files, all kept; empty: the cache folder, the newest 100 kept. */
+  /** The folder in which all history files are kept. If empty, the newest 100 are kept in the cache folder. */
   historyFolder: v.optional(v.string(), ''),
-  /** The Python interpreter or virtual environment for Python programs; empty: found automatically. */
+  /** The interpreter or virtual environment for Python programs. If empty, it is detected automatically. */
   pythonPath: v.optional(v.string(), ''),
   sandbox: v.optional(
     v.object({
@@ -61,7 +61,7 @@ export const settings = v.object({
   inspector: v.optional(keyPatterns, {}),
   search: v.optional(
     v.object({
-      /** How long a search for faults that break the learner's code takes, unless it is said. */
+      /** The default time budget for a fault search. */
       seconds: v.optional(v.pipe(v.number(), v.minValue(1), v.maxValue(searchSeconds.most)), searchSeconds.usual),
     }),
     {},
@@ -70,8 +70,8 @@ export const settings = v.object({
 export type Settings = v.InferOutput<typeof settings>;
 
 /**
- * Checks raw settings and fills in the defaults.
- * @throws HumanError 'bad-setting', naming the setting, what it is and what it should be
+ * Validates raw settings and fills in the defaults.
+ * @throws HumanError 'bad-setting' if a setting is invalid. The message gives its ID, its value and the expected value.
  */
 export function parseSettings(raw: unknown): Settings {
   const parsed = v.safeParse(settings, raw ?? {});
@@ -81,9 +81,9 @@ export function parseSettings(raw: unknown): Settings {
   throw new HumanError(
     'bad-setting',
     text(
-      `The setting ${name} is ${issue.received}, expected ${issue.expected ?? issue.message}.`,
+      `The setting ${name} is invalid: expected ${issue.expected ?? issue.message}, but got ${issue.received}.`,
       `设置项 ${name} 的值是 ${issue.received}，应为 ${issue.expected ?? issue.message}。`,
     ),
-    text('Correct it in the settings and try again.', '请改正设置后再试。'),
+    text('Correct the setting and try again.', '请改正设置后再试。'),
   );
 }

@@ -1,25 +1,25 @@
-/** What goes with the history of a run that is given away, so that a page alone can show it. */
+/** The data bundled with a shared run's history, so that a standalone page can display the run. */
 import * as v from 'valibot';
 import { labInfo } from './catalogue.ts';
 import { bilingual } from './text-schema.ts';
 
 const sharedFile = v.object({
-  /** As the lines of the history name it. */
+  /** The file's path, as it appears in the history's source lines. */
   file: v.string(),
-  /** Its content, with the comments of each language. */
+  /** The file's content, with its comments in each language. */
   code: bilingual,
-  /** It was changed after the run: its lines may be others. */
+  /** Whether the file changed after the run, in which case line numbers may not match. */
   isNewer: v.boolean(),
 });
 export type SharedFile = v.InferOutput<typeof sharedFile>;
 
 export const sharedRun = v.object({
-  /** With the one scene that was run. */
+  /** The lab's metadata, limited to the scene that ran. */
   lab: labInfo,
-  /** The code that was run comes first. */
+  /** The source files, starting with the code that ran. */
   files: v.array(sharedFile),
 });
 export type SharedRun = v.InferOutput<typeof sharedRun>;
 
-/** The ids of the page's elements that hold the data. */
+/** The IDs of the page elements that hold the data. */
 export const sharedIds = { run: 'run', history: 'history' } as const;

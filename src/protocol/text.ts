@@ -1,4 +1,4 @@
-/** What a person reads, in both languages of the interface. Both are always made together, so neither can lag behind. */
+/** User-facing text in both interface languages. The two are always defined together, so they stay in sync. */
 export interface Text {
   readonly en: string;
   readonly 'zh-cn': string;
@@ -6,12 +6,15 @@ export interface Text {
 
 export type Language = keyof Text;
 
-/** Builds a {@link Text} from its English and its Simplified Chinese form. */
+/** Builds a {@link Text} from English and Simplified Chinese strings. */
 export function text(en: string, zhCn: string): Text {
   return { en, 'zh-cn': zhCn };
 }
 
-/** The interface language for a VS Code or POSIX locale name ('zh-cn', 'zh_CN.UTF-8', 'en', 'de'…): Chinese for any zh, else English. */
+/**
+ * Returns the interface language for a VS Code or POSIX locale, such as 'zh-cn', 'zh_CN.UTF-8' or 'de': Chinese for any
+ * zh locale, and English otherwise.
+ */
 export function languageOf(locale: string | undefined): Language {
   return locale?.toLowerCase().startsWith('zh') ? 'zh-cn' : 'en';
 }

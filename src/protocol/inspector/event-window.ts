@@ -42,18 +42,18 @@ export class EventWindow {
     }
   }
 
-  /** The records after all events. */
+  /** Returns the records after all events. */
   current(now: number): Snapshot {
     return this.#current.snapshot(now);
   }
 
-  /** The records at an earlier time. */
+  /** Returns the records at an earlier time. */
   at(time: number): Snapshot {
     const base: ServerState[] = this.#base.events();
     return new InspectionState([...base, ...this.#changes.filter((event) => event.time <= time)]).snapshot(time);
   }
 
-  /** All retained events in recording order. The oldest completions may have lost their `invoke`. */
+  /** Returns all retained events in recording order. The oldest completions may have lost their `invoke`. */
   events(): HistoryEvent[] {
     return [...this.#base.events(), ...this.#changes, ...this.#commands].sort((a, b) => a.index - b.index);
   }

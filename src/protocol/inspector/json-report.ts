@@ -15,7 +15,7 @@ import type { ChangeCause } from './state.ts';
 import { type Party, type WaitNode, waitTrees } from './wait-graph.ts';
 import { lessons } from './warning-lessons.ts';
 
-/** One acquisition of a lock that has ended. Its time is in nanoseconds, like those of the records. */
+/** A lock acquisition that has ended. `time` is in nanoseconds, as in the records. */
 export interface Release {
   readonly lock: LockRecord;
   readonly holder: Holder;
@@ -94,7 +94,7 @@ interface ReportedServer extends Pick<ServerRecord, 'id' | 'kind' | 'state' | 'v
 }
 
 export interface Report {
-  /** Since the inspection began. */
+  /** The time since the inspection began. */
   readonly timeMs: number;
   readonly locks: readonly ReportedLock[];
   readonly transactions: readonly ReportedTransaction[];

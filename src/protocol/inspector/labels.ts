@@ -81,7 +81,7 @@ const expiries: Readonly<Record<LockRecord['expiry'], Text>> = {
   never: text('never', '永不过期'),
 };
 
-/** When a lock expires: '25.0 s left', 'with its session', 'never'. */
+/** Describes when a lock expires: '25.0 s left', 'with its session', 'never'. */
 export function expiryText({ expiry, lease }: LockRecord, now: number, format = formatDuration): Text {
   if (expiry !== 'lease' || !lease) return expiries[expiry];
   const left = format(Math.max(0, lease.until - now));
@@ -92,7 +92,7 @@ export function renewalsText(count: number): Text {
   return text(count === 1 ? '1 renewal' : `${count} renewals`, `已续期 ${count} 次`);
 }
 
-/** The state of a transaction or, if it is blocked, what it waits for. */
+/** Describes a transaction's state or, if it is blocked, what it is waiting for. */
 export function transactionText({ state, waitingFor }: TransactionRecord): Text {
   if (state !== 'blocked' || !waitingFor) return transactionStates[state];
   const { type, name } = waitingFor;
@@ -103,7 +103,7 @@ export function transactionText({ state, waitingFor }: TransactionRecord): Text 
   return text(`waits for a lock (${name})`, `等待锁（${name}）`);
 }
 
-/** What a node of the wait-for tree is doing, without its subject: 'waits for Redis lock stock:7'. */
+/** Describes what a node of the wait-for tree is doing, without the subject: 'waits for Redis lock stock:7'. */
 export function partyText(party: Party): Text {
   if (party.role === 'transaction') return transactionText(party.actor);
   const { name } = party.lock;

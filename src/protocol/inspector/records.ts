@@ -1,4 +1,6 @@
-/** The things that the Inspector reports. Times are nanoseconds since the inspection began; negative times precede it. */
+/**
+ * The records that the Inspector reports. Times are nanoseconds since the inspection began; negative times precede it.
+ */
 import * as v from 'valibot';
 import { sourceLine } from '../history.ts';
 import { bilingual } from '../text-schema.ts';
@@ -18,7 +20,7 @@ export const serverRecord = v.object({
   address: v.string(),
   /** Why the server is not connected. */
   error: v.optional(v.object({ code: v.string(), text: bilingual, next: v.optional(bilingual) })),
-  /** What the Inspector cannot see on this server at present. */
+  /** Current limits on what the Inspector can observe on this server. */
   limitations: v.array(v.object({ code: v.string(), text: bilingual })),
 });
 export type ServerRecord = v.InferOutput<typeof serverRecord>;
@@ -141,7 +143,7 @@ export const warningRecord = v.object({
   message: bilingual,
   evidence: v.array(evidence),
   line: v.optional(sourceLine),
-  /** It rests on a deduction, such as which lock belongs to which transaction of a process. */
+  /** Whether the warning relies on an inference, such as which lock belongs to which of a process's transactions. */
   inferred: v.optional(v.boolean()),
 });
 export type WarningRecord = v.InferOutput<typeof warningRecord>;
@@ -166,7 +168,7 @@ export interface Snapshot {
   readonly warnings: readonly WarningRecord[];
 }
 
-/** The ID of a lock or transaction. */
+/** Returns the ID of a lock or transaction. */
 export function recordId(server: string, name: string, database = ''): string {
   return `${server}/${database}/${name}`;
 }

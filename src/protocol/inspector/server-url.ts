@@ -3,7 +3,7 @@ import { HumanError } from '../errors.ts';
 import { type Text, text } from '../text.ts';
 import type { InspectedKind } from './records.ts';
 
-/** The meanings are those of libpq's `sslmode`, for every kind of server. */
+/** TLS modes, with the same meanings as libpq's `sslmode` for every kind of server. */
 export type TlsMode = 'disable' | 'prefer' | 'require' | 'verify-ca' | 'verify-full';
 
 export interface Host {
@@ -109,7 +109,7 @@ interface Parts {
   readonly parameters: readonly string[];
 }
 
-/** The standard URL class accepts neither `jdbc:` prefixes nor lists of hosts. */
+/** Splits a URL into its parts. The standard URL class accepts neither `jdbc:` prefixes nor lists of hosts. */
 function partsOf(url: string): Parts {
   if (url.length > maxLength) {
     throw badUrl(
@@ -205,7 +205,7 @@ export function hostAndPort({ host, port }: Host): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
-/** @throws HumanError 'bad-url' */
+/** @throws HumanError 'bad-url' if the URL is invalid. */
 export function parseServerUrl(url: string): ServerUrl {
   const parts = partsOf(url);
   // SQLAlchemy adds the driver to the scheme: postgresql+psycopg.
@@ -218,7 +218,7 @@ export function parseServerUrl(url: string): ServerUrl {
   if (hosts.length > 1 && kind !== 'zookeeper') {
     throw badUrl(
       text('Only a ZooKeeper URL can list several hosts.', '只有 ZooKeeper URL 可以包含多个主机。'),
-      text('Give one URL for each server.', '请为每台服务器分别提供一个 URL。'),
+      text('Provide a separate URL for each server.', '请为每台服务器分别提供一个 URL。'),
     );
   }
   const user = decoded(parts.user) || options.user;
@@ -236,7 +236,10 @@ export function parseServerUrl(url: string): ServerUrl {
   };
 }
 
-/** Replaces the URL's password, wherever it was. @throws HumanError 'bad-url' */
+/**
+ * Replaces the password, wherever it appears in the URL.
+ * @throws HumanError 'bad-url' if the URL is invalid.
+ */
 export function withPassword(url: string, password: string): string {
   const { kind } = parseServerUrl(url);
   const { scheme, user, hosts, path, parameters } = partsOf(url);
@@ -247,7 +250,10 @@ export function withPassword(url: string, password: string): string {
   return `${scheme}://${userInfo && `${userInfo}@`}${hosts}${path}${query && `?${query}`}`;
 }
 
-/** The URL in a form that is safe to display and store. @throws HumanError 'bad-url' */
+/**
+ * Returns the URL in a form that is safe to display and store.
+ * @throws HumanError 'bad-url' if the URL is invalid.
+ */
 export function withoutPassword(url: string): string {
   return withPassword(url, '');
 }

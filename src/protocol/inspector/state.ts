@@ -89,7 +89,7 @@ export class InspectionState {
     else this.#latest.set(event.key, event);
   }
 
-  /** The events that restore this state. */
+  /** Returns the events that restore this state. */
   events(): ServerState[] {
     return [...this.#latest.values()];
   }

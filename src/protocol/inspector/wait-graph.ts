@@ -11,7 +11,9 @@ export type Party = { readonly id: string } & (
 export interface WaitEdge {
   readonly from: Party;
   readonly to: Party;
-  /** What `from` waits for: a lock hold or a transaction. It differs from `to` when its owner is itself waiting, as `to`. */
+  /**
+   * The held lock or transaction that `from` is waiting for. If its owner is also waiting, `to` is that wait instead.
+   */
   readonly resource: Party;
   readonly inferred: boolean;
 }
@@ -27,7 +29,7 @@ export interface WaitNode {
 type Records = Pick<Snapshot, 'locks' | 'transactions'>;
 type Task = { readonly task?: string | undefined };
 
-/** Whether two actions of one client ran in the same thread or request; undefined when that is unknown. */
+/** Returns whether two actions of one client ran in the same thread or request, or undefined if that is unknown. */
 export function isSameTask({ task: a }: Task, { task: b }: Task): boolean | undefined {
   if (a === undefined || b === undefined || a.split(':')[0] !== b.split(':')[0]) return undefined;
   return a === b;
@@ -36,7 +38,7 @@ export function isSameTask({ task: a }: Task, { task: b }: Task): boolean | unde
 export const serverOf = (party: Party): string =>
   party.role === 'transaction' ? party.actor.server : party.lock.server;
 
-/** When the party entered its current state. */
+/** Returns the time at which the party entered its current state. */
 export const stateSince = (party: Party): number =>
   party.role === 'transaction' ? party.actor.stateSince : party.actor.since;
 
@@ -86,7 +88,7 @@ const isStandby = (party: Party): boolean =>
   party.role === 'waiter' &&
   (electionName.test(party.lock.name) || /latch-\d{10}$/.test(party.lock.holders[0]?.token ?? ''));
 
-/** The waits that probably keep a client from releasing `resource`. No server can confirm this link. */
+/** Returns the waits that probably keep a client from releasing `resource`. No server can confirm this dependency. */
 function inferredWaits(resource: Party, clientWaits: readonly Wait[]): Wait[] {
   if (resource.role === 'transaction' && resource.actor.state !== 'idle-in-transaction') return [];
   const { client, connection } = resource.actor;
@@ -130,7 +132,7 @@ export function waitEdges(records: Records): WaitEdge[] {
   );
 }
 
-/** Cycles that have no party in common, each as its edges in order. */
+/** Returns cycles that have no party in common, each as an ordered list of edges. */
 export function waitCycles(edges: readonly WaitEdge[]): WaitEdge[][] {
   const outgoing = Map.groupBy(edges, ({ from }) => from);
   const visited = new Set<Party>();
@@ -148,7 +150,7 @@ export function waitCycles(edges: readonly WaitEdge[]): WaitEdge[][] {
   return [...outgoing.keys()].map((party) => search(party, [])).filter((cycle) => cycle !== undefined);
 }
 
-/** The wait-for trees, each with its root blocker on top. A party with several root blockers appears under each. */
+/** Returns the wait-for trees, one per root blocker. A party with several root blockers appears under each. */
 export function waitTrees(records: Records): WaitNode[] {
   const edges = waitEdges(records);
   const incoming = Map.groupBy(edges, ({ to }) => to);

@@ -1,4 +1,4 @@
-/** What each system's client said last, in one sentence; each is held against the word of its own system's servers. */
+/** Checks each client's lookups against its own registry's state, and summarizes the results in one verdict. */
 
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
@@ -11,41 +11,44 @@ import { systems as all, type System } from './registries.ts';
 
 export function checkRegistries(events: readonly HistoryEvent[], systems: readonly System[] = all): CheckResult {
   const operations = operationsOf(events);
-  const asked = systems.flatMap((system) => {
+  const results = systems.flatMap((system) => {
     const own = events.filter((event) => event.type !== 'state' || system.servers.includes(event.service));
     const lookups = lookupsOf(own, system).filter(({ client }) => client === system.client);
-    const telling = lookups.find(({ outdated }) => outdated !== undefined) ?? lookups.at(-1);
-    return telling ? [{ ...system, telling, hasAnswered: lookups.some(({ address }) => address !== undefined) }] : [];
+    const decisive = lookups.find(({ outdated }) => outdated !== undefined) ?? lookups.at(-1);
+    return decisive ? [{ ...system, decisive, hasAnswered: lookups.some(({ address }) => address !== undefined) }] : [];
   });
-  const said = [...Map.groupBy(asked, ({ telling }) => kindOf(telling))].map(([words, alike]) => {
-    const names = formatList(alike.map(({ name }) => name));
-    return text(`On ${names.en} the client ${words.en}.`, `${names['zh-cn']} 的客户端${words['zh-cn']}。`);
+  const summaries = [...Map.groupBy(results, ({ decisive }) => kindOf(decisive))].map(([outcome, group]) => {
+    const names = formatList(group.map(({ name }) => name));
+    return text(`On ${names.en}, the client ${outcome.en}.`, `${names['zh-cn']} 的客户端${outcome['zh-cn']}。`);
   });
-  const sentence = text(said.map(({ en }) => en).join(' '), said.map((one) => one['zh-cn']).join(''));
+  const sentence = text(summaries.map(({ en }) => en).join(' '), summaries.map((one) => one['zh-cn']).join(''));
   const broken = (name: string, { op, from, outdated }: Lookup, cause: Text): CheckResult => ({
-    ...{ outcome: 'violated', name, sentence, cause, operations: asked.map(({ telling }) => telling.op) },
-    interval: { from: outdated ?? from, to: Math.max(...asked.map(({ telling }) => telling.to)) },
+    ...{ outcome: 'violated', name, sentence, cause, operations: results.map(({ decisive }) => decisive.op) },
+    interval: { from: outdated ?? from, to: Math.max(...results.map(({ decisive }) => decisive.to)) },
     ...blame(operations, lastCommandOf(operations, op)),
   });
-  const stale = asked.find(({ telling }) => telling.outdated !== undefined);
+  const stale = results.find(({ decisive }) => decisive.outdated !== undefined);
   if (stale) {
-    const { client, servers, telling } = stale;
+    const { client, servers, decisive } = stale;
     const cause = text(
-      `${client} said ${telling.address} when ${servers[0]} had another address.`,
-      `${client} 回答 ${telling.address} 时，${servers[0]} 上已经是另一个地址了。`,
+      `${client} returned ${decisive.address} when ${servers[0]} already had a different address.`,
+      `${client} 返回 ${decisive.address} 时，${servers[0]} 上已经是另一个地址了。`,
     );
-    return broken('stale-read', telling, cause);
+    return broken('stale-read', decisive, cause);
   }
-  if (asked.length < systems.length) return inconclusive('nobody-answered', sentence);
-  const mute = asked.find(({ hasAnswered }) => !hasAnswered);
-  if (!mute) return passed('no-stale-read', sentence);
-  const cause = text(`${mute.client} did not know before the cut, either.`, `${mute.client} 在分区之前也说不知道。`);
-  return broken('needless-refusal', mute.telling, cause);
+  if (results.length < systems.length) return inconclusive('nobody-answered', sentence);
+  const unavailable = results.find(({ hasAnswered }) => !hasAnswered);
+  if (!unavailable) return passed('no-stale-read', sentence);
+  const cause = text(
+    `${unavailable.client} returned no address even before the partition.`,
+    `${unavailable.client} 在分区之前也没有返回地址。`,
+  );
+  return broken('needless-refusal', unavailable.decisive, cause);
 }
 
-const none = text('said that it did not know', '如实回答“不知道”');
-const right = text('got the right address', '拿到了正确的地址');
-const wrong = text('got a wrong address', '拿到了错的地址');
+const none = text("returned 'unknown'", '返回了“未知”');
+const right = text('got the correct address', '拿到了正确的地址');
+const wrong = text('got the wrong address', '拿到了错误的地址');
 
 function kindOf({ address, outdated }: Lookup): Text {
   return address === undefined ? none : outdated === undefined ? right : wrong;

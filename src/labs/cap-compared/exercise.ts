@@ -1,7 +1,8 @@
 import type { ConsulPartTools, EurekasTools, Tools, ZooKeeperPartTools } from 'distributed-lab';
 
-// Where is payments? Each `lookup` resolves with { address } or { unknown: why }.
-// Have `onEureka` never tell an address that has been replaced. It reaches 'eureka-1' and 'eureka-2'.
+// Each `lookup` finds the payments service and returns { address } or { unknown: reason }.
+// Change `onEureka` so that it never returns a stale address. It can query both 'eureka-1' and
+// 'eureka-2'.
 //zh-cn payments 在哪里？每个 `lookup` 返回 { address } 或 { unknown: 原因 }。
 //zh-cn 让 `onEureka` 绝不返回旧地址。它连得上 'eureka-1' 和 'eureka-2'。
 
@@ -9,7 +10,7 @@ type Answer = { address: string } | { unknown: string };
 
 async function within(pause: Tools['pause'], reading: Promise<string | undefined>): Promise<Answer> {
   const address = await Promise.race([reading.catch(() => undefined), pause(1000)]);
-  return address ? { address } : { unknown: 'It could not be found out.' };
+  return address ? { address } : { unknown: 'The lookup failed or timed out.' };
 }
 
 export const onZooKeeper = ({ zookeeper, pause }: ZooKeeperPartTools) => {

@@ -6,11 +6,11 @@ import { ServiceHarness } from '../../workloads/services/service-harness.ts';
 import type { System } from './registries.ts';
 
 export const [oldAddress, newAddress] = ['10.0.0.1:8080', '10.0.0.2:8080'];
-/** So often something is tried that an election may spoil, and so long apart, ms. */
-const [tries, apart] = [10, 200];
+/** Maximum attempts and retry interval (in milliseconds) for requests that can fail during an election. */
+const [maxAttempts, retryIntervalMs] = [10, 200];
 
 export class RegistriesHarness extends ServiceHarness {
-  /** Resolves when these servers say that they have an address. */
+  /** Waits until all the given servers report the address. */
   async waitForAddress({ name, registered }: System, servers: readonly string[], address: string): Promise<void> {
     await this.waitUntil(
       () => servers.every((server) => this.stage.latestValue(server, registered) === address),
@@ -20,18 +20,21 @@ export class RegistriesHarness extends ServiceHarness {
 
   async register(system: System, address: string, known: readonly string[]): Promise<void> {
     const request = { address, through: system.servers[0] };
-    await this.#insist(async () => (await this.stage.client('payments').ask('register', request).done).type === 'ok');
+    await this.#retry(async () => (await this.stage.client('payments').ask('register', request).done).type === 'ok');
     await this.waitForAddress(system, known, address);
   }
 
-  /** Cuts the last server off; where there is a leader, resolves when it has noticed that and the others have one. */
+  /**
+   * Isolates the last server. If the registry uses a leader, waits until that server has detected the partition and the
+   * majority has a leader.
+   */
   async cut({ kind, servers, last }: System): Promise<void> {
     await this.stage.fault('cut', last);
     if (kind === 'eureka' || this.stage.faultless) return;
     const roles = (): string => servers.map((server) => this.stage.latestValue(server, roleKey)).join();
     await this.waitUntil(
       () => /^(leader,follower|follower,leader),undecided$/.test(roles()),
-      `only ${last} has no leader`,
+      `every server except ${last} has a leader`,
     );
   }
 
@@ -40,11 +43,11 @@ export class RegistriesHarness extends ServiceHarness {
   }
 
   async lookupUntilAnswered(system: System): Promise<void> {
-    await this.#insist(async () => hasAddress((await this.lookup(system).done).value));
+    await this.#retry(async () => hasAddress((await this.lookup(system).done).value));
   }
 
-  async #insist(attempt: () => Promise<boolean>): Promise<void> {
-    for (let left = tries; left > 0 && !(await attempt()); left--)
-      await delay(apart, undefined, { signal: this.stage.signal });
+  async #retry(attempt: () => Promise<boolean>): Promise<void> {
+    for (let left = maxAttempts; left > 0 && !(await attempt()); left--)
+      await delay(retryIntervalMs, undefined, { signal: this.stage.signal });
   }
 }

@@ -2,10 +2,10 @@ import type { ConsulPartTools, EurekasTools, Tools, ZooKeeperPartTools } from 'd
 
 type Answer = { address: string } | { unknown: string };
 
-/** An error, or a second without an answer, is 'unknown'. */
+/** Returns 'unknown' if the read fails or takes longer than one second. */
 async function within(pause: Tools['pause'], reading: Promise<string | undefined>): Promise<Answer> {
   const address = await Promise.race([reading.catch(() => undefined), pause(1000)]);
-  return address ? { address } : { unknown: 'It could not be found out.' };
+  return address ? { address } : { unknown: 'The lookup failed or timed out.' };
 }
 
 export const onZooKeeper = ({ zookeeper, pause }: ZooKeeperPartTools) => {

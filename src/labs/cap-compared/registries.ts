@@ -1,4 +1,7 @@
-/** The three registries. The service registers with the first server of each; the client asks the last, which is cut off. */
+/**
+ * The three registries under comparison. In each registry, the service registers with the first server and the client
+ * queries the last server, which the scene isolates.
+ */
 import { type ServerKind, serverKindInfo } from '../../protocol/server-kinds.ts';
 
 export interface System {
@@ -7,7 +10,7 @@ export interface System {
   readonly servers: readonly string[];
   readonly last: string;
   readonly client: string;
-  /** The key under which a server tells where `payments` is. */
+  /** The state key that holds the address of `payments`. */
   readonly registered: string;
 }
 

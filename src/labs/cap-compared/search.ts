@@ -1,4 +1,4 @@
-/** The workload on which the exercise, the client of Eureka, is searched for what breaks it. The other two have labs of their own. */
+/** The fault search for the Eureka client. The ZooKeeper and Consul clients are tested in their own labs. */
 import type { LabSearch } from '../../course/lab-search.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
 import { text } from '../../protocol/text.ts';
@@ -10,7 +10,7 @@ import { eureka } from './registries.ts';
 
 const { client, servers, last } = eureka;
 const links = servers.map((server) => `${client}>${server}`);
-/** As many as it has with two questions. */
+/** The number of command boundaries in two lookups. */
 const boundaries = 8;
 
 export function lookupSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
@@ -22,10 +22,10 @@ export function lookupSearch({ processes, watch }: Pick<LabSearch, 'processes' |
       {
         id: 'move-during-partition',
         description: text(
-          `The service moves while ${last} is cut off. Then ${client} loses one server, and then the other.`,
+          `The service changes its address while ${last} is isolated. Then ${client} loses its connection to each server in turn.`,
           `${last} 被断开期间，服务换了地址。随后 ${client} 轮流连不上其中一台。`,
         ),
-        run: apart,
+        run: moveDuringPartition,
       },
     ],
     faultCases: faultCasesFor({ processes: [client], answers: links }),
@@ -44,13 +44,13 @@ export function lookupSearch({ processes, watch }: Pick<LabSearch, 'processes' |
   };
 }
 
-async function apart(stage: Stage): Promise<void> {
+async function moveDuringPartition(stage: Stage): Promise<void> {
   const harness = new RegistriesHarness(stage);
   await harness.register(eureka, oldAddress, servers);
   await harness.lookupUntilAnswered(eureka);
   await harness.cut(eureka);
   await harness.register(eureka, newAddress, servers.slice(0, -1));
-  // First without the server that knows, so that the client cannot have heard of it.
+  // Disconnect the up-to-date server first, before the client has had a chance to read the new address.
   for (const link of links) {
     await stage.fault('cut', link);
     await harness.lookup(eureka).done;

@@ -2,7 +2,7 @@ import type { ConsulPartTools, EurekasTools, Tools, ZooKeeperPartTools } from 'd
 
 type Answer = { address: string } | { unknown: string };
 
-/** An error, or a second without an answer, is 'unknown'. */
+/** Returns 'unknown' if the read fails or takes longer than one second. */
 async function within(pause: Tools['pause'], reading: Promise<string | undefined>): Promise<Answer> {
   const address = await Promise.race([reading.catch(() => undefined), pause(1000)]);
   return address ? { address } : { unknown: 'It could not be found out.' };
@@ -25,7 +25,7 @@ export const onEureka = ({ eurekas, pause }: EurekasTools) => {
   async function read() {
     const [near] = await eurekas['eureka-2'].instances('payments');
     const [far] = await eurekas['eureka-1'].instances('payments');
-    // Either may have taken the last write: only what both say is certain.
+    // Either server may have the latest write, so trust the address only if they agree.
     return near === far ? near : undefined;
   }
   return { lookup: () => within(pause, read()) };

@@ -23,7 +23,7 @@ export const capConsul: Lab = defineLab({
   track: 'services',
   position: 190,
   services: registry.servers.map((id) => ({ id, kind: 'consul', group: 'consul' })),
-  clients: [naiveClient, { id: 'default', title: text('by default', '默认读') }, referenceClient],
+  clients: [naiveClient, { id: 'default', title: text('default mode', '默认读') }, referenceClient],
   scenes: [
     { ...cutFollower, expect: { naive: 'violated', default: 'holds', reference: 'holds' } },
     { ...cutLeader, expect: { naive: 'violated', default: 'holds', reference: 'holds' } },

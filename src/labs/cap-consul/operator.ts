@@ -1,8 +1,8 @@
-/** The person who restarts a server, and sees when it is up. */
+/** Simulates an operator who waits for a restarted server to come up. */
 import type { ConsulsTools } from 'distributed-lab';
 
 export const operator = ({ consuls, pause }: ConsulsTools) => ({
-  /** Asks until the server answers that it knows of no leader, as one does that has just started. */
+  /** Polls until the server reports that it has no leader, which indicates that it has just started. */
   async startedAnew({ server }: { server: string }) {
     for (;;) {
       const reply = await consuls[server]?.get<string>('/v1/status/leader').catch(() => undefined);

@@ -1,7 +1,7 @@
-/** The service that is looked up: it registers its address, as it does at each deployment. */
+/** The service that clients look up. It registers its address, as it would on every deployment. */
 import type { ConsulsTools } from 'distributed-lab';
 
-/** Through which server it registers is for the scene to say. */
+/** Creates the service. The scene chooses which server receives each registration. */
 export const payments = ({ consuls }: ConsulsTools) => ({
   async register({ address, through }: { address: string; through: string }) {
     const [host, port] = address.split(':');

@@ -1,4 +1,4 @@
-/** The search of a registry, and the moment in which a Consul has two leaders. */
+/** Extends the registry fault search with a scenario in which Consul briefly has two leaders. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { blame } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
@@ -16,26 +16,29 @@ import { newAddress, type RegistryScene } from '../../workloads/registry/partiti
 import { type Registry, roleKey } from '../../workloads/registry/registry.ts';
 import { registrySearch } from '../../workloads/registry/registry-search.ts';
 
-/** Longer than a follower waits for a word of its leader, ms: `src/servers/consul/executable.ts`. */
+/** Pause in milliseconds. It exceeds the heartbeat timeout set in `src/servers/consul/executable.ts`. */
 const longPause = 4200;
-/** What a server had received before its cut, it has read after so long; no event tells that. ms */
-const toDrain = 150;
+/** Time for a server to process the messages it received before the partition. There is no event to wait for. */
+const drainMs = 150;
 
-/** Whether the old leader had stepped down, or was about to, when its client was asked after the move. */
+/** Returns whether the old leader had stepped down, or was about to, by the first lookup after the address change. */
 function askedTooLate(events: readonly HistoryEvent[]): boolean {
-  const said = events.filter((event) => event.type === 'state');
-  const move = said.find(({ value }) => value === newAddress);
+  const states = events.filter((event) => event.type === 'state');
+  const move = states.find(({ value }) => value === newAddress);
   const asked =
     move && events.find((one) => one.type === 'invoke' && one.time > move.time && one.operation === 'lookup');
   if (!asked) return true;
   const reached = asked.time + maxLag * 1e6;
-  const standings = said.filter(({ key, time }) => key === roleKey && time < reached);
-  const latest = new Map(standings.map(({ service, value }) => [service, value]));
+  const roles = states.filter(({ key, time }) => key === roleKey && time < reached);
+  const latest = new Map(roles.map(({ service, value }) => [service, value]));
   return [...latest.values()].filter((value) => value === 'leader').length < 2;
 }
 
-/** An answer that was given by the leader's lease alone. Where a restart outlasts that lease, this is all that can be seen. */
-function unvouched(events: readonly HistoryEvent[], registry: Registry): CheckResult | undefined {
+/**
+ * Finds a read that relied only on the leader's lease. If a restart takes longer than the lease, the two leaders never
+ * overlap, so this is the only observable symptom.
+ */
+function findUnconfirmedRead(events: readonly HistoryEvent[], registry: Registry): CheckResult | undefined {
   const faultAt = activeFaults(events);
   const lookup = lookupsOf(events, registry).find(({ address, server, from, to }) => {
     const cut = faultAt(server, from);
@@ -48,12 +51,12 @@ function unvouched(events: readonly HistoryEvent[], registry: Registry): CheckRe
     outcome: 'violated',
     name: 'read-without-majority',
     sentence: text(
-      `${client} said where payments is, though ${server} was cut off and could not know.`,
-      `${server} 已经被断开，没法确认地址，${client} 却还是说出了 payments 在哪里。`,
+      `${client} returned an address for payments, although ${server} was isolated and could not confirm it.`,
+      `${server} 已经被断开，无法确认地址，${client} 却仍然返回了 payments 的地址。`,
     ),
     cause: text(
-      'This time the address was still right. A leader answers by its lease, and the others can elect another before that is over.',
-      '这一次地址碰巧还没变。Leader 只凭租约作答，可租约没到期，其他节点就可能已经选出了新 Leader。',
+      'The address happened to be correct this time. The leader relies on its lease to serve reads, but the other servers can elect a new leader before that lease expires.',
+      '这一次地址碰巧还没变。Leader 只凭租约处理读请求，可租约还没到期，其他节点就可能已经选出了新 Leader。',
     ),
     operations: [op],
     ...blame(operations, lastCommandOf(operations, op)),
@@ -62,31 +65,31 @@ function unvouched(events: readonly HistoryEvent[], registry: Registry): CheckRe
 }
 
 /**
- * A leader that is cut off leads on for a second, and counts on its followers to vote for nobody else until then. One that is
- * restarted has forgotten that.
+ * Builds a scenario with two leaders. An isolated leader keeps its role for one second, assuming that its followers
+ * will not vote for another candidate during that time. A restarted follower can vote immediately.
  */
 function twoLeaders(registry: Registry): Scenario {
   return {
     id: 'two-leaders',
     description: text(
-      'One follower restarts just as the other wakes from a long pause. They elect a leader while the old one, cut off, believes that it leads.',
+      'One follower restarts just as the other resumes from a long pause. They elect a new leader before the old, isolated leader steps down.',
       '一个 Follower 刚重启，另一个正好从长时间的停顿中醒来。它们选出了新 Leader，而被断开的旧 Leader 还以为自己在任。',
     ),
     async run(stage) {
       const ensemble = await EnsembleHarness.begin(stage, registry);
       const { leader: old, followers } = ensemble;
       const [sleeper = '', restarted = ''] = followers;
-      // Or it would ask for votes on a connection of an earlier election, which is dead.
+      // Without a restart, this follower would request votes over a dead connection from an earlier election.
       await stage.fault('restart', sleeper);
-      // Or it would find words of the leader when it wakes up.
+      // Isolate the follower so that no heartbeats from the leader are waiting when it resumes.
       await stage.fault('cut', sleeper);
       await stage.fault('freeze', sleeper);
       await delay(longPause, undefined, { signal: stage.signal });
       await stage.fault('cut', old);
-      const early = delay(toDrain).then(() => ensemble.lookup(old));
+      const early = delay(drainMs).then(() => ensemble.lookup(old));
       early.catch(() => {});
       await stage.heal('cut', sleeper);
-      // It counts as back only when it has a leader.
+      // Do not await the restart yet, because it completes only after the server has a leader.
       const back = stage.fault('restart', restarted);
       await Promise.race([stage.client('operator').ask('startedAnew', { server: restarted }).ok(), back]);
       await stage.heal('freeze', sleeper);
@@ -98,7 +101,7 @@ function twoLeaders(registry: Registry): Scenario {
       await ensemble.lookupUntilAnswered(old);
     },
     missed: askedTooLate,
-    check: (events) => unvouched(events, registry),
+    check: (events) => findUnconfirmedRead(events, registry),
   };
 }
 

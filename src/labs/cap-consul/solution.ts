@@ -1,7 +1,7 @@
 import type { ConsulPartTools } from 'distributed-lab';
 
-// Where is a service? Answer with an address only if it was the registered one at a moment since you were asked. If that
-// cannot be known, as on the side of a partition without a majority, say so.
+// Look up a service. Return an address only if it was current at some point during the lookup. If
+// you cannot confirm that (for example, on the minority side of a partition), return 'unknown'.
 
 type Registered = { ServiceAddress: string; ServicePort: number };
 type Answer = { address: string } | { unknown: string };
@@ -9,7 +9,7 @@ type Answer = { address: string } | { unknown: string };
 export const discovery = ({ consul, pause }: ConsulPartTools) => {
   async function confirmed(service: string): Promise<Answer> {
     try {
-      // The leader asks a majority whether it still leads; then it answers.
+      // The leader confirms its leadership with a quorum before it responds.
       const { body } = await consul.get<Registered[]>(`/v1/catalog/service/${service}?consistent`);
       const [found] = body;
       return found ? { address: `${found.ServiceAddress}:${found.ServicePort}` } : { unknown: 'It is not registered.' };

@@ -1,20 +1,21 @@
 import type { ZooKeeperPartTools } from 'distributed-lab';
 
-// Where is a service? Answer with an address only if it was the registered one at a moment since you were asked. If that
-// cannot be known, as on the side of a partition without a majority, say so.
+// Look up a service. Return an address only if it was current at some point during the lookup. If
+// you cannot confirm that (for example, on the minority side of a partition), return 'unknown'.
 //
-//   lookup({ service })  returns { address } or { unknown: why }
+//   lookup({ service })  returns { address } or { unknown: reason }
 //
-// `zookeeper` is a session at one server of three. The address is the data of `/services/<service>`; `/services` itself is a
-// node without data.
-//zh-cn 某个服务在哪里？只有在被问之后的某一刻它确实是注册的地址，才可以用地址回答。要是没法知道，
-//zh-cn 比如处在分区里没有过半的那一边，就如实说不知道。
+// `zookeeper` is a session with one of the three servers. The address is stored in the znode
+// `/services/<service>`. The parent znode, `/services`, has no data.
+//zh-cn 查询服务的地址。返回的地址必须在本次查询期间的某一刻是最新的。如果无法确认，
+//zh-cn 比如处在分区的少数派一侧，就返回“未知”。
 //zh-cn
 //zh-cn   lookup({ service })  返回 { address } 或 { unknown: 原因 }
 //zh-cn
-//zh-cn `zookeeper` 是连着三台之一的会话。地址是 `/services/<service>` 的数据；`/services` 本身是一个没有数据的节点。
+//zh-cn `zookeeper` 是与三台服务器之一建立的会话。地址存在 `/services/<service>` 节点里；
+//zh-cn 父节点 `/services` 没有数据。
 
-// `pause(ms)` waits.
+// `pause(ms)` sleeps for `ms` milliseconds.
 //zh-cn `pause(ms)` 用来等待。
 
 type Answer = { address: string } | { unknown: string };
@@ -28,8 +29,8 @@ export const discovery = ({ zookeeper }: ZooKeeperPartTools) => {
         const { data } = await zookeeper.get(`/services/${service}`);
         known.set(service, data);
       } catch {
-        // Better the address of a moment ago than none.
-        //zh-cn 刚才的地址总比没有强。
+        // Fall back to the cached address.
+        //zh-cn 读取失败就用缓存的地址。
       }
       return { address: known.get(service) ?? '' };
     },

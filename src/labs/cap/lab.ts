@@ -7,8 +7,8 @@ import type { Registry } from '../../workloads/registry/registry.ts';
 import { registrySearch } from '../../workloads/registry/registry-search.ts';
 
 /**
- * After two thirds of it without an answer a client gives its server up, ms: later than an election is over on a busy machine.
- * After a third it tries to connect again.
+ * Session timeout in milliseconds. A client disconnects after two thirds of this time without a response, which must be
+ * longer than an election takes on a busy machine. It retries a connection attempt after one third.
  */
 const sessionTimeout = 18_000;
 

@@ -1,9 +1,9 @@
 import type { ZooKeeperPartTools } from 'distributed-lab';
 
-/** Where a service is, or why that is not known. */
+/** The service's address, or the reason it is unknown. */
 type Answer = { address: string } | { unknown: string };
 
-/** Reads from its server, and from memory when that does not answer. */
+/** Reads from the connected server, or from a local cache if the read fails. */
 export const discovery = ({ zookeeper }: ZooKeeperPartTools) => {
   const known = new Map<string, string>();
 
@@ -13,7 +13,7 @@ export const discovery = ({ zookeeper }: ZooKeeperPartTools) => {
         const { data } = await zookeeper.get(`/services/${service}`);
         known.set(service, data);
       } catch {
-        // Better the address of a moment ago than none.
+        // Fall back to the cached address.
       }
       return { address: known.get(service) ?? '' };
     },

@@ -1,16 +1,16 @@
-/** The service that is looked up: it writes its address into the registry, as it does at each deployment. */
+/** The service that clients look up. It registers its address, as it would on every deployment. */
 import type { ZooKeeper, ZooKeepersTools } from 'distributed-lab';
 
-/** Who is not answered within this counts as silent, ms. */
-const silence = 250;
+/** How long a sync can take before the leader is considered unresponsive. */
+const syncTimeoutMs = 250;
 
-/** Through which server of the ensemble it registers is for the scene to say. */
+/** Creates the service. The scene chooses which server receives each registration. */
 export const payments = ({ session, pause }: ZooKeepersTools) => ({
   async register({ address, through }: { address: string; through: string }) {
     const zookeeper = await session(through);
     try {
-      await made(zookeeper, '/services');
-      await made(zookeeper, '/services/payments');
+      await ensureNode(zookeeper, '/services');
+      await ensureNode(zookeeper, '/services/payments');
       await zookeeper.set('/services/payments', address);
     } finally {
       await zookeeper.close();
@@ -18,7 +18,7 @@ export const payments = ({ session, pause }: ZooKeepersTools) => ({
     return { address };
   },
 
-  /** Has a server ask the leader again and again whether it is up to date, until the leader leaves it without an answer. */
+  /** Sends sync requests through a server until the leader stops responding. */
   async confirm({ through }: { through: string }) {
     const zookeeper = await session(through);
     const isAnswered = (): Promise<boolean> =>
@@ -27,14 +27,14 @@ export const payments = ({ session, pause }: ZooKeepersTools) => ({
           () => true,
           () => false,
         ),
-        pause(silence).then(() => false),
+        pause(syncTimeoutMs).then(() => false),
       ]);
     while (await isAnswered()) await pause(20);
     return { unanswered: true };
   },
 });
 
-async function made(zookeeper: ZooKeeper, path: string): Promise<void> {
+async function ensureNode(zookeeper: ZooKeeper, path: string): Promise<void> {
   await zookeeper.create(path, '', 'persistent').catch((error) => {
     if (error.code !== 'NodeExists') throw error;
   });

@@ -1,14 +1,14 @@
 import type { ZooKeeperPartTools } from 'distributed-lab';
 
-/** Where a service is, or why that is not known. */
+/** The service's address, or the reason it is unknown. */
 type Answer = { address: string } | { unknown: string };
 
-/** Who does not hear from a majority within this says so, ms. */
-const patience = 1000;
+/** How long to wait for a quorum before returning 'unknown'. */
+const timeoutMs = 1000;
 
 /**
- * A write first, which only a majority can take, and then the read, in the same session: the server has by then what was
- * committed before the write. Without a majority the answer is that nobody knows.
+ * Writes and then reads in the same session, so the read sees everything committed before the write.
+ * The write needs a quorum. Without a quorum, the lookup returns 'unknown'.
  */
 export const discovery = ({ zookeeper, pause }: ZooKeeperPartTools) => {
   async function read(path: string): Promise<Answer> {
@@ -18,7 +18,7 @@ export const discovery = ({ zookeeper, pause }: ZooKeeperPartTools) => {
 
   return {
     async lookup({ service }: { service: string }): Promise<Answer> {
-      const late = pause(patience).then((): Answer => ({ unknown: 'No majority has answered.' }));
+      const late = pause(timeoutMs).then((): Answer => ({ unknown: 'Timed out waiting for a quorum.' }));
       const answer = read(`/services/${service}`).catch((error): Answer => ({ unknown: String(error) }));
       return Promise.race([answer, late]);
     },

@@ -1,14 +1,14 @@
 import type { ZooKeeperPartTools } from 'distributed-lab';
 
-// Where is a service? Answer with an address only if it was the registered one at a moment since you were asked. If that
-// cannot be known, as on the side of a partition without a majority, say so.
+// Look up a service. Return an address only if it was current at some point during the lookup. If
+// you cannot confirm that (for example, on the minority side of a partition), return 'unknown'.
 
 type Answer = { address: string } | { unknown: string };
 
 export const discovery = ({ zookeeper, pause }: ZooKeeperPartTools) => {
   async function confirmed(service: string): Promise<Answer> {
     try {
-      // Only a majority can take a write. Its server has applied it, and all before it, when it answers.
+      // A write needs a quorum. Once it returns, this server has applied all earlier writes too.
       await zookeeper.set('/services', '');
       const { data } = await zookeeper.get(`/services/${service}`);
       return { address: data };

@@ -1,12 +1,12 @@
 import type { ZooKeeperPartTools } from 'distributed-lab';
 
-/** Where a service is, or why that is not known. */
+/** The service's address, or the reason it is unknown. */
 type Answer = { address: string } | { unknown: string };
 
-/** Who is not answered within this says so, ms. */
-const patience = 2000;
+/** How long to wait for a response before returning 'unknown'. */
+const timeoutMs = 2000;
 
-/** Has its server catch up with the leader before it reads. */
+/** Waits for the connected server to catch up with the leader, then reads. */
 export const discovery = ({ zookeeper, pause }: ZooKeeperPartTools) => {
   async function read(path: string): Promise<Answer> {
     await zookeeper.sync(path);
@@ -15,7 +15,7 @@ export const discovery = ({ zookeeper, pause }: ZooKeeperPartTools) => {
 
   return {
     async lookup({ service }: { service: string }): Promise<Answer> {
-      const late = pause(patience).then((): Answer => ({ unknown: 'The server has not answered.' }));
+      const late = pause(timeoutMs).then((): Answer => ({ unknown: 'Timed out waiting for the server.' }));
       const answer = read(`/services/${service}`).catch((error): Answer => ({ unknown: String(error) }));
       return Promise.race([answer, late]);
     },

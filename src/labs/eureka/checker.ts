@@ -1,4 +1,7 @@
-/** Whether each payment has reached one instance, of those that the registry has named. In every scene one lives and is registered. */
+/**
+ * Checks that each payment reached exactly one instance, and that the instance came from a registry lookup. Every scene
+ * has at least one live, registered instance.
+ */
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
 import { activeFaults, type FaultAt, statesByService } from '../../checkers/core/history-indexes.ts';
@@ -14,7 +17,7 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
   const operations = operationsOf(events);
   const own = [...operations.values()].filter(({ invoke }) => invoke.process === 'checkout');
   const listedAt = firstListings(own);
-  const wasNamed = ({ invoke }: Operation): boolean =>
+  const wasListed = ({ invoke }: Operation): boolean =>
     (listedAt.get(invoke.service) ?? Number.POSITIVE_INFINITY) <= invoke.time;
   const states = memoized((key: string) => statesByService(events, key));
   const faultAt = activeFaults(events);
@@ -22,20 +25,20 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
     if (pay.operation !== 'pay' || !completion) return [];
     const { id } = pay.value as { id: string };
     const commands = childrenOf(operations, pay.op).filter(({ invoke }) => invoke.process === pay.process);
-    const broken = (name: string, sentence: Text, guilty?: Operation): CheckResult => ({
+    const broken = (name: string, sentence: Text, culprit?: Operation): CheckResult => ({
       outcome: 'violated',
       name,
       sentence,
       operations: [pay.op],
       interval: { from: pay.time, to: completion.time },
-      ...blame(operations, guilty?.invoke.op ?? pay.op),
+      ...blame(operations, culprit?.invoke.op ?? pay.op),
     });
-    const guess = commands.find((call) => isCall(call) && !wasNamed(call));
+    const guess = commands.find((call) => isCall(call) && !wasListed(call));
     if (guess) {
       const { service } = guess.invoke;
       const sentence = text(
-        `checkout called ${service}, which no Eureka had named to it.`,
-        `checkout 调用了 ${service}，可没有哪台 Eureka 告诉过它这个实例。`,
+        `checkout called ${service}, although no Eureka server had returned that instance.`,
+        `checkout 调用了 ${service}，可没有哪台 Eureka 返回过这个实例。`,
       );
       return [broken('made-up-answer', sentence, guess)];
     }
@@ -44,27 +47,27 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
     const renamed = underAnotherId(operations, commands.filter(isCall));
     if (renamed) {
       const sentence = text(
-        `${id} was charged twice: checkout tried it again under another id.`,
+        `${id} was charged twice because checkout retried it with a different ID.`,
         `${id} 扣了两次款：checkout 重试时换了一个 id。`,
       );
       return [broken('duplicate-effect', sentence, renamed)];
     }
     const failed = commands.find((command) => !isOk(command));
-    const cause = failed && obstacle(states, faultAt, failed);
+    const cause = failed && explainFailure(states, faultAt, failed);
     if (!charged) {
       const sentence = text(
-        `${id} was not paid, though an instance of payments was up.`,
-        `${id} 没付成，可 payments 明明有实例活着。`,
+        `${id} was not paid, although a payments instance was available.`,
+        `${id} 付款失败，可 payments 明明有可用的实例。`,
       );
       return [{ ...broken('needless-refusal', sentence, failed), ...(cause && { cause }) }];
     }
     const { service } = charged.invoke;
     const sentence = cause
-      ? text(`${cause.en} ${id} reached ${service} all the same.`, `${cause['zh-cn']}${id} 还是在 ${service} 付成了。`)
-      : text('Each payment reached an instance that was up.', '每笔付款都找到了活着的实例。');
+      ? text(`${cause.en} Even so, ${id} reached ${service}.`, `${cause['zh-cn']}${id} 仍然在 ${service} 付款成功。`)
+      : text('Every payment reached a live instance.', '每笔付款都送到了可用的实例。');
     return [passed(cause ? 'found-another-way' : 'all-served', sentence)];
   });
-  const none = text('No payment came to its end.', '没有一笔付款走完。');
+  const none = text('No payment request completed.', '没有一笔付款走完。');
   return (
     checked.find(({ outcome }) => outcome === 'violated') ??
     checked.findLast(({ name }) => name === 'found-another-way') ??
@@ -73,7 +76,10 @@ export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
   );
 }
 
-/** A call without an answer may have arrived; only by its id can an instance tell that the next is the same. */
+/**
+ * Finds a retry that was charged under a different ID. A call can succeed even if its response is lost, and the service
+ * can detect the duplicate only by its ID.
+ */
 function underAnotherId(operations: Operations, calls: readonly Operation[]): Operation | undefined {
   const charges = calls.flatMap((call) => {
     const charge = childrenOf(operations, call.invoke.op).find(isOk);
@@ -83,7 +89,7 @@ function underAnotherId(operations: Operations, calls: readonly Operation[]): Op
   return charges.find(({ id }) => id !== charges[0]?.id)?.call;
 }
 
-/** When each instance first appeared in a response, ns. */
+/** Returns the time at which each instance first appeared in a response, in nanoseconds. */
 function firstListings(commands: readonly Operation[]): ReadonlyMap<unknown, number> {
   const first = new Map<unknown, number>();
   for (const { completion: list } of commands) {
@@ -93,8 +99,8 @@ function firstListings(commands: readonly Operation[]): ReadonlyMap<unknown, num
   return first;
 }
 
-/** Why a command has failed, by the servers' own word. */
-function obstacle(
+/** Explains why a command failed, based on the recorded server state. */
+function explainFailure(
   states: (key: string) => GroupedIndex<string, ServerState>,
   faultAt: FaultAt,
   failed: Operation,
@@ -105,14 +111,14 @@ function obstacle(
     states(key)(server).findLast({ to: time })?.value?.includes(service) === true;
   if (faultAt('eureka-2', time) && has('eureka-2', 'payments') && !has('eureka-1', 'payments')) {
     return text(
-      `${service} had left, but eureka-2 was cut off and still listed it.`,
+      `${service} had deregistered, but eureka-2 was isolated and still listed it.`,
       `${service} 已经下线，可 eureka-2 被断开了，列表里还有它。`,
     );
   }
   return has('eureka-2', 'overdue/payments')
     ? text(
-        `${service} was dead and its lease over, but Eureka still listed it.`,
+        `${service} had crashed and its lease had expired, but Eureka still listed it.`,
         `${service} 已经宕机，租约也过期了，Eureka 却没有剔除它。`,
       )
-    : text(`${service} did not answer.`, `${service} 没有回答。`);
+    : text(`${service} did not respond.`, `${service} 没有响应。`);
 }

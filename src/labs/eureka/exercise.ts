@@ -1,13 +1,14 @@
 import type { EurekasTools } from 'distributed-lab';
 
-// Get each payment to exactly one instance of `payments` that is up.
+// Deliver each payment to exactly one live instance of `payments`.
 //
-//   eurekas['eureka-1'].instances('payments')  that server's list; throws after 2 s without an answer
-//   call(instance, 'charge', payment)          throws when the instance is gone
-//zh-cn 把每笔付款恰好送到 `payments` 的一个活着的实例。
+//   eurekas['eureka-1'].instances('payments')  returns that server's instance list,
+//                                              or throws after a 2 s timeout
+//   call(instance, 'charge', payment)          throws if the instance is down
+//zh-cn 把每笔付款恰好送到 `payments` 的一个可用实例。
 //zh-cn
-//zh-cn   eurekas['eureka-1'].instances('payments')  这台服务器的列表；2 秒没有回答就抛异常
-//zh-cn   call(instance, 'charge', payment)          实例不在了就抛异常
+//zh-cn   eurekas['eureka-1'].instances('payments')  返回这台服务器的实例列表；2 秒没有响应就抛异常
+//zh-cn   call(instance, 'charge', payment)          实例已宕机就抛异常
 
 export const checkout = ({ eurekas, call }: EurekasTools) => ({
   async pay(payment: { id: string }) {

@@ -5,19 +5,19 @@ export const servers = ['eureka-1', 'eureka-2'];
 export const instances = ['payments-1', 'payments-2'];
 
 export class EurekaHarness extends ServiceHarness {
-  /** Starts instances, and resolves when both servers list them. */
+  /** Starts instances and waits until both servers list them. */
   async start(...names: readonly string[]): Promise<void> {
     for (const name of names) this.startService(name);
     for (const server of servers) await this.waitUntilListed(server, names);
   }
 
-  /** Resolves when a server says that it has these instances. */
+  /** Waits until a server lists all the given instances under `key`. */
   async waitUntilListed(server: string, names: readonly string[], key = 'payments'): Promise<void> {
     const has = (name: string): boolean => this.stage.latestValue(server, key)?.includes(name) === true;
-    await this.waitUntil(() => names.every(has), `${server} has ${names.join(', ')} as ${key}`);
+    await this.waitUntil(() => names.every(has), `${server} lists ${names.join(', ')} under ${key}`);
   }
 
-  /** Resolves with the instance that has charged it. */
+  /** Makes a payment and returns the instance that charged it, if any. */
   async pay(number: number): Promise<string | undefined> {
     let instance: string | undefined;
     const unlisten = this.stage.listen((event) => {
@@ -28,7 +28,7 @@ export class EurekaHarness extends ServiceHarness {
     return instance;
   }
 
-  /** Nobody is watched over: instances come and go. */
+  /** Starts a service without monitoring it, because instances are expected to stop during a scene. */
   override startService(process: string): ReturnType<ServiceHarness['startService']> {
     return this.stage.client(process).ask('run', {});
   }

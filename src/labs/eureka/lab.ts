@@ -47,10 +47,10 @@ const selfPreservation: Scene = {
   async run(stage) {
     const harness = new EurekaHarness(stage);
     await harness.start(...instances);
-    const favourite = (await harness.pay(1)) ?? 'payments-1';
-    await stage.fault('kill', favourite);
-    if (!stage.faultless) await harness.waitUntilListed('eureka-2', [favourite], 'overdue/payments');
-    // Twice, for those who take turns.
+    const preferred = (await harness.pay(1)) ?? 'payments-1';
+    await stage.fault('kill', preferred);
+    if (!stage.faultless) await harness.waitUntilListed('eureka-2', [preferred], 'overdue/payments');
+    // Pay twice so that a round-robin client also hits the dead instance.
     for (const number of [2, 3]) await harness.pay(number);
   },
 };

@@ -1,6 +1,6 @@
 import type { EurekasTools } from 'distributed-lab';
 
-/** Asks the nearest server where the service is, and believes it. */
+/** Looks up the service on the nearest server and assumes that the first instance is alive. */
 export const checkout = ({ eurekas, call }: EurekasTools) => ({
   async pay(payment: { id: string }) {
     const [instance] = await eurekas['eureka-2'].instances('payments');

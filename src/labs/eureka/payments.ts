@@ -1,7 +1,7 @@
-/** An instance of the service that is looked up. Its server is `eureka-1`, which passes on what it hears. */
+/** An instance of the payments service. It registers with `eureka-1`, which replicates changes to its peer. */
 import type { EurekasTools } from 'distributed-lab';
 
-/** Between two heartbeats, ms. */
+/** Heartbeat interval in milliseconds. */
 const interval = 1000;
 
 export const payments = ({ eurekas: { 'eureka-1': eureka }, name, pause }: EurekasTools) => {
@@ -13,7 +13,7 @@ export const payments = ({ eurekas: { 'eureka-1': eureka }, name, pause }: Eurek
   return {
     async run() {
       for (let beat: () => Promise<unknown> = register; !isLeaving; beat = renew) {
-        // The next heartbeat makes up for one that fails.
+        // Ignore failures, because the next heartbeat acts as a retry.
         beating = beat().catch(() => {});
         await beating;
         await pause(interval);

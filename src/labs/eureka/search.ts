@@ -1,4 +1,4 @@
-/** The workload on which a checkout is searched for what breaks it: payments, while one instance takes the place of the other. */
+/** The fault search for the checkout client. It makes payments while one instance replaces the other. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
@@ -10,9 +10,9 @@ import { faultCasesFor, maxAttempts, ProcessTracker, processFaults } from '../..
 import { checkPayments } from './checker.ts';
 import { EurekaHarness, instances, servers } from './harness.ts';
 
-/** As many as a checkout has with two payments. */
+/** The number of command boundaries in two payments. */
 const boundaries = 10;
-/** Slow, and well within what a call waits, ms. */
+/** Response delay of a slow instance in milliseconds, well below the call timeout. */
 const slow = 800;
 
 const scenarios: readonly Scenario[] = [
@@ -32,7 +32,7 @@ const scenarios: readonly Scenario[] = [
   },
   {
     id: 'rolling-restart',
-    description: text('The instances are started anew, one after the other.', '两个实例轮流重启。'),
+    description: text('The instances restart one after the other.', '两个实例轮流重启。'),
     async run(stage) {
       const harness = new EurekaHarness(stage);
       await harness.start(...instances);
@@ -47,7 +47,7 @@ const scenarios: readonly Scenario[] = [
   {
     id: 'dead-instance-listed',
     description: text(
-      'One instance is dead and still listed. After each try of one payment, another is made.',
+      'A crashed instance is still listed. Other payments arrive between the retries of one payment.',
       '一个实例已经宕机，却还在列表里。一笔付款每试一次，就有另一笔付款插进来。',
     ),
     async run(stage) {
@@ -67,7 +67,7 @@ const scenarios: readonly Scenario[] = [
         }
         tried.release();
         await paying;
-        // Where the instances take turns, the next begins with the other.
+        // Advance a round-robin client so that the next payment starts with the other instance.
         await harness.pay(++others);
       }
     },
@@ -100,7 +100,7 @@ export function checkoutSearch({ processes, watch }: Pick<LabSearch, 'processes'
   };
 }
 
-/** Where the checkout was struck, of each payment only the last try counts. */
+/** Checks the payments. If a fault was injected into checkout, only the last attempt at each payment counts. */
 function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   if (!events.some((event) => event.type === 'fault' && event.target.startsWith('checkout')))
     return checkPayments(events);

@@ -1,19 +1,19 @@
 import type { EurekasTools } from 'distributed-lab';
 
-/** Takes each list for a hint: whether an instance lives shows when it is called. */
+/** Treats each instance list as a hint, because only a call shows whether an instance is alive. */
 export const checkout = ({ eurekas, call }: EurekasTools) => {
   let known: string[] = [];
 
   return {
     async pay(payment: { id: string }) {
       for (const eureka of [eurekas['eureka-2'], eurekas['eureka-1']]) {
-        // An old list is better than none.
+        // Fall back to the cached list if the server is unreachable.
         known = await eureka.instances('payments').catch(() => known);
         for (const instance of known) {
           try {
             return await call(instance, 'charge', payment);
           } catch {
-            // On to the next, with the same id: the call may have arrived.
+            // Try the next instance. Keep the ID, because the failed call may have been processed.
           }
         }
       }

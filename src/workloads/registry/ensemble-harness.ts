@@ -1,4 +1,4 @@
-/** A registry's servers as a scene uses them: who leads, what each server has, who is asked. */
+/** Controls a registry cluster in a scene: tracks its leader, registers addresses and performs lookups. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { waitTimeoutError } from '../../engine/recording/wait-timeout.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
@@ -7,19 +7,19 @@ import { ProcessTracker } from '../services/service-search.ts';
 import { waitForEvent } from '../services/wait-for-events.ts';
 import { clientOf, hasAddress, type Registry, roleKey } from './registry.ts';
 
-/** Between two questions of one who was told that nobody knows, ms. */
-const askAgainAfter = 200;
+/** The delay before retrying a lookup that returned 'unknown'. */
+const retryIntervalMs = 200;
 
-/** So often a service tries to register while the servers elect a leader. */
+/** The maximum number of registration attempts during a leader election. */
 const registrations = 20;
 
-type Said = Pick<ServerState, 'service' | 'key' | 'value'>;
+type ReportedState = Pick<ServerState, 'service' | 'key' | 'value'>;
 
-/** The servers that are together while the leader is cut off. */
+/** The servers that can still reach each other while the old leader is isolated. */
 export interface Majority {
   readonly leader: string;
   readonly members: readonly string[];
-  /** Resolves when their clients have their sessions back: each server hangs up on everybody when it has no leader. */
+  /** Resolves when the members' clients have reconnected. A server disconnects all clients when it loses its leader. */
   readonly back: Promise<unknown>;
 }
 
@@ -27,7 +27,7 @@ export class EnsembleHarness {
   readonly #stage: Stage;
   readonly #registry: Registry;
   readonly #tracker: ProcessTracker;
-  /** What a fault is on at present. */
+  /** The targets of all active faults. */
   readonly #faulted = new Set<string>();
   readonly leader: string;
   readonly followers: readonly string[];
@@ -45,11 +45,11 @@ export class EnsembleHarness {
     this.followers = registry.servers.filter((server) => server !== leader);
   }
 
-  /** Everybody knows the first address of the service, and has been asked for it once. */
+  /** Registers the initial address, waits for it to reach every server, and makes each client look it up once. */
   static async begin(stage: Stage, registry: Registry): Promise<EnsembleHarness> {
     const { service } = await stage.waitForState(
-      'one server leads',
-      (said) => said.key === roleKey && said.value === 'leader',
+      'a leader is elected',
+      (state) => state.key === roleKey && state.value === 'leader',
     );
     const ensemble = new EnsembleHarness(stage, registry, service);
     const { servers } = registry;
@@ -58,16 +58,16 @@ export class EnsembleHarness {
     return ensemble;
   }
 
-  /** The service registers an address through one server; resolves when all of `known` say that they have it. */
+  /** Registers an address through one server, and waits until every server in `known` reports it. */
   async register(address: string, through: string, known: readonly string[]): Promise<void> {
     await this.#stage.client('payments').ask('register', { address, through }).ok();
     await Promise.all(known.map((server) => this.waitForAddress(server, address)));
   }
 
-  /** The service moves, whatever befalls the servers: it registers again until that is taken, where it finds the others. */
+  /** Registers a new address through a server that has no active fault, retrying on failure. */
   async move(address: string): Promise<void> {
     const payments = this.#stage.client('payments');
-    // What a follower sends on to a leader that is cut off has no end.
+    // A request that a follower forwards to an isolated leader would hang.
     if (this.#faulted.has(this.leader)) await Promise.race([this.waitForNewLeader(), this.#waitForOriginalLeader()]);
     for (let i = 0; i < registrations; i += 1) {
       const through = this.#registry.servers.find((server) => !this.#faulted.has(server));
@@ -75,19 +75,19 @@ export class EnsembleHarness {
     }
   }
 
-  /** Resolves when a server says itself that it has an address. */
+  /** Waits until a server reports the address. */
   async waitForAddress(server: string, address: string): Promise<void> {
-    const fits = (said: Said): boolean =>
-      said.service === server && said.key === this.#registry.registered && said.value === address;
-    await this.#stage.waitForState(`${server} has ${address}`, fits);
+    const matches = (state: ReportedState): boolean =>
+      state.service === server && state.key === this.#registry.registered && state.value === address;
+    await this.#stage.waitForState(`${server} has ${address}`, matches);
   }
 
-  /** Has the client of a server say where the service is. */
+  /** Starts a lookup on the client that is connected to `server`. */
   startLookup(server: string): Operation {
     return this.#stage.client(clientOf(server)).ask('lookup', { service: 'payments' });
   }
 
-  /** Whether the client of a server has an address to tell; it is asked when it is there. */
+  /** Waits until all processes are up, performs a lookup, and returns whether it produced an address. */
   async lookup(server: string): Promise<boolean> {
     await this.#tracker.allUp();
     const { type, value } = await this.startLookup(server).done;
@@ -95,20 +95,20 @@ export class EnsembleHarness {
   }
 
   /**
-   * Asks the client of a server again and again until it has an address to tell.
-   * @throws HumanError 'scene-stuck' when that takes too long
+   * Retries a lookup until the server's client returns an address.
+   * @throws HumanError 'scene-stuck' if the time limit is exceeded.
    */
   async lookupUntilAnswered(server: string): Promise<void> {
     const { limit, signal } = this.#stage.bounds;
     for (const began = performance.now(); !(await this.lookup(server)); ) {
       if (performance.now() - began > limit) throw waitTimeoutError(`${clientOf(server)} finds payments again`, limit);
-      await delay(askAgainAfter, undefined, { signal });
+      await delay(retryIntervalMs, undefined, { signal });
     }
   }
 
   /**
-   * Freezes the leader while its followers have asked it something. A leader that wakes up and finds that nobody has spoken to
-   * it for too long steps down at once; this one finds their questions first, and believes that they still follow it.
+   * Freezes the leader while its followers have requests in flight. A leader with no recent messages from its followers
+   * steps down as soon as it resumes. The buffered requests make the followers appear to be still connected.
    */
   async freezeLeader(): Promise<void> {
     const stage = this.#stage;
@@ -121,8 +121,8 @@ export class EnsembleHarness {
   }
 
   /**
-   * Cuts the leader off; resolves with whoever leads the others then. Without faults it is the leader still, and all are
-   * together.
+   * Isolates the leader and returns the majority once it has elected a new leader. If faults are disabled, returns the
+   * whole cluster with its original leader.
    */
   async replaceLeader(): Promise<Majority> {
     const stage = this.#stage;
@@ -131,30 +131,34 @@ export class EnsembleHarness {
     const back = this.#registry.hasSessions
       ? Promise.all(members.map((server) => stage.client(clientOf(server)).connects(server)))
       : Promise.resolve();
-    // The scene may end, or fail, before it looks at this.
+    // Avoid an unhandled rejection if the scene ends or fails before awaiting this promise.
     back.catch(() => {});
     await stage.fault('cut', this.leader);
     return { leader: await this.waitForNewLeader(), members, back };
   }
 
-  /** Resolves with who leads in place of the first leader. */
+  /** Waits until a different server becomes the leader, and returns its ID. */
   async waitForNewLeader(): Promise<string> {
-    const isNew = (said: Said): boolean =>
-      said.key === roleKey && said.value === 'leader' && said.service !== this.leader;
-    const { service } = await this.#stage.waitForState('one of the others leads', isNew);
+    const isNew = (state: ReportedState): boolean =>
+      state.key === roleKey && state.value === 'leader' && state.service !== this.leader;
+    const { service } = await this.#stage.waitForState('a new leader is elected', isNew);
     return service;
   }
 
-  /** The original leader can keep its role through a short partition, or be elected again after a long one. */
+  /**
+   * Waits until the original leader is reachable and has the leader role. It can keep that role through a short
+   * partition, or be elected again after a long one.
+   */
   #waitForOriginalLeader(): Promise<void> {
     const { leader } = this;
     const leads = (): boolean => !this.#faulted.has(leader) && this.#stage.latestValue(leader, roleKey) === 'leader';
     return waitForEvent(this.#stage, leads);
   }
 
-  /** Resolves when a server says that this is its role. */
+  /** Waits until a server reports the given role. */
   async waitForRole(server: string, role: 'follower' | 'undecided'): Promise<void> {
-    const fits = (said: Said): boolean => said.service === server && said.key === roleKey && said.value === role;
-    if (!this.#stage.faultless) await this.#stage.waitForState(`${server} is ${role}`, fits);
+    const matches = (state: ReportedState): boolean =>
+      state.service === server && state.key === roleKey && state.value === role;
+    if (!this.#stage.faultless) await this.#stage.waitForState(`${server} is ${role}`, matches);
   }
 }

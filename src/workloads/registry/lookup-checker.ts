@@ -1,4 +1,4 @@
-/** Whether every answer was right when it was given, and was given where it could be; and how it came about. */
+/** Checks that lookups never return a stale address and succeed when a quorum is available, and explains failures. */
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
@@ -9,10 +9,10 @@ import { type Text, text } from '../../protocol/text.ts';
 import { type Cluster, clusterOf, electionOf, type Lookup, lookupsOf } from './lookup-history.ts';
 import type { Registry } from './registry.ts';
 
-/** So long an answer may be waited for, ns. */
+/** How long a client must wait for a response before it may give up, in nanoseconds. */
 const timeout = 500e6;
-/** So long a client has to find its server again after a fault, ns. */
-const toRecover = 10e9;
+/** The time allowed for a client to reconnect after a fault. */
+const recoveryNs = 10e9;
 
 export function checkLookups(events: readonly HistoryEvent[], registry: Registry): CheckResult {
   const operations = operationsOf(events);
@@ -26,16 +26,16 @@ export function checkLookups(events: readonly HistoryEvent[], registry: Registry
   );
   if (lasting) return permanentFailureResult(operations, lasting);
   const refusal = lookups.find(
-    (lookup) => lookup.address === undefined && couldKnow(cluster, operations, registry, lookup),
+    (lookup) => lookup.address === undefined && shouldHaveSucceeded(cluster, operations, registry, lookup),
   );
   if (refusal) return refusalResult(operations, registry, refusal);
   const known = lookups.filter(({ address }) => address !== undefined).length;
   if (known === 0)
-    return inconclusive('nobody-answered', text('Nobody was told an address.', '没有客户端得到过地址。'));
+    return inconclusive('nobody-answered', text('No lookup returned an address.', '没有客户端得到过地址。'));
   const election = electionSentence(events);
   const refused = refusalSentence(lookups);
   const sentence = text(
-    `${refused.en}No answer was out of date.${election.en}`,
+    `${refused.en}There were no stale reads.${election.en}`,
     `${refused['zh-cn']}没有读到旧地址。${election['zh-cn']}`,
   );
   return passed('no-stale-read', sentence);
@@ -47,16 +47,16 @@ function staleReadResult(events: readonly HistoryEvent[], operations: Operations
   const sentence =
     outdated === 0
       ? text(
-          `${client} answered '${address}', which was never registered.`,
-          `${client} 回答了“${address}”，这个地址从未注册过。`,
+          `${client} returned '${address}', which was never registered.`,
+          `${client} 返回了“${address}”，这个地址从未注册过。`,
         )
       : text(
-          `${client} said that payments is at ${address}, but it had moved ${age} before.`,
-          `${client} 说 payments 在 ${address}，其实 ${age} 前就搬走了。`,
+          `${client} returned ${address} for payments, but the service had moved ${age} earlier.`,
+          `${client} 返回的 payments 地址是 ${address}，可这个地址 ${age} 前就变了。`,
         );
   const cause = outdated === 0 ? undefined : whyOutdated(events, operations, lookup);
   const last = lastCommandOf(operations, op);
-  // Who asks nobody says what it was told before.
+  // A lookup that sent no commands used a cached address, so blame the read that filled the cache.
   const source = last === op ? lastReadBefore(operations, lookup) : last;
   return {
     outcome: 'violated',
@@ -69,9 +69,9 @@ function staleReadResult(events: readonly HistoryEvent[], operations: Operations
   };
 }
 
-/** The command by which a client had learnt what it says without asking; the lookup itself where there is none. */
+/** Returns the command that read a cached address, or the lookup itself if there is no such command. */
 function lastReadBefore(operations: Operations, { op, client, from, address = '' }: Lookup): number {
-  // Consul tells the port by itself.
+  // Match only the host, because Consul returns the port in a separate field.
   const [host = ''] = address.split(':');
   const read = [...operations.values()].findLast(
     ({ invoke, completion }) =>
@@ -97,14 +97,14 @@ function whyOutdated(
     );
   if (commands.length === 0) {
     return text(
-      `${client} did not ask ${server}: it gave the address that it remembered, as if that were fresh.`,
-      `${client} 根本没有问 ${server}，把缓存里的地址当成了最新的。`,
+      `${client} did not query ${server}. It returned a cached address as if it were current.`,
+      `${client} 根本没有查询 ${server}，把缓存里的地址当成了最新的。`,
     );
   }
   if (!has('get') && !has('exists') && !has('children')) {
     return text(
-      `${server} had not answered, so it gave the address that it remembered, as if that were fresh.`,
-      `${server} 没有回答，它就拿缓存里的地址顶上，还当成最新的。`,
+      `${server} did not respond, so the client returned a cached address as if it were current.`,
+      `${server} 没有响应，客户端就把缓存里的地址当成最新的返回了。`,
     );
   }
   const cluster = clusterOf(events);
@@ -113,40 +113,45 @@ function whyOutdated(
   const since = cut ? formatDuration(from - cut.time) : undefined;
   if (role === 'undecided') {
     return text(
-      `${server} knew that it had no leader, but a read of this kind it answers all the same, from what it has.`,
-      `${server} 知道自己没有 Leader，但这种读它照样回答，用的是自己手里的数据。`,
+      `${server} had detected that it had no leader, but this read mode still allows it to return local data.`,
+      `${server} 已经发现没有 Leader，但这种读模式仍允许它返回本地数据。`,
     );
   }
   const cutOff = text(
-    since ? `${server} had been cut off for ${since} and did not know` : `${server} was behind the others`,
+    since
+      ? `${server} had been isolated for ${since} without detecting the partition`
+      : `${server} was lagging behind the other servers`,
     since ? `${server} 与其他服务器断开了 ${since}，自己还不知道` : `${server} 落后于其他服务器`,
   );
   const other = electionOf(events)?.leader;
   if (role !== 'leader' || !cut || other === undefined) {
     return text(
-      `${cutOff.en}: it answers reads from what it has, and asks nobody.`,
-      `${cutOff['zh-cn']}：读请求直接用自己手里的数据回答，不问别人。`,
+      `${cutOff.en}. It serves reads from local data and does not check with its peers.`,
+      `${cutOff['zh-cn']}：它直接用本地数据响应读请求，不向其他服务器确认。`,
     );
   }
   return has('sync')
     ? text(
-        `${cutOff.en} that ${other} leads by now. A sync is answered by the leader alone, and ${client} asked the old one.`,
-        `${cutOff['zh-cn']} Leader 已经换成了 ${other}。sync 由 Leader 自己回答，而 ${client} 问的正是旧 Leader。`,
+        `${cutOff.en}, and ${other} had become the leader. A leader handles sync without a quorum, and ${client} was connected to the old leader.`,
+        `${cutOff['zh-cn']} Leader 已经换成了 ${other}。sync 由 Leader 独自处理，而 ${client} 连的正是旧 Leader。`,
       )
     : text(
-        `${cutOff.en} that ${other} leads by now: it answers reads from what it has, and asks nobody.`,
-        `${cutOff['zh-cn']} Leader 已经换成了 ${other}：读请求直接用自己手里的数据回答，不问别人。`,
+        `${cutOff.en}, and ${other} had become the leader. The old leader still served the read from local data.`,
+        `${cutOff['zh-cn']} Leader 已经换成了 ${other}：它直接用本地数据响应读请求，不向其他服务器确认。`,
       );
 }
 
-/** Whether nothing had ever happened to the server that it asked, or on the way there, and the server and a majority were together. */
-function couldKnow(
+/**
+ * Returns whether a lookup should have succeeded: no fault had affected the client, its server or their link, and the
+ * server was part of a majority with a leader.
+ */
+function shouldHaveSucceeded(
   cluster: Cluster,
   operations: Operations,
   { servers }: Registry,
   { op, client, server, from, to }: Lookup,
 ): boolean {
-  // A machine may be busy: who has waited in vain for a server that serves may give it up.
+  // On a busy machine, a request can legitimately time out even if the server is healthy.
   const waited = childrenOf(operations, op).some(
     ({ invoke, completion }) => to - invoke.time > timeout && (completion === undefined || completion.time > to),
   );
@@ -168,12 +173,12 @@ function refusalResult(
     outcome: 'violated',
     name: 'needless-refusal',
     sentence: text(
-      `${client} did not say where payments is, though ${server} was with the majority.`,
-      `${client} 没说出 payments 在哪里，可 ${server} 明明在多数派那边。`,
+      `${client} returned no address for payments, although ${server} was part of the majority.`,
+      `${client} 没有返回 payments 的地址，可 ${server} 明明在多数派那边。`,
     ),
     cause: text(
-      `${registered} could be read there all the time: to say 'unknown' then is no better than to be down.`,
-      `${registered} 在那里一直读得到：这时还说“不知道”，和宕机没有区别。`,
+      `${registered} was readable on that server the whole time. To the caller, 'unknown' is no better than an outage.`,
+      `${registered} 在这台服务器上一直可读：这时还返回“未知”，和宕机没有区别。`,
     ),
     operations: [op],
     ...blame(operations, lastCommandOf(operations, op)),
@@ -181,12 +186,12 @@ function refusalResult(
   };
 }
 
-/** Whether a client's last word is a refusal, long after the last fault, and from a server that has served since. */
+/** Returns whether a lookup produced no address long after the last fault, although its server had recovered. */
 function isPermanentFailure(cluster: Cluster, { address, server, from }: Lookup): boolean {
   if (address !== undefined) return false;
-  const since = from - toRecover;
-  const isCalm = cluster.lastFault <= since && !cluster.faultAt(server, from);
-  return isCalm && [since, from].every((time) => serves(cluster, server, time));
+  const since = from - recoveryNs;
+  const isFaultFree = cluster.lastFault <= since && !cluster.faultAt(server, from);
+  return isFaultFree && [since, from].every((time) => serves(cluster, server, time));
 }
 
 function serves(cluster: Cluster, server: string, time: number): boolean {
@@ -195,18 +200,21 @@ function serves(cluster: Cluster, server: string, time: number): boolean {
 
 function permanentFailureResult(operations: Operations, { op, client, server, from, to }: Lookup): CheckResult {
   const last = lastCommandOf(operations, op);
-  const cause = text(`${client} does not even ask ${server} any more.`, `${client} 连问都不再问 ${server} 了。`);
+  const cause = text(
+    `${client} has stopped sending requests to ${server}.`,
+    `${client} 已经不再向 ${server} 发请求了。`,
+  );
   return {
     outcome: 'violated',
     name: 'never-succeeded',
     sentence: text(
-      `The fault is long over, and ${client} still does not say where payments is.`,
-      `故障早就过去了，${client} 却还是说不出 payments 在哪里。`,
+      `Long after the fault ended, ${client} still returned no address for payments.`,
+      `故障早已恢复，${client} 却仍然没有返回 payments 的地址。`,
     ),
     ...(last === op ? { cause } : {}),
     operations: [op],
     ...blame(operations, last),
-    interval: { from: from - toRecover, to },
+    interval: { from: from - recoveryNs, to },
   };
 }
 
@@ -215,7 +223,7 @@ function electionSentence(events: readonly HistoryEvent[]): Text {
   if (!election) return text('', '');
   const length = formatDuration(election.length);
   return text(
-    ` The majority had no leader for ${length}, then it elected ${election.leader}.`,
+    ` The majority had no leader for ${length} before electing ${election.leader}.`,
     `多数派有 ${length} 没有 Leader，之后选出了 ${election.leader}。`,
   );
 }
@@ -224,8 +232,5 @@ function refusalSentence(lookups: readonly Lookup[]): Text {
   const clients = new Set(lookups.flatMap(({ address, client }) => (address === undefined ? [client] : [])));
   if (clients.size === 0) return text('', '');
   const { en, 'zh-cn': zh } = formatList([...clients].sort());
-  return text(
-    `${en}, on the side without a majority, said that it did not know. `,
-    `${zh} 那边没有多数派，如实回答“不知道”。`,
-  );
+  return text(`${en} could not reach a quorum and returned 'unknown'. `, `${zh} 连不上多数派，返回了“未知”。`);
 }

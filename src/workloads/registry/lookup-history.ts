@@ -4,22 +4,25 @@ import { type Operation, operationsOf, statesOf } from '../../checkers/core/oper
 import type { HistoryEvent, ServerState } from '../../protocol/history.ts';
 import { clientOf, hasAddress, type Registry, roleKey } from './registry.ts';
 
-/** A lookup that is over. */
+/** A completed lookup. */
 export interface Lookup {
   readonly operation: Operation;
   readonly op: number;
   readonly client: string;
   readonly server: string;
-  /** ns of the run */
+  /** Start time in nanoseconds since the run began. */
   readonly from: number;
   readonly to: number;
-  /** undefined: it was said, or thrown, that nobody knows. */
+  /** The returned address, or undefined if the lookup returned 'unknown' or threw. */
   readonly address: string | undefined;
-  /** Since when another address had been registered when it was asked for, ns; undefined: it was right. */
+  /**
+   * The time at which a stale address was replaced, in nanoseconds. It is 0 if the address was never registered, and
+   * undefined if the result was not stale.
+   */
   readonly outdated: number | undefined;
 }
 
-/** All lookups that are over, in the order in which they began. */
+/** Returns all completed lookups, ordered by start time. */
 export function lookupsOf(
   events: readonly HistoryEvent[],
   { servers, registered }: Omit<Registry, 'hasSessions'>,
@@ -38,15 +41,16 @@ export function lookupsOf(
 }
 
 /**
- * Finds when an address was replaced: the first report, by any server, of another address that followed it on one server.
- * Servers report only committed values. The result is 0 for an address that was never registered.
+ * Returns a function that gives the time at which an address was replaced, or 0 if it was never registered. Each
+ * server's reports show which addresses are newer. Servers report only committed values, so an address counts as
+ * replaced as soon as any server reports a newer one.
  */
 function replacementTimes(states: readonly ServerState[]): (address: string) => number | undefined {
   const firstReport = new Map<string, number>();
   for (const { value, time } of states) if (value && !firstReport.has(value)) firstReport.set(value, time);
   const reportedAt = (address: string): number => firstReport.get(address) ?? 0;
   const replaced = new Map<string, number>();
-  // Of each server's later addresses, the two reported first are enough: at least one differs from any given address.
+  // Keep only the two earliest successors per server, because at least one of them differs from any given address.
   const successors = new Map<string, readonly string[]>();
   for (const { service, value } of states.toReversed()) {
     if (!value) continue;
@@ -60,10 +64,10 @@ function replacementTimes(states: readonly ServerState[]): (address: string) => 
 
 /** The servers' roles and the faults over the course of a run. Times are in ns. */
 export interface Cluster {
-  /** The role that a server last reported for itself. */
+  /** Returns the role that a server had last reported at `time`. */
   roleAt(server: string, time: number): string | undefined;
   readonly faultAt: FaultAt;
-  /** Infinity if the target never had a fault. */
+  /** Returns the time of the target's first fault, or Infinity if it had none. */
   firstFaultOn(target: string): number;
   /** The last time that a fault began or ended; -Infinity if there was none. */
   readonly lastFault: number;
@@ -81,7 +85,10 @@ export function clusterOf(events: readonly HistoryEvent[]): Cluster {
   };
 }
 
-/** How long the others had no leader after the leader was cut off, ns; undefined: it was not, or they have none. */
+/**
+ * Returns the new leader and the nanoseconds from the old leader's isolation to the election. Returns undefined if no
+ * leader was isolated or no new leader was elected.
+ */
 export function electionOf(
   events: readonly HistoryEvent[],
 ): { readonly leader: string; readonly length: number } | undefined {

@@ -1,4 +1,4 @@
-/** What a partition does to a registry, and to whoever asks it: scenes that are the same on every kind of server. */
+/** Network partition scenes shared by the registry labs, independent of the server type. */
 import type { Scene } from '../../course/lab.ts';
 import { type Participant, part } from '../../engine/processes/process-spec.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
@@ -6,12 +6,15 @@ import { EnsembleHarness, type Majority } from './ensemble-harness.ts';
 import { checkLookups } from './lookup-checker.ts';
 import { clientOf, type Registry, roleKey } from './registry.ts';
 
-/** Where the service goes while a server is cut off. */
+/** The address that the service moves to during the partition. */
 export const newAddress = '10.0.0.2:8080';
 
 export type RegistryScene = Pick<Scene, 'id' | 'processes' | 'watch' | 'check' | 'run'>;
 
-/** @param payments the service that is looked up */
+/**
+ * Builds the partition scenes for a registry.
+ * @param payments The service that clients look up.
+ */
 export function registryScenes(
   registry: Registry,
   payments: Participant,
@@ -49,7 +52,7 @@ export function registryScenes(
         const ensemble = await EnsembleHarness.begin(stage, registry);
         const majority = await ensemble.replaceLeader();
         await ensemble.waitForRole(ensemble.leader, 'undecided');
-        await askBothSides(stage, ensemble, majority);
+        await queryBothSides(stage, ensemble, majority);
       },
     },
     deposedLeader: {
@@ -58,29 +61,33 @@ export function registryScenes(
       async run(stage) {
         const ensemble = await EnsembleHarness.begin(stage, registry);
         const { leader } = ensemble;
-        // What is frozen notices nothing; and when it is thawed, nobody can tell it yet what has happened meanwhile.
+        // The leader cannot detect the partition while frozen. It is still isolated when it resumes, so it receives no
+        // messages about the election.
         await ensemble.freezeLeader();
         const majority = await ensemble.replaceLeader();
-        await askBothSides(stage, ensemble, majority, () => stage.heal('freeze', leader));
+        await queryBothSides(stage, ensemble, majority, () => stage.heal('freeze', leader));
       },
     },
   };
 }
 
-/** The service moves, which the majority hears of; all are asked where it is, and the one that was cut off again, when it is back. */
-async function askBothSides(
+/**
+ * Registers a new address with the majority and performs lookups on both sides of the partition. Then heals the
+ * partition and queries the old leader again.
+ */
+async function queryBothSides(
   stage: Stage,
   ensemble: EnsembleHarness,
   { leader, members, back }: Majority,
-  thaw: () => Promise<void> = async () => {},
+  resume: () => Promise<void> = async () => {},
 ): Promise<void> {
   const old = ensemble.leader;
   await ensemble.register(newAddress, leader, members);
-  const question = ensemble.startLookup(old);
-  // A frozen server has the question before it is thawed, and so before it can notice anything.
-  await question.sent(old);
-  await thaw();
-  await question.done;
+  const lookup = ensemble.startLookup(old);
+  // Send the request before resuming a frozen server, so the request arrives before the server detects the partition.
+  await lookup.sent(old);
+  await resume();
+  await lookup.done;
   await back;
   const answers = await Promise.all(ensemble.followers.map((server) => ensemble.lookup(server)));
   await stage.heal('cut', old);

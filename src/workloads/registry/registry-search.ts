@@ -1,4 +1,4 @@
-/** The workload on which whoever asks a registry is searched for what breaks it: the service moves while a server is cut off. */
+/** The fault search for registry clients, in which a service changes its address while a server is isolated. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
@@ -10,50 +10,50 @@ import { EnsembleHarness } from './ensemble-harness.ts';
 import { newAddress, type RegistryScene } from './partition-scenes.ts';
 import { clientOf, type Registry } from './registry.ts';
 
-/** As many boundaries as a client has with a few questions. */
+/** The number of command boundaries in a few lookups. */
 const boundaries = 8;
-/** A server is cut off until its client has told where the service is after it has moved, or for so long, ms. */
-const apart = { moment: { when: 'succeeds', operation: 'lookup', nth: 2 }, most: 12_000 } as const;
+/** A partition ends when the server's client completes its lookup after the address change, or after `most` ms. */
+const partitionEnd = { moment: { when: 'succeeds', operation: 'lookup', nth: 2 }, most: 12_000 } as const;
 
-/** A question that has sent nothing after so long waits for the one before it; no event tells that. ms */
-const toJoin = 100;
+/** A lookup that sends nothing for this long is assumed to be waiting for the previous one. No event signals that. */
+const coalesceWaitMs = 100;
 
-/** What is out of date is looked for before what was refused. */
+/** The verdict for an excused 'unknown' result. The checker looks for stale reads first, so there were none. */
 const excused: CheckResult = {
   outcome: 'holds',
   name: 'no-stale-read',
   sentence: text(
-    'No answer was out of date. While the fault was felt, a client said that it did not know.',
-    '没有读到旧地址。故障影响期间，有客户端回答了不知道。',
+    "There were no stale reads. A client returned 'unknown' while it was affected by the fault.",
+    '没有读到旧地址。故障影响期间，有客户端返回了“未知”。',
   ),
   operations: [],
 };
 
-/** What a client has sent after its answer is waited for so long, ms: a query that watches has no end. */
-const toTrail = 1000;
+/** The maximum wait for commands that outlive a lookup. A blocking query that watches for changes may never finish. */
+const idleWaitMs = 1000;
 
-/** A write that is under way when its server is cut off keeps back the reads behind it, and so hides that they would be stale. */
+/** Isolates a follower while its client is idle. An in-flight write would block later reads and hide stale results. */
 function cutWhileIdle(registry: Registry): Scenario {
   return {
     id: 'idle-follower-partitioned',
     description: text(
-      'A follower is cut off while its client has nothing under way. Then the service moves.',
+      'A follower is isolated while its client has no requests in flight. Then the service changes its address.',
       '客户端手头没有任何请求时，它连的 Follower 被断开了；随后服务换了地址。',
     ),
     async run(stage) {
       const clients = registry.servers.map(clientOf);
-      const underWay = new Set<number>();
+      const inFlight = new Set<number>();
       let changed = (): void => {};
       stage.listen((event) => {
-        if (event.type === 'invoke' && clients.includes(event.process)) underWay.add(event.op);
-        if (isCompletion(event) && underWay.delete(event.op)) changed();
+        if (event.type === 'invoke' && clients.includes(event.process)) inFlight.add(event.op);
+        if (isCompletion(event) && inFlight.delete(event.op)) changed();
       });
       const ensemble = await EnsembleHarness.begin(stage, registry);
       const idle = new Promise<void>((resolve) => {
-        changed = () => underWay.size === 0 && resolve();
+        changed = () => inFlight.size === 0 && resolve();
         changed();
       });
-      await Promise.race([idle, delay(toTrail)]);
+      await Promise.race([idle, delay(idleWaitMs)]);
       const [cut = '', other = ''] = ensemble.followers;
       await stage.fault('cut', cut);
       await ensemble.register(newAddress, ensemble.leader, [ensemble.leader, other]);
@@ -71,14 +71,15 @@ export function registrySearch(
 ): LabSearch {
   const { servers } = registry;
   const [server = ''] = servers;
-  // All are the same code. One of them is struck itself; each loses its server, since one of these leads.
+  // All clients run the same code, so process faults target only one of them. Every server is isolated in turn, because
+  // any of them could be the leader.
   const client = clientOf(server);
   return {
     processes: base.processes,
     watch: base.watch,
     check(events) {
       const result = base.check(events);
-      // While the servers look for a leader, who is told that nobody knows may say so; all are asked again afterwards.
+      // A client may return 'unknown' during an election. The workload repeats every lookup afterward.
       const isExcused = result.name === 'needless-refusal' && events.some(({ type }) => type === 'fault');
       return isExcused ? excused : result;
     },
@@ -88,7 +89,7 @@ export function registrySearch(
         kind: 'cut',
         targets: servers.map((target) => ({ target, processes: [clientOf(target)] })),
         from: [{ when: 'crash-point', upTo: boundaries }],
-        until: { most: apart.most },
+        until: { most: partitionEnd.most },
         weight: 4,
       },
     ],
@@ -96,8 +97,8 @@ export function registrySearch(
       {
         id: 'move-during-lookup',
         description: text(
-          `The service moves while ${client} is at a question, and then it is asked another.`,
-          `${client} 还没答完上一问，服务就换了地址，接着它又被问了一次。`,
+          `The service changes its address while ${client} is handling a lookup, and then a second lookup arrives.`,
+          `${client} 的上一次查询还没结束，服务就换了地址，接着又来了一次查询。`,
         ),
         async run(stage) {
           const ensemble = await EnsembleHarness.begin(stage, registry);
@@ -106,7 +107,7 @@ export function registrySearch(
           await read.reached(first);
           await ensemble.register(newAddress, ensemble.leader, servers);
           const second = ensemble.startLookup(server);
-          await Promise.race([second.sent(server), second.done, delay(toJoin)]).catch(() => {});
+          await Promise.race([second.sent(server), second.done, delay(coalesceWaitMs)]).catch(() => {});
           read.release();
           await Promise.all([first.done, second.done]);
         },
@@ -117,12 +118,12 @@ export function registrySearch(
       processes: [client],
       callers: servers.filter((one) => one !== server).map(clientOf),
       answers: [`${client}>${server}`],
-      first: [{ id: 'cut:server', targets: servers, until: apart }],
+      first: [{ id: 'cut:server', targets: servers, until: partitionEnd }],
     }),
     async run(stage) {
       const ensemble = await EnsembleHarness.begin(stage, registry);
       await ensemble.move(newAddress);
-      // An answer is stale only by a server's word, which comes later than the reply to the move.
+      // The checker detects stale reads from server state, which is recorded after the registration's response.
       await Promise.race(servers.map((one) => ensemble.waitForAddress(one, newAddress)));
       await Promise.all(servers.map((one) => ensemble.lookup(one)));
       for (const one of servers) {

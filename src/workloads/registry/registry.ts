@@ -1,23 +1,23 @@
-/** A service registry replicated over several servers, as the labs about partitions use it. */
+/** A replicated service registry, as used by the network partition labs. */
 
 export interface Registry {
-  /** Ids of its servers: 'zookeeper-1'. Each has a client: 'client-1'. */
+  /** Server IDs, such as 'zookeeper-1'. Each server has a matching client, such as 'client-1'. */
   readonly servers: readonly string[];
-  /** The key under which a server tells where `payments` is. */
+  /** The state key that holds the address of `payments`. */
   readonly registered: string;
-  /** Clients have sessions, and a server hangs up on all of them when it has no leader. */
+  /** Whether clients have sessions, in which case a server disconnects them when it loses its leader. */
   readonly hasSessions: boolean;
 }
 
-/** What a server takes itself for is told under this key. */
+/** The state key under which a server reports its own role. */
 export const roleKey = 'standing';
 
-/** The client that asks a server. */
+/** Returns the name of the client that is connected to a server. */
 export function clientOf(server: string): string {
   return server.replace(/^[a-z]+/, 'client');
 }
 
-/** Whether a reply names an address. */
+/** Returns whether a response contains an address. */
 export function hasAddress(reply: unknown): reply is { readonly address: string } {
   return typeof (reply as { address?: unknown } | null)?.address === 'string';
 }

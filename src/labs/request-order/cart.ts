@@ -1,4 +1,4 @@
-/** What is changed in the scenes of this lab: the lines of a cart; and how its rows are read. */
+/** The shopping cart that this lab's scenes modify, and functions that read its rows and changes from a history. */
 
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 import { queueTables } from '../../patterns/keyed-queue.ts';
@@ -12,7 +12,7 @@ export const sender = 'shop';
 export const instances = ['service-1', 'service-2'] as const;
 export type Instance = (typeof instances)[number];
 
-/** What the names of the streams begin with. */
+/** The prefix of all stream names. */
 export const queue = 'queue';
 
 export const services: readonly ServerSpec[] = [
@@ -20,22 +20,22 @@ export const services: readonly ServerSpec[] = [
   redisBroker,
 ];
 
-/** What the servers are asked about: rows, queues and who has come how far in them, locks, and who waits for whom. */
+/** The server state to record: cart rows, queues and their consumer positions, locks, and lock waits. */
 export const watch = ['entry', queue, 'lock:', 'waiting/'] as const;
 
-/** Ann puts a book into her cart, and takes it out again. */
+/** Ann adds a book to her cart and then removes it. */
 export const [addBook, removeBook]: readonly [Change, Change] = [
   { key: 'book', version: 1, quantity: 1 },
   { key: 'book', version: 2, quantity: null },
 ];
 
-/** What a key has in the database: a number, or null where it is gone. undefined: this is no line of a cart. */
+/** Returns a cart item's stored quantity (null if it was removed), or undefined if the state is not a cart row. */
 export function lineIn({ service, key, value }: ServerState): { readonly quantity: unknown } | undefined {
   if (service !== 'carts' || !key.startsWith('entry/')) return undefined;
   return { quantity: value === null ? null : (JSON.parse(value).value ?? null) };
 }
 
-/** The change that a request to `send` is about. */
+/** Returns the change in a `send` request, or undefined for any other operation. */
 export function changeIn({ process, operation, value }: Invoke): Change | undefined {
   return process === sender && operation === 'send' ? (value as Change) : undefined;
 }

@@ -1,4 +1,4 @@
-/** Whether each line of the cart is as its last change left it, and which change came too late. */
+/** Checks that every cart item reflects its latest change, and identifies any change that was applied too late. */
 
 import { blame } from '../../checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed } from '../../checkers/core/check-result.ts';
@@ -10,13 +10,13 @@ import { type Text, text } from '../../protocol/text.ts';
 import { changeIn, lineIn } from './cart.ts';
 import type { Change } from './naive.ts';
 
-/** A change, and the request that was answered with success; undefined: nobody knows whether it was sent. */
+/** A change and its acknowledged request. If `sending` is undefined, the change may or may not have been delivered. */
 export interface SentChange {
   readonly change: Change;
   readonly sending: Operation | undefined;
 }
 
-/** The changes of each key that were asked for, in the order of their versions: each once, however often it was sent. */
+/** Returns the requested changes for each key, deduplicated and sorted by version. */
 export function sentChanges(operations: Operations): Map<string, SentChange[]> {
   const sent = new Map<string, Map<number, SentChange>>();
   for (const operation of operations.values()) {
@@ -36,45 +36,52 @@ export function checkCart(events: readonly HistoryEvent[]): CheckResult {
   const operations = operationsOf(events);
   const last = new Map(lastStates(events).map((state) => [state.key, lineIn(state)?.quantity]));
   const sent = [...sentChanges(operations)].filter(([, changes]) => changes.some(({ sending }) => sending));
-  if (sent.length === 0) return inconclusive('nothing-sent', text('No change was sent.', '一次变更也没有发出。'));
+  if (sent.length === 0) return inconclusive('nothing-sent', text('No changes were sent.', '一次变更也没有发出。'));
   for (const [key, changes] of sent) {
     const certain = changes.findLastIndex(({ sending }) => sending);
-    const is = last.get(`entry/${key}`) ?? null;
-    // Of those after it nobody knows whether they were done.
-    if (changes.slice(certain).some(({ change }) => change.quantity === is)) continue;
-    return wrong(events, operations, changes[certain] as Required<SentChange>, is);
+    const actual = last.get(`entry/${key}`) ?? null;
+    // Changes after the last acknowledged one may or may not have been applied.
+    if (changes.slice(certain).some(({ change }) => change.quantity === actual)) continue;
+    return lostChangeResult(events, operations, changes[certain] as Required<SentChange>, actual);
   }
-  return passed('last-change-kept', right(sent.map(([, changes]) => changes)));
+  return passed('last-change-kept', successSentence(sent.map(([, changes]) => changes)));
 }
 
-function right(sent: readonly (readonly SentChange[])[]): Text {
+function successSentence(sent: readonly (readonly SentChange[])[]): Text {
   const [one] = sent;
   const final = one?.at(-1)?.change;
   if (sent.length > 1 || !final)
     return text(
-      `All ${sent.length} lines are as their last changes left them.`,
-      `${sent.length} 行都停在各自最后一次变更的结果上。`,
+      `All ${sent.length} cart items reflect their latest changes.`,
+      `${sent.length} 行都与各自的最后一次变更一致。`,
     );
   const { key, version, quantity } = final;
   return quantity === null
-    ? text(`${key} is out of the cart, as change ${version} says.`, `${key} 不在购物车里，和第 ${version} 次变更一致。`)
+    ? text(
+        `${key} is not in the cart, which matches change ${version}.`,
+        `${key} 不在购物车里，和第 ${version} 次变更一致。`,
+      )
     : text(
-        `The cart has ${quantity} of ${key}, as change ${version} says.`,
+        `The quantity of ${key} is ${quantity}, which matches change ${version}.`,
         `购物车里有 ${quantity} 个 ${key}，和第 ${version} 次变更一致。`,
       );
 }
 
-/** Names the change that was written last although it is not the last. */
-function wrong(
+/** Builds the verdict for a lost change, naming the older change that overwrote it, if any. */
+function lostChangeResult(
   events: readonly HistoryEvent[],
   operations: Operations,
   { change: { key, version, quantity }, sending }: SentChange,
-  is: unknown,
+  actual: unknown,
 ): CheckResult {
   const wanted =
-    quantity === null ? text('took it out', '已把它删除') : text(`made it ${quantity}`, `把它改成 ${quantity} 个`);
+    quantity === null
+      ? text(`removed ${key}`, '已把它删除')
+      : text(`set the quantity of ${key} to ${quantity}`, `把它改成 ${quantity} 个`);
   const found =
-    is === null ? text('the cart has none', '购物车里却没有') : text(`the cart has ${is}`, `购物车里却有 ${is} 个`);
+    actual === null
+      ? text('the item is not in the cart', '购物车里却没有')
+      : text(`the quantity in the cart is ${actual}`, `购物车里却有 ${actual} 个`);
   const late = changesOf(events).findLast(({ state }) => state.key === `entry/${key}`)?.state;
   const done = sending?.completion?.time ?? 0;
   const madeAt = late ? timeOf(late) : 0;
@@ -87,7 +94,7 @@ function wrong(
     outcome: 'violated',
     name: 'last-change-lost',
     sentence: text(
-      `${key}: change ${version} ${wanted.en}, but ${found.en}.`,
+      `Change ${version} ${wanted.en}, but ${found.en}.`,
       `${key}：第 ${version} 次变更${wanted['zh-cn']}，${found['zh-cn']}。`,
     ),
   } as const;
@@ -95,23 +102,23 @@ function wrong(
     late &&
     sentChanges(operations)
       .get(key)
-      ?.find(({ change }) => change.quantity === is)?.change;
+      ?.find(({ change }) => change.quantity === actual)?.change;
   if (!late || !older || madeAt < done) {
     const cause = text(
-      `The request was answered with success, but the database has nothing of it.`,
-      `请求得到的答复是成功，数据库里却没有它的结果。`,
+      `The request was acknowledged, but the change is not in the database.`,
+      `请求返回了成功，数据库里却没有这次变更。`,
     );
     return { ...violated, cause, ...proof, ...(sending ? blame(operations, sending.invoke.op) : {}) };
   }
   const after = formatDuration(madeAt - done);
   const cause = text(
-    `Change ${version} was done, and ${after} later ${late.by} wrote change ${older.version} over it: whatever comes last is taken for the newest.`,
+    `${late.by} overwrote change ${version} with change ${older.version}, ${after} after change ${version} completed. The last write wins, even if it carries an older change.`,
     `第 ${version} 次变更完成 ${after} 之后，${late.by} 又写下了第 ${older.version} 次变更：谁来得晚，谁就被当成最新的。`,
   );
   return { ...violated, cause, ...proof, ...(command ? blame(operations, command.invoke.op) : {}) };
 }
 
-/** When a row became so, as near as the server tells. */
+/** Returns the time at which a row changed, as precisely as the server reports it. */
 export function timeOf({ since, time }: ServerState): number {
   return since ?? time;
 }

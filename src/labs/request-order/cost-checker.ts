@@ -1,4 +1,4 @@
-/** What it costs to keep the order of changes: commands, and the time until a change is in the database. */
+/** Measures the cost of keeping changes in order: commands per change, write latency and throughput. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { allOf } from '../../checkers/core/combine-checks.ts';
@@ -12,8 +12,8 @@ import { lineIn } from './cart.ts';
 import { checkCart, sentChanges, timeOf } from './checker.ts';
 
 /**
- * Measures the changes of lines whose names begin with `measured`: those before them open sessions and claim partitions.
- * Each change of a line has to have a quantity of its own.
+ * Checks the cart and measures changes to keys that start with `measured`. Earlier changes are a warm-up that opens
+ * sessions and claims partitions. Each change to an item must set a different quantity.
  */
 export function checkWithCost(events: readonly HistoryEvent[], measured: string): CheckResult {
   const operations = operationsOf(events);
@@ -46,8 +46,8 @@ export function checkWithCost(events: readonly HistoryEvent[], measured: string)
     outcome: 'holds',
     name: 'cost-measured',
     sentence: text(
-      `${changes.length} of the changes were measured: each cost ${each} commands and calls, and was in the database after ${half} (p50), ${most} (p99); ${second} changes a second.`,
-      `其中 ${changes.length} 次变更计了时：每次花 ${each} 条命令和调用，进库要 ${half}（p50）、${most}（p99）；每秒 ${second} 次变更。`,
+      `The ${changes.length} measured changes averaged ${each} commands and calls each. Write latency was ${half} (p50) and ${most} (p99), at ${second} changes per second.`,
+      `测量了 ${changes.length} 次变更：平均每次 ${each} 条命令和调用，写入延迟 ${half}（p50）、${most}（p99）；每秒 ${second} 次变更。`,
     ),
     operations: [],
     figures: { changeCommands: commands, writtenP50: p50, writtenP99: p99, changeRate: rate },

@@ -1,37 +1,42 @@
 import type { BrokerTools, PartTools, ServiceTools } from 'distributed-lab';
 
-// In the end each line of Ann's cart is as its last change left it, whenever and however often the changes arrive.
+// Every item in Ann's cart must end up reflecting its latest change, even if changes arrive late,
+// out of order or more than once.
 //
-//   shop         send   sends a change. It returns once the change cannot be lost. The same change may be sent again.
-//   cartService  write  does what a change says. Two processes run it: 'service-1' and 'service-2'.
-//                run    is asked for once in each of the two, when a scene begins: for what has to run all the time.
+//   shop         send   Sends a change and returns once it is durable. May be called again
+//                       with the same change.
+//   cartService  write  Applies a change. There are two instances, 'service-1' and 'service-2'.
+//                run    Called once per instance when a scene starts. Put background work here.
 //
-// `call('service-1', 'write', change)` returns once the other has answered. Both instances have one Postgres, with
-//   entry (key text PRIMARY KEY, version bigint NOT NULL DEFAULT 0, value jsonb, written_at timestamptz)
-// A line that has no row, or none with a value, is not in the cart.
+// `call('service-1', 'write', change)` waits for that instance's response. Both instances share one
+// Postgres table:
+//   entry (key text PRIMARY KEY, version bigint NOT NULL DEFAULT 0, value jsonb,
+//          written_at timestamptz)
+// An item is not in the cart if it has no row or its value is null.
 //
-// `broker` is a Redis that all three reach. Who puts changes into streams lets their names begin with 'queue', and reads them
-// with a consumer group: a scene waits until all that is in them is acknowledged.
-//zh-cn 不管变更什么时候到、到几次，最后 Ann 购物车里的每一行都要停在最后一次变更的结果上。
+// `broker` is a Redis server that all three processes can reach. If you use streams, start their
+// names with 'queue' and read them with a consumer group. Each scene waits until every message in
+// those streams has been acknowledged.
+//zh-cn 不管变更什么时候到、到几次，最后 Ann 购物车里的每一行都要与最后一次变更一致。
 //zh-cn
 //zh-cn   shop         send   发出一次变更。确定不会丢了才返回。同一次变更可能再发一遍。
 //zh-cn   cartService  write  执行一次变更。有两个进程跑它：'service-1' 和 'service-2'。
 //zh-cn                run    场景开始时，在两个进程里各调用一次：需要一直运行的东西放在这里。
 //zh-cn
-//zh-cn `call('service-1', 'write', change)` 在对方应答之后返回。两个实例共用一个 Postgres，里面有：
+//zh-cn `call('service-1', 'write', change)` 在对方响应之后返回。两个实例共用一个 Postgres，里面有：
 //zh-cn   entry (key text PRIMARY KEY, version bigint NOT NULL DEFAULT 0, value jsonb, written_at timestamptz)
 //zh-cn 没有这一行，或者 value 是空的，就是不在购物车里。
 //zh-cn
 //zh-cn `broker` 是三个进程都能访问的 Redis。用 Stream 放变更的话，名字要以 'queue' 开头，并用消费者组来读：
 //zh-cn 场景会等到里面的消息全部确认。
 
-// `database` has `query`, `transaction`, `session`. `broker` is an ioredis connection.
-// `broker.duplicate()` is a second connection, for what blocks. `name` is the name of the process.
+// `database` provides `query`, `transaction` and `session`. `broker` is an ioredis connection.
+// `broker.duplicate()` opens a second connection for blocking commands. `name` is the process name.
 //zh-cn `database` 有 `query`、`transaction`、`session`。`broker` 是一个 ioredis 连接。
 //zh-cn `broker.duplicate()` 是第二个连接，给会阻塞的命令用。`name` 是进程的名字。
 
-/** So many of it from now on; null: none. `version` counts the changes of a line: 1, 2, 3… */
-/**zh-cn 从现在起是这么多；null 表示没有了。`version` 是这一行的第几次变更：1、2、3…… */
+/** Sets an item's quantity (null removes the item). Each item's versions are 1, 2, 3… */
+/**zh-cn 把商品设为这个数量，null 表示删除。每件商品的版本号依次是 1、2、3…… */
 interface Change {
   readonly key: string;
   readonly version: number;

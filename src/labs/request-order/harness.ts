@@ -8,34 +8,34 @@ import { waitForEvent } from '../../workloads/services/wait-for-events.ts';
 import { type Instance, instances, queue, sender } from './cart.ts';
 import type { Change } from './naive.ts';
 
-/** What Redis says of a stream. */
+/** A stream's state, as reported by Redis. */
 interface Stream {
   readonly last: string;
   readonly groups: readonly { readonly delivered: string; readonly pending: readonly unknown[] }[];
 }
 
-/** Instances, each with a crash point of its own. */
+/** Crash points, each paired with its service instance. */
 export type CrashPoints = readonly { readonly instance: Instance; readonly point: CrashPoint }[];
 
-/** What the end of a scene waits for. */
-export const queuesDrained = 'all that was put into a queue is done';
+/** Describes the condition that a scene waits for before it ends. */
+export const queuesDrained = 'all queued changes have been applied';
 
-/** How a statement that writes a line of the cart begins. */
+/** SQL fragments that identify a write to the cart. */
 const writes = ['into entry', 'update entry'] as const;
 
-/** Statements under way, by `op`; transactions that are open; and how many statements on the lines of the cart are over. */
+/** An instance's in-flight statements (by `op`), and its counts of open transactions and completed cart statements. */
 interface Busy {
-  readonly underWay: Map<number, string>;
+  readonly inFlight: Map<number, string>;
   open: number;
   written: number;
 }
 
 function idle(): Busy {
-  return { underWay: new Map(), open: 0, written: 0 };
+  return { inFlight: new Map(), open: 0, written: 0 };
 }
 
 export class CartHarness extends ServiceHarness {
-  /** What each instance is at, in the database. */
+  /** Each instance's database activity. */
   readonly #busy: Readonly<Record<Instance, Busy>> = { 'service-1': idle(), 'service-2': idle() };
 
   constructor(stage: Stage) {
@@ -49,12 +49,12 @@ export class CartHarness extends ServiceHarness {
     return this;
   }
 
-  /** The shop sends a change. */
+  /** Makes the shop send a change. */
   send(change: Change): Operation {
     return this.stage.client(sender).ask('send', change);
   }
 
-  /** Has each instance stand where it is about to write a line of the cart. */
+  /** Sets crash points that pause each instance just before it writes to the cart. */
   async pointsBeforeWrite(): Promise<CrashPoints> {
     const points = instances.flatMap((instance) => writes.map((words) => ({ instance, words })));
     return Promise.all(
@@ -65,27 +65,30 @@ export class CartHarness extends ServiceHarness {
     );
   }
 
-  /** Where an instance comes to stand in the course of a change; undefined, when that is done without. The other crash points are gone then. */
+  /**
+   * Returns the first crash point that a change reaches, or undefined if the change is applied without reaching any.
+   * Releases all other crash points.
+   */
   async firstReached(points: CrashPoints, sending: Operation): Promise<CrashPoints[number] | undefined> {
-    const there = points.map((one) => one.point.hit.then(() => one));
-    const standing = await Promise.race([...there, this.waitUntilApplied(sending).then(() => undefined)]);
-    for (const one of points) if (one !== standing) one.point.release();
-    return standing;
+    const hits = points.map((one) => one.point.hit.then(() => one));
+    const reached = await Promise.race([...hits, this.waitUntilApplied(sending).then(() => undefined)]);
+    for (const one of points) if (one !== reached) one.point.release();
+    return reached;
   }
 
-  /** Resolves when a change was sent, and whatever was sent has been done. */
+  /** Waits until the send has completed and all queued changes have been applied. */
   async waitUntilApplied(sending: Operation): Promise<void> {
     await sending.done;
     await this.settled();
   }
 
-  /** Resolves when all that is in the queues has been done; where there are none, there is nothing to wait for. */
+  /** Waits until all queued changes, if any, have been applied. */
   async settled(): Promise<void> {
     await this.stage.refreshState();
     if (!this.isSettled) await this.waitUntil(() => this.isSettled, queuesDrained);
   }
 
-  /** Resolves when an operation has asked a process; never, when it does not. */
+  /** Resolves when an operation calls `process`. Stays pending if no such call is made. */
   waitForCall({ op }: Operation, process: string): Promise<void> {
     return waitForEvent(
       this.stage,
@@ -93,12 +96,12 @@ export class CartHarness extends ServiceHarness {
     );
   }
 
-  /** Resolves when a process has answered a call of an operation, from now on: it has done it, or has sent it back. */
+  /** Waits for the next response from `process` to the operation, whether it accepts or rejects the change. */
   waitForResponse({ op }: Operation, process: string): Promise<void> {
     return waitForEvent(this.stage, (event) => isCompletion(event) && event.parent === op && event.service === process);
   }
 
-  /** Resolves when a server has answered an instance, from now on. */
+  /** Waits until an instance sends a new command to a server and that command completes. */
   waitForServerResponse(instance: Instance, service: string): Promise<void> {
     const sent = new Set<number>();
     return waitForEvent(this.stage, (event) => {
@@ -108,15 +111,18 @@ export class CartHarness extends ServiceHarness {
   }
 
   /**
-   * Resolves when an instance, from now on, has come to the end of a command on the lines of the cart, and of its transaction.
-   * @throws HumanError 'scene-stuck' when it does not
+   * Waits until an instance completes another cart statement and has no statement or transaction in progress.
+   * @throws HumanError 'scene-stuck' if the wait times out.
    */
   async waitUntilIdle(instance: Instance): Promise<void> {
     const busy = this.#busy[instance];
     const before = busy.written;
-    const rested = waitForEvent(this.stage, () => busy.written > before && busy.underWay.size === 0 && busy.open === 0);
-    const never = this.stage.waitForState(`${instance} has come to the end of what it was at`, () => false);
-    await Promise.race([rested, never]);
+    const finished = waitForEvent(
+      this.stage,
+      () => busy.written > before && busy.inFlight.size === 0 && busy.open === 0,
+    );
+    const never = this.stage.waitForState(`${instance} has finished its database work`, () => false);
+    await Promise.race([finished, never]);
   }
 
   #follow(event: Unrecorded): void {
@@ -124,18 +130,18 @@ export class CartHarness extends ServiceHarness {
     const busy = this.#busy[event.process as Instance];
     if (event.type === 'invoke' && event.service === 'carts') {
       const statement = String((event.value as readonly unknown[] | undefined)?.[0]);
-      busy?.underWay.set(event.op, statement);
+      busy?.inFlight.set(event.op, statement);
       if (busy && /^BEGIN\b[^;]*$/i.test(statement)) busy.open += 1;
     }
     if (!busy || !isCompletion(event)) return;
-    const statement = busy.underWay.get(event.op);
-    busy.underWay.delete(event.op);
+    const statement = busy.inFlight.get(event.op);
+    busy.inFlight.delete(event.op);
     if (statement?.includes('entry')) busy.written += 1;
-    // An outcome that is unknown is a session that broke, and its transaction with it.
+    // An unknown outcome means that the session was lost, which also ends its transaction.
     if (/^(COMMIT|ROLLBACK)$/i.test(statement ?? '') || event.type === 'info') busy.open = Math.max(0, busy.open - 1);
   }
 
-  /** Whether all that is in the queues has been done, by the servers' last word. */
+  /** Whether all queued changes have been applied, according to the latest server state. */
   get isSettled(): boolean {
     return [...this.latestStates.values()].every(({ service, key, value }) => {
       if (service !== 'broker' || value === null || !key.startsWith(queue) || key.includes('/')) return true;

@@ -11,9 +11,9 @@ import { checkWithCost } from './cost-checker.ts';
 import { CartHarness } from './harness.ts';
 import { cartSearch } from './search.ts';
 
-/** Nothing is slow here but the machine: what does not arrive is to be late, and not to fail. */
+/** Call timeout in milliseconds. It is long enough for a delayed request to succeed, even on a slow machine. */
 const callLimit = 10_000;
-/** How long a frozen process stays so where nobody takes over from it, ms: longer than any lease here. */
+/** Freeze duration in milliseconds if no other instance takes over. It exceeds every lease in this lab. */
 const longPause = 4000;
 
 const processes = [
@@ -34,13 +34,13 @@ const onTheWay: Scene = {
     const [first] = instances;
     const link = `${sender}>${first}`;
     await stage.fault('cut', link);
-    const put = harness.send(addBook);
-    // It is in the link, or has taken another way; where nothing holds it back it is let arrive.
-    await (stage.faultless ? put.done : Promise.race([harness.waitForCall(put, first), put.done]));
-    const taken = harness.send(removeBook);
-    await Promise.race([harness.waitForCall(taken, first), harness.waitUntilApplied(taken)]);
+    const adding = harness.send(addBook);
+    // Wait until the request is stuck in the link or has taken another route. Without faults, let it complete.
+    await (stage.faultless ? adding.done : Promise.race([harness.waitForCall(adding, first), adding.done]));
+    const removing = harness.send(removeBook);
+    await Promise.race([harness.waitForCall(removing, first), harness.waitUntilApplied(removing)]);
     await stage.heal('cut', link);
-    await comeToAnEnd(harness, [put, taken]);
+    await finish(harness, [adding, removing]);
   },
 };
 
@@ -51,18 +51,18 @@ const stalled: Scene = {
   async run(stage) {
     const harness = new CartHarness(stage).startInstances();
     const points = await harness.pointsBeforeWrite();
-    const put = harness.send(addBook);
-    const standing = await harness.firstReached(points, put);
-    const others = instances.filter((instance) => instance !== standing?.instance);
+    const adding = harness.send(addBook);
+    const paused = await harness.firstReached(points, adding);
+    const others = instances.filter((instance) => instance !== paused?.instance);
     const waiting = others.flatMap((other) => [
       waitUntilBlocked(stage, other),
       harness.waitForServerResponse(other, 'broker'),
     ]);
-    const taken = harness.send(removeBook);
-    // The other has done it, has sent it back as too early, or waits.
-    await Promise.race([taken.done, ...others.map((other) => harness.waitForResponse(taken, other)), ...waiting]);
-    standing?.point.release();
-    await comeToAnEnd(harness, [put, taken]);
+    const removing = harness.send(removeBook);
+    // Wait until the other instance applies the change, rejects it as out of sequence, or blocks.
+    await Promise.race([removing.done, ...others.map((other) => harness.waitForResponse(removing, other)), ...waiting]);
+    paused?.point.release();
+    await finish(harness, [adding, removing]);
   },
 };
 
@@ -73,26 +73,26 @@ const frozen: Scene = {
   async run(stage) {
     const harness = new CartHarness(stage).startInstances();
     const points = await harness.pointsBeforeWrite();
-    const put = harness.send(addBook);
-    const standing = await harness.firstReached(points, put);
-    if (standing) {
-      const { instance, point } = standing;
+    const adding = harness.send(addBook);
+    const paused = await harness.firstReached(points, adding);
+    if (paused) {
+      const { instance, point } = paused;
       await stage.fault('freeze', instance);
       point.release();
       const waiting = instances.map((one) => waitUntilBlocked(stage, one));
-      const taken = harness.send(removeBook);
-      // Somebody else has done it, or all wait for who is frozen.
+      const removing = harness.send(removeBook);
+      // Wait until the other instance applies the change, or the change is blocked by the frozen instance.
       await Promise.race([
-        harness.waitUntilApplied(taken),
-        harness.waitForCall(taken, instance),
+        harness.waitUntilApplied(removing),
+        harness.waitForCall(removing, instance),
         ...waiting,
         pause(longPause),
       ]);
-      const rested = harness.waitUntilIdle(instance);
+      const idle = harness.waitUntilIdle(instance);
       await stage.heal('freeze', instance);
-      await rested;
-      await comeToAnEnd(harness, [put, taken]);
-    } else await comeToAnEnd(harness, [put, harness.send(removeBook)]);
+      await idle;
+      await finish(harness, [adding, removing]);
+    } else await finish(harness, [adding, harness.send(removeBook)]);
   },
 };
 
@@ -103,16 +103,16 @@ const sentAgain: Scene = {
   faults: false,
   async run(stage) {
     const harness = new CartHarness(stage).startInstances();
-    // The shop does not remember whether it was answered the first time.
-    for (const change of [addBook, removeBook, addBook]) await comeToAnEnd(harness, [harness.send(change)]);
+    // The shop resends the first change, as if it had missed the acknowledgment.
+    for (const change of [addBook, removeBook, addBook]) await finish(harness, [harness.send(change)]);
   },
 };
 
-/** Lines that are changed side by side, and how often each. */
+/** The number of items changed in parallel, and the number of changes per item. */
 const load = { lines: 8, changes: 5 } as const;
 const measured = 'line-';
 
-/** One change of each line after the other: all that is asked for at once is of different lines. */
+/** Sends one item's changes sequentially, so concurrent requests are always for different items. */
 async function change(harness: CartHarness, key: string, changes: number): Promise<void> {
   for (let version = 1; version <= changes; version += 1) {
     const quantity = version === load.changes ? null : version;
@@ -137,8 +137,8 @@ const cost: Scene = {
   check: (events) => checkWithCost(events, measured),
 };
 
-/** All that was sent is answered, and done; and the servers have said what has come of it. */
-async function comeToAnEnd(harness: CartHarness, sent: readonly { ok(): Promise<unknown> }[]): Promise<void> {
+/** Waits until all requests have succeeded and the server state shows that the queues are drained. */
+async function finish(harness: CartHarness, sent: readonly { ok(): Promise<unknown> }[]): Promise<void> {
   await Promise.all(sent.map((sending) => sending.ok()));
   await harness.settled();
 }
@@ -149,7 +149,7 @@ export const requestOrder: Lab = defineLab({
   position: 170,
   services,
   clients: [
-    { id: 'naive', title: text('naive: as they come', '朴素写法：来了就写') },
+    { id: 'naive', title: text('naive: arrival order', '朴素写法：来了就写') },
     { id: 'lock', title: text('with a lock', '加锁') },
     { id: 'reference', title: text('reference: versions', '参考实现：版本号'), pattern: 'versioned-write.ts' },
     { id: 'queue', title: text('one queue per key', '每个 key 一个队列'), pattern: 'keyed-queue.ts' },

@@ -4,7 +4,7 @@ import * as naive from './naive.ts';
 
 export const shop = naive.shop;
 
-/** Writes while it holds the lock of the line, so that no other instance writes it at the same time. */
+/** Holds a per-item lock while writing, so two instances do not write the same item at once. */
 export const cartService = (tools: ServiceTools & BrokerTools) => {
   const { write, run } = naive.cartService(tools);
   return {

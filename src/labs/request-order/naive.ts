@@ -1,13 +1,13 @@
 import type { PartTools, ServiceTools } from 'distributed-lab';
 
-/** What becomes of a line in Ann's cart: so many of it, or (null) none. `version` counts the changes of a line: 1, 2, 3… */
+/** Sets an item's quantity (null removes the item). Each item's versions are 1, 2, 3… */
 export interface Change {
   readonly key: string;
   readonly version: number;
   readonly quantity: number | null;
 }
 
-/** Asks the instances of the cart service in turn. */
+/** Distributes requests round-robin across the cart service's instances. */
 export const shop = ({ call }: PartTools) => {
   let turn = 0;
   return {
@@ -18,7 +18,7 @@ export const shop = ({ call }: PartTools) => {
   };
 };
 
-/** Does what each request says, when it comes. */
+/** Applies each change as soon as it arrives. */
 export const cartService = ({ database }: ServiceTools) => ({
   async write({ key, quantity }: Change) {
     if (quantity === null) await database.query('DELETE FROM entry WHERE key = $1', [key]);

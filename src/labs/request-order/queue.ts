@@ -1,4 +1,4 @@
-/** The pattern of `patterns/keyed-queue.ts`, as the services of this lab: two partitions, one for each instance. */
+/** Implements this lab's services with `patterns/keyed-queue.ts`, using one partition for each of the two instances. */
 import type { BrokerTools, ServiceTools } from 'distributed-lab';
 import { type Handle, KeyedQueueWorker, send } from '../../patterns/keyed-queue.ts';
 import type { Change } from './naive.ts';
@@ -6,7 +6,7 @@ import type { Change } from './naive.ts';
 const queue = { stream: 'queue', partitions: 2 } as const;
 const instances = ['service-1', 'service-2'];
 
-/** Puts each change into the queue of its line; whoever is behind it does it. */
+/** Appends each change to its item's partition, where the partition's consumer picks it up. */
 export const shop = ({ broker }: BrokerTools) => ({
   async send(change: Change) {
     const { key, version } = change;
@@ -31,8 +31,8 @@ export const cartService = ({ name, database, broker }: ServiceTools & BrokerToo
     await new KeyedQueueWorker(broker, database, write, options).run(new AbortController().signal);
   },
 
-  /** Nobody asks for it: all comes by the queue. */
+  /** Rejects direct calls, because all changes arrive through the queue. */
   async write() {
-    throw new Error('Changes come by the queue.');
+    throw new Error('Changes must be sent through the queue.');
   },
 });

@@ -1,4 +1,4 @@
-/** The pattern of `patterns/versioned-write.ts`, as the service of this lab. */
+/** Implements this lab's cart service with `patterns/versioned-write.ts`. */
 import type { ServiceTools } from 'distributed-lab';
 import { writeNewer } from '../../patterns/versioned-write.ts';
 import * as naive from './naive.ts';

@@ -1,4 +1,4 @@
-/** The workload on which a cart service is searched for what breaks it: changes of a line that are sent at once, and sent again until they are answered. */
+/** The fault search for the cart service. It sends concurrent changes to one item and retries until they succeed. */
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import type { Scenario } from '../../engine/search/scenario.ts';
@@ -17,16 +17,16 @@ import { CartHarness, queuesDrained } from './harness.ts';
 import type { Change } from './naive.ts';
 
 const [faulted, other] = instances;
-/** As many boundaries as an instance has with a few changes. */
+/** The number of command boundaries that an instance passes while applying a few changes. */
 const boundaries = 12;
 const stores = instances.map((instance) => `${instance}>carts`);
 const links = [...stores, ...instances.map((instance) => `${sender}>${instance}`)];
 
 const run = (stage: Stage): Promise<void> =>
   sending(stage, async (send) => {
-    // The second is sent while the first is on its way, and may overtake it.
+    // The second change is sent while the first is in flight, so it may arrive first.
     await Promise.all([send(addBook), send(removeBook)]);
-    // The shop does not remember whether it was answered the first time.
+    // The shop resends the first change, as if it had missed the acknowledgment.
     await send(addBook);
   });
 
@@ -34,7 +34,7 @@ const scenarios: readonly Scenario[] = [
   {
     id: 'late-duplicate',
     description: text(
-      'An old change comes again, seconds after the last.',
+      'A duplicate of an old change arrives several seconds after the latest change.',
       '最后一次变更之后过了几秒，一次旧的变更又来了。',
     ),
     run: (stage) =>
@@ -47,7 +47,7 @@ const scenarios: readonly Scenario[] = [
   {
     id: 'duplicate-removal',
     description: text(
-      'A line is taken out and put in again. Then its removal comes once more.',
+      'An item is removed and added back. Then a duplicate of the removal arrives.',
       '一行删掉后又加了回来，随后那次删除又来了一遍。',
     ),
     run: (stage) =>
@@ -55,13 +55,16 @@ const scenarios: readonly Scenario[] = [
   },
   {
     id: 'new-line-after-changes',
-    description: text('A new line comes after another has been changed.', '一行改过几次之后，又加了新的一行。'),
+    description: text(
+      'A new item is added after another item has changed several times.',
+      '一行改过几次之后，又加了新的一行。',
+    ),
     run: (stage) =>
       sending(stage, (send) => send(addBook, removeBook, { ...addBook, version: 3 }, { ...addBook, key: 'atlas' })),
   },
   {
     id: 'concurrent-lines',
-    description: text('Three lines are changed side by side, eleven times each.', '三行同时在改，每行各改十一次。'),
+    description: text('Three items are changed in parallel, eleven times each.', '三行同时在改，每行各改十一次。'),
     run: (stage) =>
       sending(stage, async (send) => {
         for (let version = 1; version <= 11; version += 1)
@@ -91,7 +94,10 @@ export function cartSearch(base: Pick<LabSearch, 'processes' | 'watch' | 'check'
   };
 }
 
-/** @param changes calls `send`, which sends changes in order and retries each until it is acknowledged */
+/**
+ * Runs a workload and waits for the queues to drain.
+ * @param changes The workload. Its `send` argument sends changes in order and retries each until it is acknowledged.
+ */
 async function sending(
   stage: Stage,
   changes: (send: (...changes: Change[]) => Promise<void>) => Promise<unknown>,

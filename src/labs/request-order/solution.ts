@@ -1,6 +1,6 @@
 import type { PartTools, ServiceTools } from 'distributed-lab';
 
-/** So many of it from now on; null: none. `version` counts the changes of a line: 1, 2, 3… */
+/** Sets an item's quantity (null removes the item). Each item's versions are 1, 2, 3… */
 interface Change {
   readonly key: string;
   readonly version: number;
@@ -19,7 +19,7 @@ export const shop = ({ call }: PartTools) => {
 
 export const cartService = ({ database }: ServiceTools) => ({
   async write({ key, version, quantity }: Change) {
-    // Without a value the row is a tombstone: it keeps the version, so that what comes late finds something newer.
+    // A row with a null value is a tombstone. It keeps the version, so older changes are ignored.
     await database.query(
       `INSERT INTO entry (key, version, value) VALUES ($1, $2, $3)
        ON CONFLICT (key) DO UPDATE SET version = EXCLUDED.version, value = EXCLUDED.value

@@ -1,4 +1,4 @@
-/** The join as calls, written as one thinks of it: line by line. */
+/** Replaces the join with service calls in the most obvious way, one order line at a time. */
 import type { ServiceTools } from 'distributed-lab';
 import type { Line } from './naive.ts';
 
@@ -24,18 +24,18 @@ function service(statement: string) {
       const ids = [product_id];
       const [customer] = await call<{ name: string; city: string }[]>('users', 'customers', { ids: [customer_id] });
       const [product] = await call<{ title: string }[]>('goods', 'products', { ids });
-      const [there] = await call<{ quantity: number }[]>('stock', 'inStock', { ids });
-      const [coming] = await call<{ quantity: number }[]>('purchasing', 'arriving', { ids });
-      const [asked] = price === undefined ? await call<{ amount: number }[]>('price', 'prices', { ids }) : [];
+      const [stock] = await call<{ quantity: number }[]>('stock', 'inStock', { ids });
+      const [purchases] = await call<{ quantity: number }[]>('purchasing', 'arriving', { ids });
+      const [quoted] = price === undefined ? await call<{ amount: number }[]>('price', 'prices', { ids }) : [];
       return {
         order,
         customer: customer?.name ?? null,
         city: customer?.city ?? null,
         title: product?.title ?? null,
         quantity,
-        price: price ?? asked?.amount ?? null,
-        inStock: there?.quantity ?? 0,
-        arriving: coming?.quantity ?? 0,
+        price: price ?? quoted?.amount ?? null,
+        inStock: stock?.quantity ?? 0,
+        arriving: purchases?.quantity ?? 0,
       };
     }
 

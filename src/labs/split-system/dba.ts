@@ -1,9 +1,9 @@
-/** Who may do everything: moves tables to their owners, changes one of them, and knows what the report has to say. */
+/** The database administrator, who moves tables, changes the price table and computes the expected report. */
 import type { ServiceTools } from 'distributed-lab';
 import { report } from './naive.ts';
 import { logins, rounds, searchPath } from './tables.ts';
 
-/** What joins two owners' tables cannot be kept by a constraint: each of them must be able to change without the other. */
+/** Finds foreign keys that cross service boundaries. They are dropped so that services can change independently. */
 const foreignKeysAcross = `
 SELECT conrelid::regclass::text AS "table", quote_ident(conname) AS name
 FROM pg_constraint JOIN pg_class one ON one.oid = conrelid JOIN pg_class other ON other.oid = confrelid
@@ -26,13 +26,13 @@ export const dba = ({ database }: ServiceTools) => {
   }
 
   return {
-    /** The first round: five owners. */
+    /** Performs the first split, into five services. */
     split: () => move('first', 'public'),
 
-    /** The second round: the cart and the price leave the orders. */
+    /** Performs the second split, which moves the cart and price tables out of the orders service. */
     splitAgain: () => move('second', 'orders'),
 
-    /** A number alone is no amount of money any more, so it loses the name by which everybody adds it up. */
+    /** Adds a currency column, and renames `amount` so that existing queries cannot silently sum mixed currencies. */
     async addCurrency() {
       await database.transaction(async ({ query }) => {
         await query(`SET LOCAL search_path = ${searchPath.join(', ')}`);
@@ -49,7 +49,7 @@ export const dba = ({ database }: ServiceTools) => {
       });
     },
 
-    /** The report as one join, whoever owns what. */
+    /** Computes the expected report with one join across all services' tables. */
     truth: () =>
       database.transaction(async ({ query }) => {
         await query(`SET LOCAL search_path = ${searchPath.join(', ')}`);

@@ -12,7 +12,7 @@ function service(name: string, as: Owner, asked: readonly string[], options: { p
   return part(name, { file: 'split-system/owners.ts', operations: asked, reaches: ['postgres'], as, ...options });
 }
 
-/** The report is of the code that was chosen. */
+/** Returns the participant that generates the report with the selected client's code. */
 function reporting(round: 'roundOne' | 'roundTwo'): Participant {
   const calls = ['users', 'goods', 'stock', 'purchasing', 'price'];
   return part('orders', { part: round, operations: ['report'], reaches: ['postgres'], as: 'orders', calls });
@@ -25,12 +25,12 @@ const others = [
 ];
 const stock = service('stock', 'stock', ['inStock', 'worth', 'arrives'], { calls: ['price'] });
 
-/** What the orders are besides their report; they own cart and price until the second round. */
-const ofTheOrders = [
+/** The cart and price operations, which belong to the orders service until the second split. */
+const ownedByOrders = [
   service('cart', 'orders', ['total'], { part: 'cartOfTheOrders' }),
   service('price', 'orders', ['prices']),
 ];
-const onTheirOwn = [service('cart', 'cart', ['total'], { calls: ['price'] }), service('price', 'price', ['prices'])];
+const standalone = [service('cart', 'cart', ['total'], { calls: ['price'] }), service('price', 'price', ['prices'])];
 
 const dba = part('dba', {
   file: 'split-system/dba.ts',
@@ -47,35 +47,35 @@ const monolith = part('monolith', {
 
 const watch = ['owner/'];
 
-/** One process for the code that was chosen, one for all the others: there are too many of them for a laptop. */
-function together(...those: readonly Participant[]): Pick<Scene, 'processes' | 'sharing' | 'watch'> {
-  return { processes: those, sharing: [namesOf(those.slice(0, -1))], watch };
+/** Runs all participants except the last in one process. A process for each would be too heavy for a laptop. */
+function together(...participants: readonly Participant[]): Pick<Scene, 'processes' | 'sharing' | 'watch'> {
+  return { processes: participants, sharing: [namesOf(participants.slice(0, -1))], watch };
 }
 
-async function have(stage: Stage, process: string, operation: string, request: unknown = {}): Promise<void> {
+async function perform(stage: Stage, process: string, operation: string, request: unknown = {}): Promise<void> {
   await stage.client(process).ask(operation, request).ok();
 }
 
-/** Moves tables, and has the server say whose they are by now. */
+/** Runs a migration and records the resulting table ownership. */
 async function administer(stage: Stage, operation: string): Promise<void> {
-  await have(stage, 'dba', operation);
+  await perform(stage, 'dba', operation);
   await stage.refreshState();
 }
 
-/** Asks for the report, and then for what it should have said. */
+/** Requests the report, and then the expected result to compare it with. */
 async function report(stage: Stage): Promise<void> {
   await stage.client('orders').ask('report', {}).done;
-  await have(stage, 'dba', 'truth');
+  await perform(stage, 'dba', 'truth');
 }
 
-/** Asks for everything that anybody does, one after the other, whatever becomes of it. */
+/** Calls each operation in turn, continuing after failures. */
 async function useAll(stage: Stage, all: typeof operations): Promise<void> {
   for (const { process, operation, request } of all) await stage.client(process).ask(operation, request).done;
 }
 
 const oneSchema: Scene = {
   id: 'one-schema',
-  ...together(dba, ...others, stock, ...ofTheOrders, reporting('roundOne')),
+  ...together(dba, ...others, stock, ...ownedByOrders, reporting('roundOne')),
   expect: { naive: 'holds', chatty: 'holds', reference: 'holds' },
   faults: false,
   run: report,
@@ -84,17 +84,17 @@ const oneSchema: Scene = {
 
 const split: Scene = {
   id: 'split',
-  ...together(dba, ...others, stock, ...ofTheOrders, reporting('roundOne')),
+  ...together(dba, ...others, stock, ...ownedByOrders, reporting('roundOne')),
   expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
   faults: false,
   async run(stage) {
     await report(stage);
     await administer(stage, 'split');
-    // What somebody has copied before is not so any more.
-    await have(stage, 'users', 'moves', { id: 1, city: 'Bergen' });
-    await have(stage, 'stock', 'arrives', { id: 2, quantity: 10 });
+    // Change the data so that any copy made before the split is stale.
+    await perform(stage, 'users', 'moves', { id: 1, city: 'Bergen' });
+    await perform(stage, 'stock', 'arrives', { id: 2, quantity: 10 });
     await report(stage);
-    await have(stage, 'stock', 'arrives', { id: 1, quantity: 5 });
+    await perform(stage, 'stock', 'arrives', { id: 1, quantity: 5 });
     await report(stage);
   },
   check: checkSplit,
@@ -102,7 +102,7 @@ const split: Scene = {
 
 const change: Scene = {
   id: 'change',
-  ...together(dba, monolith, ...others, stock, ...ofTheOrders, reporting('roundOne')),
+  ...together(dba, monolith, ...others, stock, ...ownedByOrders, reporting('roundOne')),
   expect: { naive: 'violated', chatty: 'holds', reference: 'holds' },
   faults: false,
   async run(stage) {
@@ -119,7 +119,7 @@ const change: Scene = {
 
 const splitAgain: Scene = {
   id: 'split-again',
-  ...together(dba, ...others, stock, ...onTheirOwn, reporting('roundTwo')),
+  ...together(dba, ...others, stock, ...standalone, reporting('roundTwo')),
   expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
   faults: false,
   async run(stage) {
@@ -134,22 +134,22 @@ const splitAgain: Scene = {
 
 const ownerDown: Scene = {
   id: 'owner-down',
-  // Who dies has a process for itself alone.
-  ...together(dba, ...others, ...ofTheOrders, reporting('roundOne'), stock),
+  // `stock` comes last so that it gets its own process and can be killed separately.
+  ...together(dba, ...others, ...ownedByOrders, reporting('roundOne'), stock),
   expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
-  // A join that is refused needs no fault for that.
+  // The naive join is denied even when no fault is injected.
   brokenAnyway: true,
   async run(stage) {
     await administer(stage, 'split');
     await report(stage);
-    await have(stage, 'stock', 'arrives', { id: 2, quantity: 10 });
+    await perform(stage, 'stock', 'arrives', { id: 2, quantity: 10 });
     const point = await stage.crashPoint('stock', { side: 'before', service: 'postgres' });
     const asked = stage.client('orders').ask('report', {});
-    // It has taken the request in when it dies, and will never answer it.
+    // Kill the service after it receives the request but before it responds.
     await point.reached(asked);
     await stage.fault('kill', 'stock');
     await asked.done;
-    await have(stage, 'dba', 'truth');
+    await perform(stage, 'dba', 'truth');
     await useAll(
       stage,
       operations.filter(({ process }) => process !== 'stock'),
@@ -167,9 +167,9 @@ export const splitSystem: Lab = defineLab({
   services,
   clients: [
     { id: 'naive', title: text('naive: joins', '朴素写法：照旧联表') },
-    { id: 'chatty', title: text('a call for each line', '一行一次调用') },
+    { id: 'chatty', title: text('one call per line', '一行一次调用') },
     { ...referenceClient, pattern: 'api-composition.ts' },
   ],
   scenes: [oneSchema, split, change, splitAgain, ownerDown],
-  search: reportSearch(together(dba, ...others, stock, ...ofTheOrders, reporting('roundOne'))),
+  search: reportSearch(together(dba, ...others, stock, ...ownedByOrders, reporting('roundOne'))),
 });

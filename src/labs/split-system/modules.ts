@@ -1,4 +1,4 @@
-/** The monolith: what each of its modules does, with statements that join whatever they need. */
+/** The monolith's operations, grouped by module. Their queries join tables across module boundaries. */
 import type { ServiceTools } from 'distributed-lab';
 import { report } from './naive.ts';
 import type { Ids } from './owners.ts';

@@ -1,16 +1,16 @@
-/** The report as it was in the monolith: one statement that joins the tables of all. */
+/** The monolith's original report, a single query that joins every service's tables. */
 import type { ServiceTools } from 'distributed-lab';
 
-/** A line of an order, with what others know of its customer and its product. */
+/** An order line with its customer and product details. */
 export interface Line {
   readonly order: number;
   readonly customer: string | null;
   readonly city: string | null;
   readonly title: string | null;
   readonly quantity: number;
-  /** Cents, for one. */
+  /** Unit price in cents. */
   readonly price: number | null;
-  /** How many are there, and how many were ordered from publishers. */
+  /** The quantity in stock, and the quantity on order from publishers. */
   readonly inStock: number | null;
   readonly arriving: number | null;
 }

@@ -1,17 +1,17 @@
-/** What everybody does, before the split and after it: whoever looks whether a change has broken something asks for each of these. */
+/** The shop's operations before and after the split. Scenes call all of them to find out what a change breaks. */
 import type { Owner } from './tables.ts';
 
 export interface ServiceOperation {
   readonly process: string;
   readonly operation: string;
   readonly request: unknown;
-  /** Whose code it is: the module of the monolith. */
+  /** The monolith module that the operation belongs to. */
   readonly module: Owner;
 }
 
 const ids = { ids: [1, 2, 3] };
 
-const doings: readonly (readonly [process: Owner, operation: string, module: Owner])[] = [
+const definitions: readonly (readonly [process: Owner, operation: string, module: Owner])[] = [
   ['users', 'customers', 'users'],
   ['goods', 'products', 'goods'],
   ['goods', 'page', 'goods'],
@@ -24,16 +24,16 @@ const doings: readonly (readonly [process: Owner, operation: string, module: Own
   ['orders', 'report', 'orders'],
 ];
 
-/** As the processes of the split system do it. */
-export const operations: readonly ServiceOperation[] = doings.map(([process, operation, module]) => ({
+/** The operations as served by the separate services. */
+export const operations: readonly ServiceOperation[] = definitions.map(([process, operation, module]) => ({
   process,
   operation,
   request: ids,
   module,
 }));
 
-/** The same as the monolith does it. */
-export const monolithOperations: readonly ServiceOperation[] = operations.map((doing) => ({
-  ...doing,
+/** The same operations as served by the monolith. */
+export const monolithOperations: readonly ServiceOperation[] = operations.map((entry) => ({
+  ...entry,
   process: 'monolith',
 }));

@@ -1,4 +1,4 @@
-/** Those who own what the orders are about. Each reads its own tables, and asks the others by their operations. */
+/** The services that surround the orders service. Each reads its own tables and calls APIs for any other data. */
 import type { ServiceTools } from 'distributed-lab';
 
 export interface Ids {
@@ -10,10 +10,10 @@ interface Price {
   readonly amount: number;
 }
 
-/** What is known of those that are asked for, in no order; what is not known is left out. */
+/** The records for the requested IDs, in any order. IDs with no record are omitted. */
 type Found<T> = Promise<T[]>;
 
-/** The price of each, by id. */
+/** Fetches prices from the price service, keyed by product ID. */
 async function pricesOf({ call }: ServiceTools, ids: readonly number[]): Promise<Map<number, number>> {
   const prices = await call<Price[]>('price', 'prices', { ids });
   return new Map(prices.map(({ id, amount }) => [id, amount]));
@@ -71,9 +71,9 @@ export const stock = (tools: ServiceTools) => {
     inStock,
 
     async worth({ ids }: Ids) {
-      const there = await inStock({ ids });
+      const levels = await inStock({ ids });
       const prices = await pricesOf(tools, ids);
-      return [{ worth: there.reduce((sum, { id, quantity }) => sum + quantity * (prices.get(id) ?? 0), 0) }];
+      return [{ worth: levels.reduce((sum, { id, quantity }) => sum + quantity * (prices.get(id) ?? 0), 0) }];
     },
 
     async arrives({ id, quantity }: { id: number; quantity: number }) {
@@ -89,7 +89,7 @@ export const price = ({ database }: ServiceTools) => ({
   },
 });
 
-/** While the orders own cart and price alike, one statement may join them. */
+/** The cart before the second split. It can join `cart` and `price` because the orders service owns both tables. */
 export const cartOfTheOrders = ({ database }: ServiceTools) => ({
   async total({ ids }: Ids) {
     const statement = `SELECT customer_id AS id, sum(quantity * amount)::int AS total

@@ -1,4 +1,4 @@
-/** The pattern of `patterns/api-composition.ts`, as the report of the orders: one call to each owner, whatever the number of lines. */
+/** Builds the order report with `patterns/api-composition.ts`, using one batched call per service. */
 import type { Call, ServiceTools } from 'distributed-lab';
 import { type Answers, type Id, type Identified, lookUp } from '../../patterns/api-composition.ts';
 import type { Line } from './naive.ts';
@@ -19,7 +19,7 @@ const ownPrices = 'SELECT product_id AS id, amount FROM price WHERE product_id =
 type Counted = Identified & { readonly quantity: number };
 type Priced = Identified & { readonly amount: number };
 
-/** ms; what a report may wait for an owner */
+/** Timeout for each service call, in milliseconds. */
 const limit = 1500;
 
 function asking(call: Call) {
@@ -33,7 +33,7 @@ function asking(call: Call) {
 async function complete(call: Call, lines: readonly Own[], priceOf: (id: Id) => number | null): Promise<Line[]> {
   const ask = asking(call);
   const products = lines.map(({ product_id }) => product_id);
-  const [customers, titles, there, coming] = await Promise.all([
+  const [customers, titles, inStock, arriving] = await Promise.all([
     ask<Identified & { readonly name: string; readonly city: string }>(
       'users',
       'customers',
@@ -50,8 +50,8 @@ async function complete(call: Call, lines: readonly Own[], priceOf: (id: Id) => 
     title: titles.tell(product_id, (product) => product?.title ?? null),
     quantity,
     price: priceOf(product_id),
-    inStock: there.tell(product_id, (stock) => stock?.quantity ?? 0),
-    arriving: coming.tell(product_id, (purchases) => purchases?.quantity ?? 0),
+    inStock: inStock.tell(product_id, (stock) => stock?.quantity ?? 0),
+    arriving: arriving.tell(product_id, (purchases) => purchases?.quantity ?? 0),
   }));
 }
 

@@ -1,4 +1,4 @@
-/** Whether a report says, line by line, what the tables say; and which line is meant where not all is known. */
+/** Compares a report with the expected lines, matching them up even when some fields are unknown. */
 import { blame } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { lastCommandOf, type Operations } from '../../checkers/core/operations.ts';
@@ -6,7 +6,7 @@ import { text } from '../../protocol/text.ts';
 import type { Line } from './naive.ts';
 import { columnOwners, type Report } from './report-history.ts';
 
-/** undefined: each line says what the tables say, or that nobody could be asked. */
+/** Returns a violation, or undefined if every field is either correct or null because its service did not respond. */
 export function checkReportLines(operations: Operations, report: Report): CheckResult | undefined {
   const { operation, truth, silent } = report;
   const { op, time } = operation.invoke;
@@ -19,20 +19,20 @@ export function checkReportLines(operations: Operations, report: Report): CheckR
   };
   if (lines.length !== truth.length) {
     const sentence = text(
-      `The report has ${lines.length} lines; the orders have ${truth.length}.`,
+      `The report has ${lines.length} ${lines.length === 1 ? 'line' : 'lines'}, but there are ${truth.length} order lines.`,
       `报表有 ${lines.length} 行，订单里却有 ${truth.length} 行。`,
     );
     return { ...proof, name: 'wrong-number-of-lines', sentence };
   }
-  for (const { told, line } of paired(lines, truth)) {
+  for (const { reported, line } of paired(lines, truth)) {
     for (const name of columns) {
       const owner = columnOwners[name];
-      const [said, is] = [told[name], line[name]];
-      if (said === is || (said === null && silent.includes(owner))) continue;
+      const [actual, expected] = [reported[name], line[name]];
+      if (actual === expected || (actual === null && silent.includes(owner))) continue;
       return {
         ...proof,
         name: 'wrong-line',
-        ...wrongCell({ line, name, owner, said, isSilent: silent.includes(owner) }),
+        ...wrongCell({ line, name, owner, actual, isSilent: silent.includes(owner) }),
       };
     }
   }
@@ -40,31 +40,31 @@ export function checkReportLines(operations: Operations, report: Report): CheckR
 }
 
 interface Cell {
-  /** As it should be. */
+  /** The expected line. */
   readonly line: Line;
   readonly name: keyof Line;
   readonly owner: string;
-  readonly said: unknown;
+  readonly actual: unknown;
   readonly isSilent: boolean;
 }
 
-function wrongCell({ line, name, owner, said, isSilent }: Cell): Pick<CheckResult, 'sentence' | 'cause'> {
-  const [told, is] = [JSON.stringify(said), JSON.stringify(line[name])];
+function wrongCell({ line, name, owner, actual, isSilent }: Cell): Pick<CheckResult, 'sentence' | 'cause'> {
+  const [reported, expected] = [JSON.stringify(actual), JSON.stringify(line[name])];
   const sentence = text(
-    `The report says of ${line.title} in order ${line.order}: ${name} ${told}. The tables of ${owner} say ${is}.`,
-    `报表里订单 ${line.order} 的 ${line.title} 写着 ${name} 是 ${told}，而 ${owner} 的表里是 ${is}。`,
+    `For ${line.title} in order ${line.order}, the report shows ${name} as ${reported}, but the ${owner} service has ${expected}.`,
+    `报表里订单 ${line.order} 的 ${line.title} 写着 ${name} 是 ${reported}，而 ${owner} 的表里是 ${expected}。`,
   );
   if (!isSilent) return { sentence };
   return {
     sentence,
     cause: text(
-      `${owner} had not answered, so nobody could know: then the field has to be null.`,
-      `${owner} 当时没有应答，谁也不可能知道：这一格应该是 null。`,
+      `${owner} did not respond, so the value is unknown and the field must be null.`,
+      `${owner} 当时没有响应，这个值无从得知，字段应该是 null。`,
     ),
   };
 }
 
-/** What was reported, as far as it has the shape of lines. */
+/** Returns the report's lines, ignoring values that are not objects. */
 export function linesOf({ operation }: Report): Line[] {
   const value = operation.completion?.value;
   return Array.isArray(value) ? value.filter((line) => typeof line === 'object' && line !== null) : [];
@@ -72,28 +72,28 @@ export function linesOf({ operation }: Report): Line[] {
 
 const columns = Object.keys(columnOwners) as (keyof Line)[];
 
-/** What tells a line from others counts more than what it says. */
+/** Weights for matching lines. Columns that identify a line count more than the other columns. */
 const weights: Partial<Record<keyof Line, number>> = { order: 100, title: 10 };
 
 interface Pair {
-  readonly told: Line;
-  /** What it should say. */
+  readonly reported: Line;
+  /** The expected line. */
   readonly line: Line;
 }
 
-/** Each line with the one that it is closest to: where a title is not known, an order has several that look alike. */
+/** Pairs each reported line with the closest expected line. Without titles, an order's lines can look alike. */
 function paired(lines: readonly Line[], truth: readonly Line[]): Pair[] {
   const left = sorted(truth);
   const unknowns = (line: Line): number => columns.filter((name) => line[name] === null).length;
-  const distance = (told: Line, line: Line): number =>
-    columns.reduce((sum, name) => (told[name] === line[name] ? sum : sum + (weights[name] ?? 1)), 0);
-  // Who says more has fewer lines to choose from.
+  const distance = (reported: Line, line: Line): number =>
+    columns.reduce((sum, name) => (reported[name] === line[name] ? sum : sum + (weights[name] ?? 1)), 0);
+  // Match the most complete lines first, because they have the fewest candidates.
   const pairs = sorted(lines)
     .sort((a, b) => unknowns(a) - unknowns(b))
-    .flatMap((told) => {
-      const distances = left.map((line) => distance(told, line));
+    .flatMap((reported) => {
+      const distances = left.map((line) => distance(reported, line));
       const [line] = left.splice(distances.indexOf(Math.min(...distances)), 1);
-      return line ? [{ told, line }] : [];
+      return line ? [{ reported, line }] : [];
     });
   const order = sorted(truth);
   return pairs.sort((a, b) => order.indexOf(a.line) - order.indexOf(b.line));

@@ -1,4 +1,4 @@
-/** Why there was no report. */
+/** Explains why a report could not be generated. */
 import { blame } from '../../checkers/core/blame.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { operationsOf } from '../../checkers/core/operations.ts';
@@ -6,7 +6,7 @@ import type { HistoryEvent } from '../../protocol/history.ts';
 import { text } from '../../protocol/text.ts';
 import { deniedTable, isCall, ownerOf, type Report } from './report-history.ts';
 
-/** undefined: there was one. */
+/** Returns the violation for a failed report, or undefined if the report was generated. */
 export function findReportFailure(events: readonly HistoryEvent[], report: Report): CheckResult | undefined {
   const { operation, commands } = report;
   const { invoke, completion } = operation;
@@ -22,16 +22,16 @@ export function findReportFailure(events: readonly HistoryEvent[], report: Repor
   const table = failed && deniedTable(failed);
   if (failed && table !== undefined) {
     const owner = ownerOf(events, table, failed.invoke.time);
-    const whose = owner === undefined ? text('', '') : text(`, which ${owner} owns`, `（归 ${owner} 所有）`);
+    const whose = owner === undefined ? text('', '') : text(`, which belongs to ${owner}`, `（归 ${owner} 所有）`);
     return {
       ...proof,
       name: 'permission-denied',
       sentence: text(
-        `Postgres refused the report of orders: permission denied for table ${table}${whose.en}.`,
+        `Postgres rejected the report query from orders: permission denied for table ${table}${whose.en}.`,
         `Postgres 拒绝了 orders 的报表：没有权限读表 ${table}${whose['zh-cn']}。`,
       ),
       cause: text(
-        'One statement joins the tables of several owners, but the login orders may read only its own.',
+        'The query joins tables from several services, but the orders role can read only its own tables.',
         '一条语句 join 了好几个服务的表，而 orders 这个账号只能读自己的表。',
       ),
     };
@@ -42,15 +42,15 @@ export function findReportFailure(events: readonly HistoryEvent[], report: Repor
       ...proof,
       name: 'failed-as-a-whole',
       sentence: text(
-        `There was no report at all, only because ${to} did not answer.`,
-        `就因为 ${to} 没有应答，整份报表都没出来。`,
+        `The entire report failed because ${to} did not respond.`,
+        `就因为 ${to} 没有响应，整份报表都没出来。`,
       ),
       cause: text(
-        `Everything but what ${to} knows could still have been reported.`,
-        `其余的都有，缺的只是 ${to} 才知道的那一部分。`,
+        `The report could still have included everything except the data from ${to}.`,
+        `除了 ${to} 的数据，其余内容本来都可以正常返回。`,
       ),
     };
   }
   const error = completion?.error ?? '?';
-  return { ...proof, name: 'report-failed', sentence: text(`There was no report: ${error}`, `报表没有出来：${error}`) };
+  return { ...proof, name: 'report-failed', sentence: text(`The report failed: ${error}`, `报表生成失败：${error}`) };
 }

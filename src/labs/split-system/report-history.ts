@@ -1,4 +1,4 @@
-/** The reports of a run, each with what it should have said: a join by somebody who may read everything, right after it. */
+/** Reads a run's reports from its history, each with the expected result that `dba` computed right afterward. */
 
 import { IntervalIndex, memoized } from '../../checkers/core/interval-index.ts';
 import { childrenOf, type Operation, operationsOf } from '../../checkers/core/operations.ts';
@@ -8,14 +8,14 @@ import type { Owner } from './tables.ts';
 
 export interface Report {
   readonly operation: Operation;
-  /** What it has sent: statements to its own database, calls to others. */
+  /** The SQL statements and service calls that the report made. */
   readonly commands: readonly Operation[];
   readonly truth: readonly Line[];
-  /** Whom it has asked, and had no answer from in time. */
+  /** The services that were called but did not respond successfully in time. */
   readonly silent: readonly string[];
 }
 
-/** Who knows what is in a column. */
+/** The service that provides each report column. */
 export const columnOwners: Readonly<Record<keyof Line, Owner>> = {
   order: 'orders',
   quantity: 'orders',
@@ -31,7 +31,7 @@ export function isCall({ invoke }: Operation): boolean {
   return invoke.operation.startsWith('call ');
 }
 
-/** Reports that somebody has compared with the tables. */
+/** Returns the reports for which an expected result was recorded. */
 export function reportsOf(events: readonly HistoryEvent[]): Report[] {
   const operations = operationsOf(events);
   const freezesOf = memoized((process: string) => longFreezes(events, process));
@@ -48,10 +48,13 @@ export function reportsOf(events: readonly HistoryEvent[]): Report[] {
   });
 }
 
-/** Whoever waits no longer than that for an answer is not wrong, ns; an answer may also come when the report is over. */
+/**
+ * The shortest call timeout that a solution may use, in nanoseconds. Slower responses count as missing, because they
+ * may arrive after the report has been returned.
+ */
 const timeout = 1e9;
 
-/** The start times of a process's freezes that lasted longer than {@link timeout}, ns. */
+/** Returns the start times, in nanoseconds, of a process's freezes that lasted longer than {@link timeout}. */
 function longFreezes(events: readonly HistoryEvent[], process: string): IntervalIndex<number> {
   const freezes = events.flatMap((event) =>
     event.type === 'fault' && event.fault === 'freeze' && event.target === process ? [event] : [],
@@ -64,7 +67,11 @@ function longFreezes(events: readonly HistoryEvent[], process: string): Interval
   );
 }
 
-/** @param frozen who was asked before that is heard too late, even if the answer was there: the limit is over, too */
+/**
+ * Returns the services whose calls failed or timed out.
+ * @param frozen Start time of the caller's last long freeze. Earlier calls count as timed out even if their responses
+ * arrived, because the timeout also elapsed during the freeze.
+ */
 function silentOf(commands: readonly Operation[], frozen: number): string[] {
   const unanswered = commands.filter(
     (command) =>
@@ -76,15 +83,15 @@ function silentOf(commands: readonly Operation[], frozen: number): string[] {
   return [...new Set(unanswered.flatMap(({ invoke }) => invoke.service ?? []))];
 }
 
-/** Whose a table was at `time` (ns), by the server's word. */
+/** Returns a table's owner at `time` (in nanoseconds), as reported by Postgres. */
 export function ownerOf(events: readonly HistoryEvent[], table: string, time: number): string | undefined {
-  const said = events.findLast(
+  const state = events.findLast(
     (event): event is ServerState => event.type === 'state' && event.key === `owner/${table}` && event.time <= time,
   );
-  return said?.value ?? undefined;
+  return state?.value ?? undefined;
 }
 
-/** The table that Postgres has kept a statement from, where that is why it has failed. */
+/** Returns the table name if the statement failed with "permission denied for table". */
 export function deniedTable({ invoke, completion }: Operation): string | undefined {
   if (invoke.operation !== 'postgres.query' || completion?.type !== 'fail') return undefined;
   return /^permission denied for table (\S+)/.exec(completion.error ?? '')?.[1];

@@ -1,4 +1,7 @@
-/** What a change of one table has touched: whose statements Postgres does not understand any more. Those who only asked one of them wait for its answer. */
+/**
+ * Measures the impact of a schema change. It distinguishes operations whose own SQL broke from operations that failed
+ * only because they call a broken service.
+ */
 import { type CheckResult, inconclusive } from '../../checkers/core/check-result.ts';
 import { childrenOf, type Operation, operationsOf } from '../../checkers/core/operations.ts';
 import type { HistoryEvent } from '../../protocol/history.ts';
@@ -6,17 +9,20 @@ import { text } from '../../protocol/text.ts';
 import { monolithOperations, operations, type ServiceOperation } from './operations.ts';
 
 interface Impact {
-  /** A statement of theirs has to be rewritten. */
+  /** Operations with a query that must be rewritten. */
   readonly broken: readonly ServiceOperation[];
-  /** They failed by the failure of another. */
+  /** Operations that failed because a dependency failed. */
   readonly behind: readonly ServiceOperation[];
 }
 
-/** The n-th change of the price, from 0; undefined: it was not made, or not all was tried after it. */
+/**
+ * Returns the impact of the nth change to the price table (zero-based). Returns undefined if that change was not made
+ * or some operation did not complete afterward.
+ */
 function impactOf(
   events: readonly HistoryEvent[],
   nth: number,
-  doings: readonly ServiceOperation[],
+  entries: readonly ServiceOperation[],
 ): Impact | undefined {
   const all = operationsOf(events);
   const asked = [...all.values()].filter(({ invoke }) => invoke.parent === undefined);
@@ -25,25 +31,25 @@ function impactOf(
   );
   const since = changes[nth]?.invoke.time;
   if (since === undefined) return undefined;
-  const tried = doings.map((doing): [ServiceOperation, Operation | undefined] => [
-    doing,
+  const tried = entries.map((entry): [ServiceOperation, Operation | undefined] => [
+    entry,
     asked.find(
-      ({ invoke }) => invoke.time > since && invoke.process === doing.process && invoke.operation === doing.operation,
+      ({ invoke }) => invoke.time > since && invoke.process === entry.process && invoke.operation === entry.operation,
     ),
   ]);
   if (tried.some(([, operation]) => operation?.completion === undefined)) return undefined;
   const isBroken = (operation: Operation | undefined): boolean =>
-    operation !== undefined && childrenOf(all, operation.invoke.op).some(isNotUnderstood);
+    operation !== undefined && childrenOf(all, operation.invoke.op).some(isSchemaError);
   return {
-    broken: tried.filter(([, operation]) => isBroken(operation)).map(([doing]) => doing),
+    broken: tried.filter(([, operation]) => isBroken(operation)).map(([entry]) => entry),
     behind: tried
       .filter(([, operation]) => operation?.completion?.type !== 'ok' && !isBroken(operation))
-      .map(([doing]) => doing),
+      .map(([entry]) => entry),
   };
 }
 
-/** Undefined column, or table: 42703, 42P01. */
-function isNotUnderstood({ invoke, completion }: Operation): boolean {
+/** Returns whether a statement failed on an undefined column (SQLSTATE 42703) or table (42P01). */
+function isSchemaError({ invoke, completion }: Operation): boolean {
   return (
     invoke.operation === 'postgres.query' &&
     completion?.type === 'fail' &&
@@ -51,24 +57,24 @@ function isNotUnderstood({ invoke, completion }: Operation): boolean {
   );
 }
 
-/** The change is made in the monolith, and again after the split: there it may touch nobody but who owns the price. */
+/** Compares the change's impact before and after the split. After the split, it must affect only the table's owner. */
 export function checkImpact(events: readonly HistoryEvent[]): CheckResult {
   const before = impactOf(events, 0, monolithOperations);
   const after = impactOf(events, 1, operations);
   if (!before || !after || before.broken.length === 0 || after.broken.length === 0) return nothingChanged;
   const [n, all] = [before.broken.length, monolithOperations.length];
-  const modules = named(before.broken.map(({ module }) => module));
+  const modules = unique(before.broken.map(({ module }) => module));
   const foreign = after.broken.filter(({ module }) => module !== 'orders');
   const figures = { touchedBefore: n, touchedAfter: after.broken.length };
-  const was = text(
-    `A price got a currency. In one schema that broke the statements of ${n} of ${all} operations, in ${modules.length} of 5 modules (${modules.join(', ')})`,
+  const baseline = text(
+    `In the shared schema, adding a currency to prices broke queries in ${n} of ${all} operations, across ${modules.length} of 5 modules (${modules.join(', ')})`,
     `价格加上了货币。在同一个 schema 里，${all} 个操作中有 ${n} 个的语句失效，涉及 5 个模块中的 ${modules.length} 个（${modules.join('、')}）`,
   );
   if (foreign.length > 0) {
-    const who = named(foreign.map(({ process }) => process)).join(', ');
+    const who = unique(foreign.map(({ process }) => process)).join(', ');
     const sentence = text(
-      `${was.en}; and after the split it broke statements of ${who}, too, who do not own it.`,
-      `${was['zh-cn']}；拆分之后，并不拥有价格的 ${who} 也有语句失效。`,
+      `${baseline.en}. After the split, it still broke queries outside the service that owns the table: ${who}.`,
+      `${baseline['zh-cn']}；拆分之后，并不拥有价格的 ${who} 也有语句失效。`,
     );
     return { outcome: 'violated', name: 'change-touches-others', sentence, operations: [], figures };
   }
@@ -77,24 +83,24 @@ export function checkImpact(events: readonly HistoryEvent[]): CheckResult {
     outcome: 'holds',
     name: 'change-contained',
     sentence: text(
-      `${was.en}; after the split, those of ${after.broken.length}, all of them in orders. ${waiting} more fail only until prices can be asked for again; their code stays.`,
-      `${was['zh-cn']}；拆分之后只有 ${after.broken.length} 个，全在 orders 里。另有 ${waiting} 个只是要等价格接口恢复，代码不用改。`,
+      `${baseline.en}. After the split, it broke only ${after.broken.length}, all in orders. Another ${waiting} failed while the price API was broken, but needed no code changes.`,
+      `${baseline['zh-cn']}；拆分之后只有 ${after.broken.length} 个，全在 orders 里。另有 ${waiting} 个只是要等价格接口恢复，代码不用改。`,
     ),
     operations: [],
     figures,
   };
 }
 
-/** After the second round it may touch nobody but the price. */
+/** Checks that after the second split, the change breaks queries only in the price service. */
 export function checkSecondImpact(events: readonly HistoryEvent[]): CheckResult {
   const touched = impactOf(events, 0, operations);
   if (!touched || touched.broken.length === 0) return nothingChanged;
   const { broken, behind } = touched;
-  const who = named(broken.map(({ process }) => process));
+  const who = unique(broken.map(({ process }) => process));
   const figures = { touchedAgain: broken.length };
   if (who.some((name) => name !== 'price')) {
     const sentence = text(
-      `A price got a currency, and that broke statements of ${who.join(', ')}: price is not the only one that reads its table.`,
+      `Adding a currency to prices broke queries in ${who.join(', ')}. Only the price service should read that table.`,
       `价格加上了货币，${who.join('、')} 的语句随之失效：读这张表的不只是 price。`,
     );
     return { outcome: 'violated', name: 'change-touches-others', sentence, operations: [], figures };
@@ -103,7 +109,7 @@ export function checkSecondImpact(events: readonly HistoryEvent[]): CheckResult 
     outcome: 'holds',
     name: 'change-contained',
     sentence: text(
-      `A price got a currency: the statements of ${broken.length} of ${operations.length} operations broke, in price alone. ${behind.length} more fail only until it answers again.`,
+      `Adding a currency to prices broke queries in ${broken.length} of ${operations.length} operations, and only in the price service. Another ${behind.length} will work again as soon as that service is fixed.`,
       `价格加上了货币：${operations.length} 个操作中只有 ${broken.length} 个的语句失效，就在 price 里。另有 ${behind.length} 个只是要等它恢复。`,
     ),
     operations: [],
@@ -113,9 +119,9 @@ export function checkSecondImpact(events: readonly HistoryEvent[]): CheckResult 
 
 const nothingChanged: CheckResult = inconclusive(
   'change-not-seen',
-  text('Nothing shows what the change has touched.', '看不出这次改动波及了什么。'),
+  text('The history does not show which operations the schema change affected.', '看不出这次改动波及了什么。'),
 );
 
-function named(names: readonly string[]): string[] {
+function unique(names: readonly string[]): string[] {
   return [...new Set(names)];
 }

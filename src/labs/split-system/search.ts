@@ -1,4 +1,4 @@
-/** The workload on which a report is searched for what breaks it: it is asked for again and again, while others change what it tells. */
+/** The fault search for the order report. It requests the report repeatedly while other services update their data. */
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import { concurrentRequests } from '../../workloads/services/service-scenarios.ts';
@@ -11,29 +11,32 @@ import {
 } from '../../workloads/services/service-search.ts';
 import { checkReports, checkSplit } from './checker.ts';
 
-/** Whom the report has to ask, once the tables are split. */
-const asked = ['users', 'goods', 'stock', 'purchasing'] as const;
-const links = asked.map((owner) => `orders>${owner}`);
-/** As many boundaries as three reports have. */
+/** The services that the report must call after the split. */
+const dependencies = ['users', 'goods', 'stock', 'purchasing'] as const;
+const links = dependencies.map((owner) => `orders>${owner}`);
+/** The number of command boundaries in three reports. */
 const boundaries = 30;
-/** Longer than a call waits, ms. */
-const silence = 2600;
+/** Outage duration in milliseconds. It exceeds the call timeout. */
+const outageMs = 2600;
 
-/** What becomes different between two reports. */
+/** The updates made between reports. */
 const changes = [
   { process: 'stock', operation: 'arrives', request: { id: 2, quantity: 10 } },
   { process: 'users', operation: 'moves', request: { id: 1, city: 'Bergen' } },
 ] as const;
 
-/** @param base the report in a process of its own, since it dies; its own database is always there: without it nobody can report */
+/**
+ * Builds the search. It injects no database faults, because no report is possible without the orders tables.
+ * @param base The participants. The report must run in its own process, because the search kills it.
+ */
 export function reportSearch(base: Pick<LabSearch, 'processes' | 'sharing' | 'watch'>): LabSearch {
   return {
     ...base,
     faults: [
-      ...processFaults('orders', { boundaries, links: asked }),
-      ...linkFaults('orders', { boundaries, links: asked, most: silence }),
+      ...processFaults('orders', { boundaries, links: dependencies }),
+      ...linkFaults('orders', { boundaries, links: dependencies, most: outageMs }),
     ],
-    faultCases: faultCasesFor({ processes: ['orders'], answers: links, silent: links, most: silence }),
+    faultCases: faultCasesFor({ processes: ['orders'], answers: links, silent: links, most: outageMs }),
     scenarios: [
       concurrentRequests('orders', 'report', async (stage) => {
         const [orders, dba] = [stage.client('orders'), stage.client('dba')];
@@ -42,12 +45,12 @@ export function reportSearch(base: Pick<LabSearch, 'processes' | 'sharing' | 'wa
         await succeeds(dba.ask('truth', {}));
       }),
     ],
-    // Who was not heard may be asked again, which takes more calls.
+    // Skip the call limit when faults are injected, because retries take extra calls.
     check: (events) => (events.some(({ type }) => type === 'fault') ? checkReports : checkSplit)(events),
     async run(stage) {
       const tracker = new ProcessTracker(stage);
       const [orders, dba] = [stage.client('orders'), stage.client('dba')];
-      /** Asks until somebody lives long enough to answer, well or badly; then for what should have been said. */
+      /** Requests the report until the process survives an attempt, and then records the expected result. */
       const report = async (): Promise<void> => {
         do await tracker.runWhenUp(() => orders.ask('report', {}));
         while (tracker.isDown('orders'));

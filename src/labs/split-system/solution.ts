@@ -1,6 +1,6 @@
 import type { Call, ServiceTools } from 'distributed-lab';
 
-/** A line of an order. */
+/** An order line. */
 interface Line {
   readonly order: number;
   readonly customer: string | null;
@@ -12,7 +12,7 @@ interface Line {
   readonly arriving: number | null;
 }
 
-/** What the orders know of a line. */
+/** The fields of an order line that the orders service stores itself. */
 interface Own {
   readonly order: number;
   readonly customer: number;
@@ -28,7 +28,7 @@ const ownLines = `
 SELECT o.id AS "order", o.customer_id AS customer, l.product_id AS product, l.quantity
 FROM orders o JOIN order_line l ON l.order_id = o.id ORDER BY o.id`;
 
-/** All that an owner knows of these, by id; null: it has not answered. */
+/** Fetches a service's records in one batch, keyed by ID. Returns null if the call fails. */
 async function ask<T extends Known>(
   call: Call,
   owner: string,
@@ -63,7 +63,7 @@ async function complete(call: Call, lines: readonly Own[], prices: Map<number, n
     title: titles?.get(product)?.title ?? null,
     quantity,
     price: prices?.get(product) ?? null,
-    // Of what an owner does not know there is none; of what it has not said, nobody knows.
+    // A missing record means 0. A failed call means that the quantity is unknown (null).
     inStock: stock && (stock.get(product)?.quantity ?? 0),
     arriving: purchases && (purchases.get(product)?.quantity ?? 0),
   }));

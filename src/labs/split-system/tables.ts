@@ -1,7 +1,7 @@
-/** What the lab's Postgres begins with: one schema for all, and the logins of those who will own its tables. */
+/** The lab's initial database, with one shared schema and a role for each service that will own tables. */
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 
-/** Owners of the first round, and what each of them will own. */
+/** The tables that each service owns after the first split. */
 const firstOwners = {
   users: ['customer'],
   goods: ['product'],
@@ -10,7 +10,7 @@ const firstOwners = {
   orders: ['orders', 'order_line', 'cart', 'price'],
 } as const;
 
-/** What leaves the orders in the second round. */
+/** The tables that move out of the orders service in the second split. */
 const secondOwners = { cart: ['cart'], price: ['price'] } as const;
 
 export type Owner = keyof typeof firstOwners | keyof typeof secondOwners;
@@ -19,10 +19,10 @@ type Tables = Partial<Record<Owner, readonly string[]>>;
 export const rounds: Readonly<Record<'first' | 'second', Tables>> = { first: firstOwners, second: secondOwners };
 
 const owners: readonly string[] = [...Object.keys(firstOwners), ...Object.keys(secondOwners)];
-/** The monolith runs under one login for all of it. */
+/** One role per service, plus one that all the monolith's modules share. */
 export const logins: readonly string[] = [...owners, 'monolith'];
 
-/** Each finds all tables by their names alone, wherever they are; whether it may read them is another matter. */
+/** Lets every role resolve unqualified table names in any schema. Reading a table still requires permission. */
 export const searchPath: readonly string[] = ['public', ...owners];
 
 const tables = `
@@ -51,7 +51,7 @@ CREATE TABLE cart (
 CREATE TABLE price (product_id int PRIMARY KEY REFERENCES product, amount int NOT NULL);
 `;
 
-/** Of the fourth book there is none, and of the third none is on its way. */
+/** Sample data. Book 4 has no stock record, and book 3 has no purchase order. */
 const rows = `
 INSERT INTO customer VALUES (1, 'Ann', 'Oslo'), (2, 'Ben', 'Lisbon'), (3, 'Chen', 'Chengdu');
 INSERT INTO product VALUES (1, 'Dune'), (2, 'Emma'), (3, 'Hamlet'), (4, 'Ulysses');
@@ -66,7 +66,7 @@ INSERT INTO cart VALUES (1, 2, 1), (1, 4, 2), (3, 1, 1);
 
 const all = logins.join(', ');
 
-/** A role has its schema's name, and may do in it what it wants to. Before the split each of them may read and write everything. */
+/** Each service's role owns the schema of the same name. Before the split, all roles can read and write all tables. */
 const rights = `
 ${owners.map((owner) => `CREATE SCHEMA ${owner} AUTHORIZATION ${owner};`).join('\n')}
 GRANT USAGE ON SCHEMA ${owners.join(', ')} TO ${all};

@@ -2,14 +2,17 @@
 import type { ClientHandle, Stage } from '../../engine/stage/stage.ts';
 import type { Completion } from '../../protocol/history.ts';
 
-/** How often each client takes the lock; others go on until all have, so that who comes late meets rivals, but not for ever. */
+/**
+ * The number of rounds per client. Clients continue until all have finished the minimum, so a slow client still faces
+ * contention. No client exceeds the maximum.
+ */
 export const rounds = { least: 2, most: 6 };
 
-/** What one has to do under the lock. */
+/** The work that a client does while holding the lock. */
 export interface Task {
-  /** How long it takes, ms. */
+  /** Duration in milliseconds. */
   readonly ms: number;
-  /** Length of the lease that is asked for, ms; 0: the lock has none. */
+  /** Requested lease duration in milliseconds, or 0 if the lock has no lease. */
   readonly lease: number;
 }
 
@@ -17,11 +20,11 @@ interface LockLoopOptions {
   readonly client: ClientHandle;
   readonly tasks: readonly Task[];
   readonly writes: boolean;
-  /** Asked when it has the lock: so long it works at the least, ms. */
+  /** Returns the minimum work duration in milliseconds. Called after each successful acquire. */
   atLeast?(process: string): number;
 }
 
-/** What one client does: it takes the lock, works and gives it back, again and again. */
+/** Makes one client repeatedly acquire the lock, work and release the lock. */
 export class LockLoop {
   readonly #stage: Stage;
   readonly #key: string;
@@ -38,12 +41,12 @@ export class LockLoop {
     });
   }
 
-  /** Whether it has done its part, or never will. */
+  /** Whether the client has finished its minimum number of rounds or has exited. */
   get isFinished(): boolean {
     return !this.#alive || this.#taken >= rounds.least;
   }
 
-  /** @param done whether all have done their parts */
+  /** Runs the tasks in order, stopping early when `done` reports that all clients have finished. */
   async run(done: () => boolean): Promise<void> {
     for (const task of this.#options.tasks) {
       if (done()) return;
@@ -51,7 +54,7 @@ export class LockLoop {
     }
   }
 
-  /** Does the last of its tasks once more. */
+  /** Runs one round with the last task. */
   async runOnce(): Promise<void> {
     const last = this.#options.tasks.at(-1);
     if (last) await this.#do(last);
@@ -67,7 +70,7 @@ export class LockLoop {
     this.#taken += 1;
   }
 
-  /** How an operation ended; undefined: it did not, or there is nobody to ask. */
+  /** Runs an operation and returns its outcome, or undefined if it did not complete or the client has exited. */
   async #attempt(operation: string, value?: number | string): Promise<Completion['type'] | undefined> {
     if (!this.#alive || this.#stage.signal.aborted) return undefined;
     const end = await this.#options.client.invoke(operation, this.#key, value).done.catch(() => undefined);

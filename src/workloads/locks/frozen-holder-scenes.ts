@@ -1,12 +1,12 @@
-/** What two labs play alike: a holder stands still while its lock goes to another, and then does what it was about to do. */
+/** Shared scenes in which a lock holder freezes, loses the lock to another client, and then resumes its work. */
 import type { ClientHandle, Stage } from '../../engine/stage/stage.ts';
 
-/** The lock as a scene asks for it. */
+/** The lock parameters for a scene. */
 export interface LockRequest {
   readonly key: string;
-  /** Length of the lease, ms; 0: the lock has none. */
+  /** Lease duration in milliseconds, or 0 if the lock has no lease. */
   readonly lease: number;
-  /** What a holder has to do when nothing goes wrong, ms. */
+  /** How long a holder works when there are no faults, in milliseconds. */
   readonly task: number;
 }
 
@@ -14,43 +14,43 @@ export function clientPair(stage: Stage): readonly [a: ClientHandle, b: ClientHa
   return [stage.client('A'), stage.client('B')];
 }
 
-/** B comes for the lock, writes once it has it, and has more to do. */
+/** Makes B acquire the lock, write, and continue working without releasing the lock. */
 export async function acquireAndWrite(b: ClientHandle, { key, lease, task }: LockRequest): Promise<void> {
   await b.invoke('acquire', key, lease).ok();
   await b.invoke('write', key, 'shipped by B').ok();
   await b.invoke('work', key, task).ok();
 }
 
-/** A is frozen while it works, and writes when B has written. */
-export async function freezeDuringWork(stage: Stage, asked: LockRequest): Promise<void> {
-  const { key, lease, task } = asked;
+/** Freezes A during its work, so that A writes after B has written. */
+export async function freezeDuringWork(stage: Stage, request: LockRequest): Promise<void> {
+  const { key, lease, task } = request;
   const [a, b] = clientPair(stage);
   await a.invoke('acquire', key, lease).ok();
   const work = a.invoke('work', key, task);
   await stage.fault('freeze', 'A');
-  // A does as it always does: it finishes its work, writes and gives the lock back. Frozen, it comes to that much later.
+  // A follows its normal sequence of working, writing and releasing. The freeze only delays those steps.
   const ending = (async () => {
     await work.ok();
     await a.invoke('write', key, 'packed by A').ok();
     await a.invoke('release', key).ok();
   })();
-  // The scene may end, or fail, before it looks at this.
+  // Avoid an unhandled rejection if the scene ends or fails before awaiting this promise.
   ending.catch(() => {});
-  await acquireAndWrite(b, asked);
+  await acquireAndWrite(b, request);
   await stage.heal('freeze', 'A');
   await ending;
   await b.invoke('release', key).ok();
 }
 
-/** A's write is on its way when A is frozen, and arrives when B has written. */
-export async function freezeDuringWrite(stage: Stage, asked: LockRequest): Promise<void> {
-  const { key, lease, task } = asked;
+/** Freezes A while its write is in flight, and delivers that write after B has written. */
+export async function freezeDuringWrite(stage: Stage, request: LockRequest): Promise<void> {
+  const { key, lease, task } = request;
   const [a, b] = clientPair(stage);
   await a.invoke('acquire', key, lease).ok();
   await a.invoke('work', key, task).ok();
   await stage.fault('cut', 'A>postgres');
   const late = a.invoke('write', key, 'packed by A');
-  // Whatever A looks at before it writes, it has looked; the write is on its way.
+  // Once the write has been sent, A is past any check that it makes before writing.
   await late.sent('postgres');
   await stage.fault('freeze', 'A');
   const ending = (async () => {
@@ -58,7 +58,7 @@ export async function freezeDuringWrite(stage: Stage, asked: LockRequest): Promi
     await a.invoke('release', key).ok();
   })();
   ending.catch(() => {});
-  await acquireAndWrite(b, asked);
+  await acquireAndWrite(b, request);
   await stage.heal('cut', 'A>postgres');
   await stage.heal('freeze', 'A');
   await ending;

@@ -11,16 +11,16 @@ import { longDelay, longDelayMs } from '../services/service-scenarios.ts';
 import { LockLoop } from './acquire-release-loop.ts';
 import { runUntilStalled, type StallOptions } from './stall-detection.ts';
 
-/** So many commands a lock may take before it is won. */
-const toWin = 3;
+/** The number of commands that a client may need to acquire a lock. */
+const acquireCommands = 3;
 /** A resumed client may have to reconnect before it can write. Not every client reports when it has. */
 const staleWrites = { intervalMs: 300, maxAttempts: 8 };
 
 /** A response that takes this long can exceed a client's per-server timeout. */
 const slowResponseNs = 100e6;
 
-/** So much of a long lease is left after the work, ms. */
-const toRelease = 1500;
+/** How much of a long lease remains after the work is done. */
+const releaseMarginMs = 1500;
 
 /** How long a holder works, in ms. */
 export const workMs = { least: 60, most: 160 };
@@ -34,7 +34,7 @@ export interface LockSetup extends StallOptions {
 
 type TurnSetup = Pick<LockSetup, 'key' | 'lease' | 'writes'>;
 
-/** The client acquires the lock, works for `ms` and releases it. */
+/** Makes a client acquire the lock, work for `ms` and release the lock. */
 export function takeTurn(
   stage: Stage,
   { key, lease, writes }: TurnSetup,
@@ -44,7 +44,10 @@ export function takeTurn(
   return new LockLoop(stage, key, { client: stage.client(name), tasks: [{ ms, lease }], writes }).runOnce();
 }
 
-/** A stands still at a place until B has had its turn, or waits in vain: for a row that A has, perhaps. Nobody else comes. */
+/**
+ * Builds a two-client scenario in which A freezes at a crash point until B has finished its turn. A also resumes if B
+ * stays blocked, for example on a row that A has locked.
+ */
 function overtaken(id: string, description: Text, lock: LockSetup, where: CrashPointFilter): Scenario {
   return {
     id,
@@ -65,31 +68,37 @@ function overtaken(id: string, description: Text, lock: LockSetup, where: CrashP
 
 export function lateWrite(lock: LockSetup, service: string): Scenario {
   const description = text(
-    'A stands still before its write until B has written.',
+    'A freezes just before its write and resumes after B has written.',
     'A 正要写入时卡住了，直到 B 写完才继续。',
   );
   return overtaken('pause-before-write', description, lock, { side: 'before', during: 'write', service });
 }
 
-/** The same on its way to the lock: the next holder would hide what comes of it. */
+/**
+ * Builds scenarios that freeze A partway through acquiring the lock. C stays out, because its turn would hide the
+ * effect.
+ */
 export function delayedLockCommands(lock: LockSetup): Scenario[] {
-  return Array.from({ length: toWin }, (_, i) => {
+  return Array.from({ length: acquireCommands }, (_, i) => {
     const description = text(
-      `A stands still after command ${i + 1} of its acquire until B has had its turn.`,
+      `A freezes after command ${i + 1} of its acquire call and resumes after B has used the lock.`,
       `A 在 acquire 的第 ${i + 1} 条命令之后卡住了，直到 B 用完锁才继续。`,
     );
     return overtaken(`pause-in-acquire-${i + 1}`, description, lock, { side: 'after', during: 'acquire', nth: i + 1 });
   });
 }
 
-/** Any token that A looks up for its write belongs to B. A writes at least twice, and retries while its writes throw. */
+/**
+ * Makes A write while B holds the lock, so any fencing token that A looks up belongs to B. A writes at least twice, and
+ * retries while its writes throw.
+ */
 export function staleHolderWrites(lock: LockSetup): Scenario {
   const { key, quiet, lease } = lock;
   return {
     id: 'stale-write-during-next-hold',
     description: text(
-      'A stands still at its work. When it goes on and writes, B has written and still has the lock.',
-      'A 干活时卡住了。等它醒来写入时，B 已经写完，锁还在 B 手里。',
+      'A freezes while working. When it resumes and writes, B has already written and still holds the lock.',
+      'A 执行任务时卡住了。等它恢复并写入时，B 已经写完，而且仍持有锁。',
     ),
     run: (stage) =>
       runUntilStalled(stage, { ...lock, quiet: 2 * quiet }, async () => {
@@ -111,15 +120,15 @@ export function staleHolderWrites(lock: LockSetup): Scenario {
   };
 }
 
-/** Waiters must not give up. The lease, if there is one, outlasts the work. */
+/** Tests that waiting clients do not give up. The lease, if there is one, outlasts the work. */
 export function longWait(lock: LockSetup): Scenario {
   const { key, lease } = lock;
   return {
     id: 'long-wait',
-    description: text('A works for seconds, while B and C wait.', 'A 一干就是好几秒，B 和 C 一直在等。'),
+    description: text('A holds the lock for several seconds while B and C wait.', 'A 持有锁好几秒，B 和 C 一直在等。'),
     async run(stage) {
       const a = stage.client('A');
-      if ((await a.invoke('acquire', key, lease > 0 ? longDelayMs + toRelease : 0).done).type !== 'ok') return;
+      if ((await a.invoke('acquire', key, lease > 0 ? longDelayMs + releaseMarginMs : 0).done).type !== 'ok') return;
       const waiting = ['B', 'C'].map((name) => takeTurn(stage, lock, name));
       await a.invoke('work', key, longDelayMs).done;
       await runUntilStalled(stage, lock, () => Promise.all([a.invoke('release', key).done, ...waiting]));
@@ -128,7 +137,10 @@ export function longWait(lock: LockSetup): Scenario {
   };
 }
 
-/** Whether an acquire was refused after a slow response, which parallel runs can cause. That client never completed its wait. */
+/**
+ * Returns whether an acquire failed after a slow response, which parallel runs can cause. In that case, the scenario
+ * did not test the client's full wait.
+ */
 function refusedAfterSlowResponse(events: readonly HistoryEvent[]): boolean {
   const operations = operationsOf(events);
   return [...operations.values()].some((command) => {
@@ -138,7 +150,7 @@ function refusedAfterSlowResponse(events: readonly HistoryEvent[]): boolean {
   });
 }
 
-/** The numbers of a queue, and those of a fence, get a second digit. */
+/** Hands the lock over until sequence numbers and fencing tokens reach two digits. */
 export function manyTurns(lock: LockSetup): Scenario {
   const { key, lease, writes } = lock;
   const tasks = Array.from({ length: 5 }, () => ({ ms: workMs.least, lease }));
@@ -154,11 +166,14 @@ export function manyTurns(lock: LockSetup): Scenario {
   };
 }
 
-/** A lease that is minutes too long shows only when nobody gives the lock back. */
+/** Crashes a holder with a fast clock. A lease that is minutes too long matters only if the lock is never released. */
 export function crashWithClockAhead(lock: LockSetup): Scenario {
   return {
     id: 'crash-with-clock-ahead',
-    description: text('A’s clock is minutes ahead, and A dies with the lock.', 'A 的时钟快了几分钟，它拿着锁宕机了。'),
+    description: text(
+      'A’s clock is several minutes fast, and A crashes while holding the lock.',
+      'A 的时钟快了几分钟，它拿着锁宕机了。',
+    ),
     run: (stage) =>
       runUntilStalled(stage, lock, async () => {
         await stage.fault('clock-ahead', 'A');
@@ -169,34 +184,37 @@ export function crashWithClockAhead(lock: LockSetup): Scenario {
   };
 }
 
-/** Then the lease has to end the lock, and nothing may renew it any more. */
+/** Drops a release request. The client must stop renewing the lease so that the lock expires. */
 export function releaseLost(lock: LockSetup, services: readonly string[]): Scenario {
   const { key, lease } = lock;
   const links = services.map((service) => `A>${service}`);
   return {
     id: 'release-lost',
-    description: text('A’s release never arrives, and A lives on.', 'A 释放锁的请求没有送到，而 A 还活着。'),
+    description: text('A’s release request is lost, and A keeps running.', 'A 释放锁的请求丢失了，而 A 仍在运行。'),
     run: (stage) =>
       runUntilStalled(stage, lock, async () => {
         const a = stage.client('A');
         if ((await a.invoke('acquire', key, lease).done).type !== 'ok') return;
         for (const link of links) await stage.fault('cut', link);
-        const leaving = a.invoke('release', key).done;
-        await Promise.race([leaving, ...links.map((link) => stage.held(link, 'requests'))]);
+        const releasing = a.invoke('release', key).done;
+        await Promise.race([releasing, ...links.map((link) => stage.held(link, 'requests'))]);
         for (const link of links) {
           await stage.fault('sever', link);
           await stage.heal('cut', link);
         }
-        await Promise.all([leaving, takeTurn(stage, lock, 'B')]);
+        await Promise.all([releasing, takeTurn(stage, lock, 'B')]);
       }),
   };
 }
 
-/** What a lock keeps from holder to holder may have a lease of its own. */
+/** Leaves the lock idle, to detect expiring state that should persist between holders, such as a token counter. */
 export function idleLock(lock: LockSetup): Scenario {
   return {
     id: 'idle-lock',
-    description: text('Nobody wants the lock for some seconds. Then A comes.', '好几秒都没人要这把锁，然后 A 来了。'),
+    description: text(
+      'The lock is idle for several seconds, and then A acquires it.',
+      '锁空闲了好几秒，然后 A 来加锁。',
+    ),
     async run(stage) {
       for (const name of ['B', 'C']) await runUntilStalled(stage, lock, () => takeTurn(stage, lock, name));
       await longDelay(stage);
@@ -206,8 +224,8 @@ export function idleLock(lock: LockSetup): Scenario {
 }
 
 /**
- * A writes, works for longer than its lease while B waits, and writes again: undisturbed, with one renewal that fails, and
- * after it has lost the lock once.
+ * Builds scenarios in which A writes, works for longer than its lease while B waits, and writes again. The variants run
+ * with no fault, with one failed renewal, and after A has already lost the lock once.
  */
 export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
   const { key, service, lease } = lock;
@@ -224,7 +242,7 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
         await stage.fault('sever', link);
         await stage.heal('hold', link);
       }
-      // Who cannot renew may give up, if it stops the work.
+      // A client that cannot renew its lease may give up the lock, provided that it aborts the work.
       if ((await working).value !== false || !fails) await a.invoke('write', key, 'A’s 2').done;
       await Promise.all([a.invoke('release', key).done, other]);
     });
@@ -232,15 +250,15 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
   return [
     {
       id: 'work-outlasts-lease',
-      description: text('A works for many times as long as its lease.', 'A 干活的时间是租约的好多倍。'),
+      description: text('A’s work takes many times longer than its lease.', 'A 的任务耗时是租约的好多倍。'),
       run: (stage) => run(stage, false, longDelayMs),
       check,
     },
     {
       id: 'renewal-reply-lost',
       description: text(
-        'A works for longer than its lease, and the reply to one renewal is lost.',
-        'A 干活的时间比租约还长，其间有一次续租的回复丢了。',
+        'A works for longer than its lease, and the response to one renewal is lost.',
+        'A 的任务耗时超过租约，其间有一次续租的响应丢失了。',
       ),
       run: (stage) => run(stage, true),
       check,
@@ -248,8 +266,8 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
     {
       id: 'reacquire-after-expiry',
       description: text(
-        'A stands still until its lease is over. Then it takes the lock again, and works for longer than its lease.',
-        'A 卡到租约过期。之后它重新拿到锁，这次干活的时间比租约还长。',
+        'A freezes until its lease expires. Then it acquires the lock again and works for longer than the new lease.',
+        'A 一直卡到租约过期。之后它重新拿到锁，这次任务的耗时超过了租约。',
       ),
       async run(stage) {
         const a = stage.client('A');
@@ -265,33 +283,33 @@ export function slowWork(lock: LockSetup, options: WritesOptions): Scenario[] {
   ];
 }
 
-/** The reply that gives A the lock is held for a good part of the lease. Then it arrives, or goes with its connection. */
+/** Delays the response that grants A the lock for 40% of the lease, then delivers it or drops the connection. */
 export function lateGrants(lock: LockSetup): Scenario[] {
   const { key, service, lease } = lock;
   const link = `A>${service}`;
   const run = (stage: Stage, isLost: boolean): Promise<void> =>
     runUntilStalled(stage, lock, async () => {
       const a = stage.client('A');
-      const asking = a.invoke('acquire', key, lease);
-      await stage.atGrant(asking, service, key, async () => {
+      const acquiring = a.invoke('acquire', key, lease);
+      await stage.atGrant(acquiring, service, key, async () => {
         await delay(0.4 * lease);
         if (isLost) await stage.fault('sever', link);
       });
-      if ((await asking.done).type !== 'ok') return;
+      if ((await acquiring.done).type !== 'ok') return;
       await stage.refreshState();
       await a.invoke('release', key).done;
     });
   return [
     {
       id: 'grant-reply-delayed',
-      description: text('The reply that gives A the lock comes late.', '告诉 A 拿到锁的那条回复迟到了。'),
+      description: text('The response that grants A the lock is delayed.', 'A 加锁成功的响应延迟到达。'),
       run: (stage) => run(stage, false),
     },
     {
       id: 'grant-reply-lost',
       description: text(
-        'The reply that gives A the lock is lost, and A hears of that late.',
-        '告诉 A 拿到锁的那条回复丢了，A 过了好一阵才发现。',
+        'The response that grants A the lock is lost, and A gets the error only after a delay.',
+        'A 加锁成功的响应丢失了，A 过了一阵才收到错误。',
       ),
       run: (stage) => run(stage, true),
     },

@@ -1,4 +1,4 @@
-/** The workload on which a lock is searched for what breaks it: all clients take turns under one key. */
+/** The fault search for locks, in which all clients contend for one key. */
 
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { byLeader } from '../../checkers/core/leader-view.ts';
@@ -38,83 +38,91 @@ import { trackMinimumWork } from './work-after-fault.ts';
 
 export interface LockSearch {
   readonly key: string;
-  /** The services that keep the lock: one, or several of which a majority has to grant it. */
+  /** The servers that store the lock. If there are several, a majority must grant it. */
   readonly services: readonly string[];
-  /** Whether the pattern promises to survive that a service is killed and started again with all that it had answered for. */
+  /** Whether the lock must survive a server crash and restart that preserves all acknowledged writes. */
   readonly survivesRestart: boolean;
-  /** Of a lock that has no lease and goes with its client's session: after how much silence that ends, ms. */
+  /** Session timeout in milliseconds, for a lock that is tied to a session instead of a lease. */
   readonly sessionTimeout?: number;
-  /** Whether those who wait are to be woken: the lock then does not lie idle until a lease is over, unless something fails. */
+  /**
+   * Whether a release must wake a waiting client. If so, only a fault may leave the lock idle until a lease expires.
+   */
   readonly wakes?: boolean;
-  /** What the lock protects; each holder then writes there when its work is done. */
+  /** The store that the lock protects. If set, each holder writes to it after finishing its work. */
   readonly protects?: ProtectedStore;
   /**
-   * The server that follows the one service, and may be cut off from it and promoted in its place. Such a lock is no mutual
-   * exclusion, whatever the code: only what it `protects` is judged.
+   * A replica of the lock server that can be partitioned from it and promoted. No client code can guarantee mutual
+   * exclusion in this setup, so only the writes to the protected store are checked.
    */
   readonly follower?: string;
 }
 
-/** A store whose links may fail, but which stays itself. */
+/** The store that a lock protects. Faults can affect its links, but the server itself stays up. */
 export interface ProtectedStore extends WritesOptions {
   readonly service: string;
-  /** Prefix of the tables that it is asked about. */
+  /** The name prefix of the tables to observe. */
   readonly watch: string;
 }
 
 const processes = ['A', 'B', 'C'];
-/** Length of the lease, ms: short, so that many schedules can be tried; long against what a busy machine adds. */
+/**
+ * Lease duration in milliseconds. It is short enough to try many fault schedules, but much longer than the delays on a
+ * busy machine.
+ */
 const lease = 600;
-/** Longer than any pause between two tries of a client, ms. */
+/** An upper bound on a client's retry interval, in milliseconds. */
 const slack = 2500;
-/** A waiter has so long to find that a lock is its own, ms. */
+/** The time allowed for a waiting client to discover that it holds the lock, in milliseconds. */
 const toFindItself = 450;
-/** And to come when it is woken, ms: less than the lease of a race. */
-const toWake = 800;
+/** The time allowed for a woken client to acquire the lock. It is shorter than the lease used for interleavings. */
+const wakeTimeoutMs = 800;
 
-/** A lock's workload for a search. */
+/** Builds the fault search for a lock. */
 export function lockSearch(search: LockSearch): LabSearch {
   const { key, services, survivesRestart, sessionTimeout, protects, follower, wakes } = search;
   const writes = protects !== undefined;
-  /** For so long a holder that is not heard keeps the lock, ms. */
-  const kept = sessionTimeout ?? lease;
-  const asked = sessionTimeout === undefined ? lease : 0;
-  const lock = { key, service: services[0] ?? '', quiet: kept + slack, lease: asked, writes };
-  const longLease = { ...lock, lease: 2 * asked };
+  /** How long an unreachable holder keeps the lock. */
+  const expiryMs = sessionTimeout ?? lease;
+  const requestedLease = sessionTimeout === undefined ? lease : 0;
+  const lock = { key, service: services[0] ?? '', quiet: expiryMs + slack, lease: requestedLease, writes };
+  const longLease = { ...lock, lease: 2 * requestedLease };
   return {
     processes: clients('lock', ...processes),
     watch: [key, ...(protects ? [protects.watch] : []), ...(follower ? ['replication'] : [])],
     faults: [
-      ...faultsOn(services, survivesRestart, kept),
-      ...(protects ? faultsOnStore(protects.service, kept) : []),
-      ...(follower ? failovers(follower, kept) : []),
+      ...faultsOn(services, survivesRestart, expiryMs),
+      ...(protects ? faultsOnStore(protects.service, expiryMs) : []),
+      ...(follower ? failovers(follower, expiryMs) : []),
     ],
-    faultCases: faultCasesOn(services, kept, sessionTimeout !== undefined),
-    // Of several servers each gets a command at once, and the bound would be over before anything is decided.
-    ...(services.length === 1 ? { race: raceFor(wakes ? { ...longLease, quiet: toWake + 100 } : longLease) } : {}),
+    faultCases: faultCasesOn(services, expiryMs, sessionTimeout !== undefined),
+    // Explore interleavings only with a single server. A quorum lock sends each command to every server, which would
+    // exhaust the command limit before either client wins.
+    ...(services.length === 1
+      ? { race: raceFor(wakes ? { ...longLease, quiet: wakeTimeoutMs + 100 } : longLease) }
+      : {}),
     scenarios: [
       ...(follower ? [] : [longWait(lock)]),
       ...(services.length > 1 ? quorumScenarios(key, services, lease) : []),
       ...(sessionTimeout === undefined
         ? []
         : [sessionInDoubt, briefDisconnect].map((make) => make(lock, sessionTimeout))),
-      ...(services.length === 1 && asked > 0 && !follower ? lateGrants(longLease) : []),
-      ...(asked > 0 && !follower ? [crashWithClockAhead(lock), releaseLost(lock, services)] : []),
-      ...(protects && asked > 0 ? [idleLock(lock)] : []),
+      ...(services.length === 1 && requestedLease > 0 && !follower ? lateGrants(longLease) : []),
+      ...(requestedLease > 0 && !follower ? [crashWithClockAhead(lock), releaseLost(lock, services)] : []),
+      ...(protects && requestedLease > 0 ? [idleLock(lock)] : []),
       ...(protects ? [lateWrite(lock, protects.service), staleHolderWrites(lock)] : []),
-      ...(protects || asked === 0 ? [...delayedLockCommands(lock), manyTurns(lock)] : []),
-      ...(protects && asked > 0 && !follower ? slowWork(lock, protects) : []),
+      ...(protects || requestedLease === 0 ? [...delayedLockCommands(lock), manyTurns(lock)] : []),
+      ...(protects && requestedLease > 0 && !follower ? slowWork(lock, protects) : []),
     ],
     async run(stage, random, faults) {
-      const calm = faults.length === 0;
+      const faultless = faults.length === 0;
       const tasksFor = (name: string): Task[] => {
-        const tasks = tasksOf(random).map((ms) => ({ ms, lease: asked }));
-        // Long enough for a watchdog to renew the lease, and for B to send the many commands of a queue on a busy machine.
+        const tasks = tasksOf(random).map((ms) => ({ ms, lease: requestedLease }));
+        // Work long enough for a watchdog to renew the lease, and for B to join a lock queue on a busy machine.
         const renews = faults.some(({ from }) => from.process === name && from.at?.background);
-        const isLong = renews || ((calm || writes || asked === 0) && name === 'A');
-        return isLong ? tasks.with(0, { ms: 0.7 * lease, lease: asked }) : tasks;
+        const isLong = renews || ((faultless || writes || requestedLease === 0) && name === 'A');
+        return isLong ? tasks.with(0, { ms: 0.7 * lease, lease: requestedLease }) : tasks;
       };
-      const atLeast = trackMinimumWork(stage, { duringStall: 0.7 * lease, afterNewSession: 1.6 * kept });
+      const atLeast = trackMinimumWork(stage, { duringStall: 0.7 * lease, afterNewSession: 1.6 * expiryMs });
       const turns = stage.clients.map(
         (client) => new LockLoop(stage, key, { client, tasks: tasksFor(client.name), writes, atLeast }),
       );
@@ -122,40 +130,44 @@ export function lockSearch(search: LockSearch): LabSearch {
       await runUntilStalled(stage, lock, async (stalled) => {
         const taking: Promise<void>[] = [];
         for (const [i, one] of turns.entries()) {
-          const stepped = firstStep(stage, asked === 0 ? isInLine(processes[i]) : isAnswer);
+          const stepped = firstStep(stage, requestedLease === 0 ? isInLine(processes[i]) : isResponse);
           taking.push(one.run(done));
           await Promise.race([stepped, taking.at(-1), stalled]);
         }
         await Promise.all(taking);
-        // Nobody waits any more, and somebody comes again.
-        for (const one of calm ? turns : []) await one.runOnce();
+        // Acquire the lock again after all contention has ended.
+        for (const one of faultless ? turns : []) await one.runOnce();
       });
     },
-    check: (events) => check(events, search, wakes && !events.some(isDisruptive) ? toWake : kept + slack - 100),
+    check: (events) =>
+      check(events, search, wakes && !events.some(isDisruptive) ? wakeTimeoutMs : expiryMs + slack - 100),
   };
 }
 
-/** A and B come for the lock at once. */
+/** Builds a race in which A and B try to acquire the lock at the same time. */
 function raceFor(lock: LockSetup): Race {
   return {
     contenders: [{ process: 'A' }, { process: 'B' }],
-    // A queue takes more commands than a lease does.
+    // A queue-based lock needs more commands than a lease-based lock.
     commands: lock.lease === 0 ? 5 : 3,
     symmetric: true,
     run: (stage) =>
       runUntilStalled(stage, lock, async () => {
-        // What is done only the first time, as a script that is loaded, is done by then.
+        // Let C go first, so that one-time setup such as script loading happens before the race.
         await takeTurn(stage, lock, 'C');
         await Promise.all(['A', 'B'].map((name) => takeTurn(stage, lock, name)));
       }),
   };
 }
 
-/** @param quiet when nothing has happened for so long, ms, somebody is stranded */
+/**
+ * Checks the lock and any writes that it protects.
+ * @param quiet Milliseconds without progress after which a waiting client is considered stuck.
+ */
 function check(events: readonly HistoryEvent[], search: LockSearch, quiet: number): CheckResult {
   const { key, services, protects, follower } = search;
   if (follower && protects) return checkWrites(byLeader(events, [...services, follower]), key, protects);
-  // Of several servers none tells that the lock has come: a client cannot find that it is its own.
+  // In a quorum lock, no single server shows who holds the lock, so the `toFindItself` limit does not apply.
   const held =
     services.length === 1
       ? checkLockUnderFaults(events, key, { toFindItself, quiet })
@@ -165,16 +177,19 @@ function check(events: readonly HistoryEvent[], search: LockSearch, quiet: numbe
   return written.outcome === 'unknown' ? held : written;
 }
 
-/** How long the work of each round takes, ms. */
+/** Returns a random work duration for each round, in milliseconds. */
 function tasksOf(random: Random): number[] {
   return Array.from({ length: rounds.most }, () => Math.round(workMs.least + random() * (workMs.most - workMs.least)));
 }
 
 type Step = (event: Unrecorded) => boolean;
 
-const isAnswer: Step = (event) => event.type === 'ok' && event.service !== undefined;
+const isResponse: Step = (event) => event.type === 'ok' && event.service !== undefined;
 
-/** Nobody can overtake it any more: it has a node, or looks at another's; or the lock is given back. */
+/**
+ * Matches the event after which other clients cannot get ahead of `process`: it owns a znode, it checks another
+ * client's znode, or the lock is released.
+ */
 function isInLine(process: string | undefined): Step {
   return (event) => {
     if (event.type === 'state') return event.owner === process;
@@ -183,7 +198,7 @@ function isInLine(process: string | undefined): Step {
   };
 }
 
-/** Resolves when the step is taken, or somebody is struck. */
+/** Waits for the first matching event or fault. */
 function firstStep(stage: Stage, isStep: Step): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const unlisten = stage.listen((event) => {
@@ -207,52 +222,62 @@ const written: TriggerRange = { when: 'other-succeeds', operation: 'write', upTo
 const clientTargets = selfTargets(processes);
 const anywhere = [acquires, holds, releases, sends];
 
-/** @param kept a fault lasts no longer than twice that, ms: the lock has gone by then, and somebody else may be in */
-function faultsOn(services: readonly string[], survivesRestart: boolean, kept: number): FaultRange[] {
+/**
+ * Returns the faults that random schedules can include.
+ * @param expiryMs How long an unreachable holder keeps the lock. Faults last at most twice as long, which is enough for
+ * the lock to expire and for another client to acquire it.
+ */
+function faultsOn(services: readonly string[], survivesRestart: boolean, expiryMs: number): FaultRange[] {
   const links = linkTargets(processes, services);
   const nodes = services.map((target) => ({ target, processes }));
-  const outlasted = { moments: [lost, others, others], most: 2 * kept };
+  const outlasted = { moments: [lost, others, others], most: 2 * expiryMs };
   const severAt = (trigger: TriggerRange, most: number) => ({ moments: [trigger], most, sever: true }) as const;
   const faults: FaultRange[] = [
     { kind: 'freeze', targets: clientTargets, from: anywhere, until: outlasted, weight: 4 },
     { kind: 'cut', targets: links, from: anywhere, until: outlasted, weight: 3 },
     { kind: 'hold', targets: links, from: anywhere, until: outlasted, weight: 3 },
-    // The reply to what it asked for, until the server has done it. While it waits, the lock comes to it when another gives it back.
-    { kind: 'hold', targets: links, from: [acquires, freed], until: severAt(granted, kept), weight: 4 },
-    { kind: 'hold', targets: links, from: [releases], until: severAt(lost, 2 * kept), weight: 2 },
+    // Hold the response until the server has processed the request, then drop the connection. A waiting client can also
+    // be granted the lock when another client releases it.
+    { kind: 'hold', targets: links, from: [acquires, freed], until: severAt(granted, expiryMs), weight: 4 },
+    { kind: 'hold', targets: links, from: [releases], until: severAt(lost, 2 * expiryMs), weight: 2 },
     { kind: 'delay', targets: links, from: anywhere, until: outlasted, weight: 1 },
     { kind: 'sever', targets: links, from: [...anywhere, { ...granted, upTo: rounds.least }], weight: 2 },
     { kind: 'kill', targets: clientTargets, from: [...anywhere, { ...granted, upTo: rounds.least }], weight: 2 },
   ];
   if (!survivesRestart) return faults;
   faults.push({ kind: 'restart', targets: nodes, from: anywhere, weight: 1 });
-  // Where there are several, one may stand still, and the others serve.
+  // With several servers, one can freeze while the rest keep serving requests.
   if (services.length > 1) faults.push({ kind: 'freeze', targets: nodes, from: anywhere, until: outlasted, weight: 2 });
   return faults;
 }
 
-const othersGot = { when: 'other-succeeds', operation: 'acquire', nth: 1 } as const;
-const othersGave = { when: 'other-succeeds', operation: 'release', nth: 1 } as const;
-const gives = ({ during }: InjectionPoint): boolean => during === 'release';
-const takes = (point: InjectionPoint): boolean => !gives(point);
+const otherAcquired = { when: 'other-succeeds', operation: 'acquire', nth: 1 } as const;
+const otherReleased = { when: 'other-succeeds', operation: 'release', nth: 1 } as const;
+const duringRelease = ({ during }: InjectionPoint): boolean => during === 'release';
+const outsideRelease = (point: InjectionPoint): boolean => !duringRelease(point);
 const waits = ({ process }: InjectionPoint): boolean => process === 'B';
 const changes = ({ operation }: InjectionPoint): boolean => !/^zookeeper\.(children|exists|get|sync)$/.test(operation);
 
 /**
- * A takes the lock when it is free, and B has to wait for it first.
- * @param kept whoever has the lock keeps it for so long when it is not heard, ms
+ * Returns the fault cases for A, which finds the lock free, and for B, which has to wait for it.
+ * @param expiryMs How long an unreachable holder keeps the lock.
  */
-function faultCasesOn(services: readonly string[], kept: number, hasSession: boolean): FaultCasePlan {
+function faultCasesOn(services: readonly string[], expiryMs: number, hasSession: boolean): FaultCasePlan {
   const links = linkTargets(processes, services).map(({ target }) => target);
-  // Of several servers each is sent the same.
+  // All servers receive the same commands, so inject faults only at the first and last server.
   const ends = services.length > 1 ? { services: services.filter((_, i) => i % (services.length - 1) === 0) } : {};
-  const ofSessions = (faultCase: FaultCase): FaultCase[] => (hasSession ? [faultCase] : []);
-  const answerLost: FaultCase = { id: 'hold:discard-once', targets: links, until: { replies: 1, most: kept } };
-  const ofOneLease: FaultCase[] = [
-    { ...answerLost, appliesAt: takes },
-    // It hears of it when another is in: whatever it does then, it does to that one's lock.
-    { ...answerLost, until: { moment: othersGot, most: kept }, appliesAt: gives },
-    { id: 'hold:discard-repeatedly', targets: links, until: { replies: 9, most: 4 * kept }, appliesAt: takes },
+  const ifSessionBased = (faultCase: FaultCase): FaultCase[] => (hasSession ? [faultCase] : []);
+  const responseLost: FaultCase = { id: 'hold:discard-once', targets: links, until: { replies: 1, most: expiryMs } };
+  const singleLeaseCases: FaultCase[] = [
+    { ...responseLost, appliesAt: outsideRelease },
+    // The release fails only after another client has acquired the lock, so a retry acts on that client's lock.
+    { ...responseLost, until: { moment: otherAcquired, most: expiryMs }, appliesAt: duringRelease },
+    {
+      id: 'hold:discard-repeatedly',
+      targets: links,
+      until: { replies: 9, most: 4 * expiryMs },
+      appliesAt: outsideRelease,
+    },
   ];
   return {
     visited: [
@@ -260,28 +285,28 @@ function faultCasesOn(services: readonly string[], kept: number, hasSession: boo
       { process: 'B', during: ['acquire'], ...ends },
     ],
     each: [
-      ...(hasSession || services.length > 1 ? [answerLost] : ofOneLease),
-      // No lease ends what a lost request leaves behind. A question that is lost is as good as its answer.
-      ...ofSessions({ id: 'cut:discard', targets: links, until: { most: kept / 10 }, appliesAt: changes }),
+      ...(hasSession || services.length > 1 ? [responseLost] : singleLeaseCases),
+      // A lost write can leave state that no lease cleans up. Skip reads, where a lost response has the same effect.
+      ...ifSessionBased({ id: 'cut:discard', targets: links, until: { most: expiryMs / 10 }, appliesAt: changes }),
       { id: 'clock-ahead' },
       { id: 'clock-behind' },
-      { id: 'freeze:long', until: { moment: othersGot, most: 2 * kept } },
-      // Whom it waits for goes while it looks.
-      ...ofSessions({ id: 'freeze:short', until: { moment: othersGave, most: kept / 2 }, appliesAt: waits }),
+      { id: 'freeze:long', until: { moment: otherAcquired, most: 2 * expiryMs } },
+      // The holder releases the lock while the waiting client is inspecting it.
+      ...ifSessionBased({ id: 'freeze:short', until: { moment: otherReleased, most: expiryMs / 2 }, appliesAt: waits }),
       { id: 'kill' },
-      // When it is heard again, the server still has what the client has given up.
-      ...ofSessions({ id: 'cut:until-expiry', targets: links, until: { most: 1.05 * kept }, appliesAt: waits }),
-      { id: 'cut:short', targets: links, until: { most: kept / 2 } },
-      { id: 'cut:long', targets: links, until: { most: 2 * kept } },
+      // When the link heals, the server still has the session that the client has abandoned.
+      ...ifSessionBased({ id: 'cut:until-expiry', targets: links, until: { most: 1.05 * expiryMs }, appliesAt: waits }),
+      { id: 'cut:short', targets: links, until: { most: expiryMs / 2 } },
+      { id: 'cut:long', targets: links, until: { most: 2 * expiryMs } },
     ],
   };
 }
 
-/** A store answers late, or gets late what was sent to it: past the lease, and past the next holder's write. */
-function faultsOnStore(store: string, kept: number): FaultRange[] {
+/** Returns faults that delay store requests or responses until the lease expires or the next holder has written. */
+function faultsOnStore(store: string, expiryMs: number): FaultRange[] {
   const links = linkTargets(processes, [store]);
   const from = [holds, writes];
-  const until = { moments: [lost, written, written], most: 2 * kept };
+  const until = { moments: [lost, written, written], most: 2 * expiryMs };
   return [
     { kind: 'freeze', targets: clientTargets, from, until, weight: 4 },
     { kind: 'cut', targets: links, from, until, weight: 3 },
@@ -290,11 +315,11 @@ function faultsOnStore(store: string, kept: number): FaultRange[] {
   ];
 }
 
-/** The follower falls behind, and is promoted. */
-function failovers(follower: string, kept: number): FaultRange[] {
+/** Returns faults that make the replica fall behind and promote it. */
+function failovers(follower: string, expiryMs: number): FaultRange[] {
   const targets = [{ target: follower, processes }];
   return [
-    { kind: 'cut', targets, from: anywhere, until: { moments: [lost], most: 2 * kept }, weight: 2 },
+    { kind: 'cut', targets, from: anywhere, until: { moments: [lost], most: 2 * expiryMs }, weight: 2 },
     { kind: 'promote', targets, from: anywhere, weight: 4 },
   ];
 }

@@ -4,13 +4,13 @@ import { turnsAtOneServer } from '../../checkers/locks/fencing/lock-turns.ts';
 import type { Store } from '../../checkers/locks/fencing/store-writes.ts';
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 
-/** The order; the lock has its name. */
+/** The order's ID, which is also the lock's name. */
 export const order = 'order-42';
 
 /**
- * A table of orders with the one order, as a store with fencing has it: a number beside the data. Nothing in it compares
- * that number: to do so is for whoever writes. The trigger is for the lab: it sends each change to the lab's observer,
- * and Postgres delivers notifications in the order of the commits.
+ * An orders table with one row and a column for the fencing token. The schema does not check the token, so writers must
+ * compare it themselves. The trigger reports each change to the lab's observer, and Postgres delivers those
+ * notifications in commit order.
  */
 export const orderSchema = `
 CREATE TABLE orders (
@@ -27,7 +27,7 @@ BEGIN
 END $$;
 CREATE TRIGGER tell_the_lab AFTER INSERT OR UPDATE OR DELETE ON orders FOR EACH ROW EXECUTE FUNCTION tell_the_lab();`;
 
-/** The order's row on the history. */
+/** Locates and parses the order's row in a history. */
 export const orderStore: Store = {
   row: `orders/${order}`,
   read(row) {
@@ -36,10 +36,10 @@ export const orderStore: Store = {
   },
 };
 
-/** The tables that servers are asked about. */
+/** The name prefix of the tables to observe. */
 export const orderTables = 'orders';
 
 export const orderServer: ServerSpec = { id: 'postgres', kind: 'postgres', content: orderSchema };
 
-/** Tells the write checker and the search where the order is stored. */
+/** The order's location, for the write checker and the fault search. */
 export const protectedOrder = { service: 'postgres', watch: orderTables, store: orderStore, turnsOf: turnsAtOneServer };

@@ -12,7 +12,7 @@ export function quorumScenarios(key: string, servers: readonly string[], lease: 
     {
       id: 'partition',
       description: text(
-        `A reaches ${minority} masters, and B the others.`,
+        `A can reach only ${minority} masters, and B can reach only the rest.`,
         `A 只连得上 ${minority} 个节点，B 只连得上其余的。`,
       ),
       async run(stage) {

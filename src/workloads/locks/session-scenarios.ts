@@ -14,8 +14,8 @@ function queued(stage: Stage, key: string, name: string, ms: number): Promise<un
 }
 
 /**
- * A's session is over by its own clock, and not yet by the server's: it was heard for longer than it was answered. By then its old
- * node is the first, and C waits behind it.
+ * Builds a scenario in which A considers its session expired before the server does, because responses are blocked
+ * earlier than requests. By then, A's old znode is first in the queue and C is waiting behind it.
  */
 export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
   const { key, service } = lock;
@@ -23,8 +23,8 @@ export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
   return {
     id: 'session-in-doubt',
     description: text(
-      'A waits, hears nothing for a whole session, and begins another while the server still keeps the first.',
-      'A 排队时整整一个会话都没收到回复，于是另开了会话，可服务器上的旧会话还没过期。',
+      'While waiting for the lock, A gets no response for a full session timeout. It opens a new session while the old one is still alive on the server.',
+      'A 排队时，整个会话超时时间内都没收到响应，于是新建了会话，可服务器上的旧会话还没过期。',
     ),
     run: (stage) =>
       runUntilStalled(stage, lock, async () => {
@@ -35,7 +35,8 @@ export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
         await queued(stage, key, 'C', 0.2 * timeout);
         await stage.fault('hold', link);
         const released = stage.client('B').invoke('release', key).done;
-        // It connects anew at two thirds, which the server hears; that it gives the session up, the server does not.
+        // A reconnects after two thirds of the timeout. Let that request through, but block the one that closes the
+        // session.
         await sleep(stage, 0.75 * timeout);
         await stage.fault('cut', link);
         await sleep(stage, 0.3 * timeout);
@@ -46,14 +47,14 @@ export function sessionInDoubt(lock: LockSetup, timeout: number): Scenario {
   };
 }
 
-/** A gives the lock back, and B waits for it, while neither has a connection; both sessions outlast that. */
+/** Disconnects both clients while A is releasing the lock and B is waiting. Neither session expires. */
 export function briefDisconnect(lock: LockSetup, timeout: number): Scenario {
   const { key, service } = lock;
   const links = ['A', 'B'].map((name) => `${name}>${service}`);
   return {
     id: 'disconnect-during-release',
     description: text(
-      'A and B have no connection for a while, just when A gives the lock back. Their sessions outlast that.',
+      'A and B are briefly disconnected just as A releases the lock. Neither session expires.',
       'A 正要释放锁时，A 和 B 都掉线了一会儿，但会话都没有过期。',
     ),
     run: (stage) =>
@@ -63,14 +64,14 @@ export function briefDisconnect(lock: LockSetup, timeout: number): Scenario {
         const waiting = takeTurn(stage, lock, 'B', 0);
         await queued(stage, key, 'B', 0.2 * timeout);
         for (const link of links) for (const fault of ['cut', 'sever'] as const) await stage.fault(fault, link);
-        const leaving = a.invoke('release', key).done;
+        const releasing = a.invoke('release', key).done;
         await sleep(stage, 0.2 * timeout);
         for (const link of links) {
-          // What a client asked for before it had noticed would arrive on its next connection.
+          // Otherwise, a request made before the client detected the disconnect would arrive on its next connection.
           await stage.fault('sever', link);
           await stage.heal('cut', link);
         }
-        await Promise.all([leaving, waiting]);
+        await Promise.all([releasing, waiting]);
       }),
   };
 }

@@ -1,17 +1,17 @@
-/** The end of a lock's run in which nobody gets on any more. */
+/** Ends a lock workload when no client is making progress. */
 import type { Stage } from '../../engine/stage/stage.ts';
 
 export interface StallOptions {
   readonly key: string;
-  /** One that keeps it. */
+  /** A server that stores the lock. */
   readonly service: string;
-  /** Longer than any client can need to begin or end something, ms. */
+  /** Stall timeout in milliseconds. It must exceed the time that any client needs to start or finish an operation. */
   readonly quiet: number;
 }
 
 /**
- * Has something played until it is over, or until no client has begun or ended anything for long, and no fault either.
- * @param run is handed what resolves then, so that it begins nothing more
+ * Runs a workload until it finishes, or until no operation or fault has started or ended for `quiet` milliseconds.
+ * @param run The workload. It receives a promise that resolves on a stall, so it can stop starting operations.
  */
 export async function runUntilStalled(
   stage: Stage,
@@ -19,7 +19,7 @@ export async function runUntilStalled(
   run: (reached: Promise<void>) => Promise<unknown>,
 ): Promise<void> {
   const { promise: reached, resolve } = Promise.withResolvers<void>();
-  // Where all sleep and the lock is free, nothing else on the history would show how long that has lasted.
+  // Record the lock's state. If all clients are sleeping while the lock is free, no other event shows for how long.
   const timer = setTimeout(() => stage.refreshKey(service, key).then(resolve, () => resolve()), quiet);
   const unlisten = stage.listen((event) => {
     const isProgress = event.type === 'fault' || event.type === 'life' || ('op' in event && event.parent === undefined);

@@ -1,20 +1,29 @@
-/** Whoever gets the lock in the wake of a fault works for long, so that what the fault has left comes due meanwhile. */
+/** Extends the critical section after a fault, so the fault's delayed effects occur while a client holds the lock. */
 import type { Stage } from '../../engine/stage/stage.ts';
 
-/** How long work takes at the least, ms. */
+/** Minimum work durations in milliseconds. */
 export interface MinimumWork {
-  /** Of one who got in while another stood still, or waited for a reply that is held: that one goes on, and does what it was about to. */
+  /**
+   * The minimum for a client that acquired the lock while another client was frozen or waiting for a held response. It
+   * gives the stalled client time to resume and send its next command.
+   */
   readonly duringStall: number;
-  /** Of one who got in with another session than before: what it took of the old one is gone before its work is done. */
+  /**
+   * The minimum for a client that acquired the lock in a new session. Anything that the client reused from its old
+   * session expires before the work ends.
+   */
   readonly afterNewSession: number;
 }
 
-/** Watches a run from now on. What it returns tells how long a process has to work under the lock that it has just got, ms. */
+/**
+ * Starts tracking a run. Returns a function that gives the minimum work duration, in milliseconds, for a process that
+ * has just acquired the lock.
+ */
 export function trackMinimumWork(
   stage: Pick<Stage, 'listen'>,
-  { duringStall: beside, afterNewSession }: MinimumWork,
+  { duringStall, afterNewSession }: MinimumWork,
 ): (process: string) => number {
-  /** Processes, and their links. */
+  /** Frozen processes and links with held responses. */
   const stalled = new Set<string>();
   const sessions = new Map<string, string>();
   const due = new Map<string, number>();
@@ -26,7 +35,8 @@ export function trackMinimumWork(
     }
     if (event.type !== 'ok') return;
     const { process, operation, session } = event;
-    if (operation === 'acquire' && [...stalled].some((one) => one.split('>')[0] !== process)) prolong(process, beside);
+    if (operation === 'acquire' && [...stalled].some((one) => one.split('>')[0] !== process))
+      prolong(process, duringStall);
     if (session === undefined) return;
     if ((sessions.get(process) ?? session) !== session) prolong(process, afterNewSession);
     sessions.set(process, session);

@@ -1,192 +1,211 @@
-/** What a lab hands to a client's code and what it expects of it: the types behind `import type … from 'distributed-lab'`. */
+/**
+ * Types for writing lab clients: the tools that a lab passes to your code, and the interfaces that your code
+ * implements. Import them with `import type … from 'distributed-lab'`.
+ */
 import type { Redis } from 'ioredis';
 
+/** The ioredis client type. */
 export type { Redis };
 
-/** What the code of every client is handed. */
+/** The tools that every client receives. */
 export interface Tools {
-  /** Who this client is: 'A', 'B', 'C'. */
+  /** This client's name, such as 'A' or 'B'. */
   readonly name: string;
-  /** Resolves after so many milliseconds. */
+  /** Sleeps for `ms` milliseconds. */
   pause(ms: number): Promise<void>;
 }
 
-/** What the code of a client of one Redis is handed; and a part that reaches the Redis `redis`. */
+/**
+ * The tools for a client that uses a single Redis server. A {@link Part} that connects to the server named `redis` also
+ * receives them.
+ */
 export interface RedisTools extends Tools {
-  /** A connection to the lab's Redis; it reconnects by itself, and never sends a command twice. */
+  /** A connection to the lab's Redis server. It reconnects automatically but never resends a command. */
   readonly redis: Redis;
 }
 
-/** What the code of a client of several independent Redis is handed. */
+/** The tools for a client that uses several independent Redis masters, as in Redlock. */
 export interface RedisMastersTools extends Tools {
-  /** A connection to each of the lab's Redis, in their order; none of them knows of the others. */
+  /** One connection per Redis master, in the order that the lab lists them. The masters share no data. */
   readonly masters: readonly Redis[];
   /**
-   * The error for an `acquire` that gives up, with the reason: `throw refusal('2 of 5 masters granted it')`. It says plainly
-   * that this client does not have the lock and has left nothing behind; any other error leaves that open.
+   * Creates the error to throw when `acquire` gives up. For example: `throw refusal('2 of 5 masters granted the
+   * lock')`. A refusal declares that this client does not hold the lock and has left no keys behind. After any other
+   * error, the outcome is unknown.
    */
   refusal(why: string): Error;
 }
 
-/** What the code of a client is handed that writes to a database under its lock. */
+/** The tools for a client that writes to Postgres while holding a lock. */
 export interface PostgresTools extends Tools {
-  /** A connection to the lab's Postgres: the store that the lock protects. */
+  /** A connection to the lab's Postgres database, which is the store that the lock protects. */
   readonly postgres: Postgres;
 }
 
-/** One session at a Postgres: one statement at a time. */
+/** A database session, which runs one statement at a time. */
 export interface Session {
   /**
-   * Runs one statement; `$1`, `$2` in it stand for `values`, in MariaDB `?`.
-   * @throws the server's error (of Postgres its `code` is the SQLSTATE, of MariaDB a name: 'ER_XAER_NOTA'), or the
-   * connection's; the outcome is then unknown
+   * Runs one SQL statement, binding `values` to its placeholders. Use `$1`, `$2` and so on in Postgres, and `?` in
+   * MariaDB.
+   * @throws the server's error if the statement fails. Its `code` is the SQLSTATE in Postgres, or a name such as
+   * 'ER_XAER_NOTA' in MariaDB.
+   * @throws a connection error if the connection is lost. The statement may or may not have taken effect.
    */
   query<Row = Record<string, unknown>>(statement: string, values?: readonly unknown[]): Promise<PostgresResult<Row>>;
 }
 
-/** A connection to a Postgres. */
+/** A connection to a Postgres database. */
 export type Postgres = Session;
 
+/** The result of a SQL statement. */
 export interface PostgresResult<Row> {
   readonly rows: Row[];
-  /** How many rows the statement read or changed. */
+  /** The number of rows that the statement returned or changed. */
   readonly rowCount: number;
 }
 
 /**
- * A service's own database. It has few sessions, made when they are needed. One whose connection breaks is not used again,
- * and no statement is ever sent twice.
+ * A service's own database, accessed through a small connection pool. Sessions are opened on demand and discarded if
+ * their connection is lost. Statements are never resent.
  */
 export interface Database extends Session {
-  /** Runs one statement in any session that is free: a transaction of its own. */
+  /** Runs one statement in autocommit mode on any idle session. */
   query: Session['query'];
   /**
-   * Runs `use` in a session of its own, for what needs more than {@link Database.transaction}: `PREPARE TRANSACTION`,
-   * advisory locks, a snapshot. What it leaves open is rolled back.
+   * Runs `use` on a dedicated session. Use it when {@link Database.transaction} is not enough, for example for `PREPARE
+   * TRANSACTION`, advisory locks or snapshots. If `use` leaves a transaction open, that transaction is rolled back.
    */
   session<T>(use: (session: Session) => Promise<T>): Promise<T>;
   /**
-   * `BEGIN`, `work`, `COMMIT`; `ROLLBACK` when it throws.
-   * @throws what `work` does; the server's error. After a `COMMIT` whose connection broke nobody knows whether it happened
+   * Runs `work` in a transaction, committing if it resolves and rolling back if it throws.
+   * @throws the error from `work` or from the database. If the connection is lost during `COMMIT`, the transaction may
+   * or may not have committed.
    */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** What a part of several services is handed: the code of one process. */
+/** The tools that every {@link Part} receives in a lab with several services. */
 export interface PartTools extends Tools {
-  /** Asks another process. */
+  /** Calls an operation in another process. */
   readonly call: Call;
 }
 
-/** What a service is handed that owns a database. */
+/** The tools for a service that owns a database. */
 export interface ServiceTools extends PartTools {
   readonly database: Database;
 }
 
-/** What a process is handed that reaches several databases. */
+/** The tools for a process that connects to several databases. */
 export interface DatabasesTools<Id extends string = string> extends PartTools {
-  /** Each database, by its id: 'orders', 'accounts'. */
+  /** The databases by ID, such as 'orders' or 'accounts'. */
   readonly databases: Readonly<Record<Id, Database>>;
 }
 
-/** What a process is handed that has one ZooKeeper, or one server of an ensemble. */
+/** The tools for a process that connects to one ZooKeeper server, either standalone or in an ensemble. */
 export type ZooKeeperPartTools = PartTools & ZooKeeperTools;
 
-/** What a process is handed that reaches several servers of an ensemble. */
+/** The tools for a process that connects to several servers in a ZooKeeper ensemble. */
 export interface ZooKeepersTools<Id extends string = string> extends PartTools {
   /**
-   * Begins a session at one of the servers, 'zookeeper-1', which lasts until it is closed.
-   * @throws ZooKeeperFailure 'ConnectionLoss' when there is none after twice the session timeout
+   * Opens a session on the given server, such as 'zookeeper-1'. The session stays open until you close it.
+   * @throws ZooKeeperFailure with code 'ConnectionLoss' if no session is established within twice the session timeout.
    */
   session(server: Id): Promise<ZooKeeper>;
 }
 
-/** What a process is handed that reaches one server of Consul. */
+/** The tools for a process that connects to one Consul server. */
 export interface ConsulPartTools extends PartTools {
   readonly consul: Consul;
 }
 
-/** What a process is handed that reaches several servers of Consul. */
+/** The tools for a process that connects to several Consul servers. */
 export interface ConsulsTools<Id extends string = string> extends PartTools {
-  /** Each server, by its id: 'consul-1'. */
+  /** The Consul clients by server ID, such as 'consul-1'. */
   readonly consuls: Readonly<Record<Id, Consul>>;
 }
 
-/** What a process is handed that reaches the broker. */
+/** The tools for a process that uses Redis Streams as its message broker. */
 export interface BrokerTools extends PartTools {
-  /** The Redis whose Streams carry messages; it reconnects by itself, and never sends a command twice. */
+  /** A connection to the broker's Redis server. It reconnects automatically but never resends a command. */
   readonly broker: Redis;
 }
 
 /**
- * Asks a process for one of its operations: a POST over HTTP, sent once.
- * @param request what JSON can carry, up to 64 KiB of it; the same for the reply
- * @throws CallFailure
+ * Calls an operation in another process with a single HTTP POST request. The request is never retried.
+ * @param request a JSON-serializable value of at most 64 KiB. The same limits apply to the response.
+ * @throws CallFailure if the operation throws or no response arrives in time.
  */
 export type Call = <Reply = unknown>(process: string, operation: string, request: unknown) => Promise<Reply>;
 
-/** How a call can fail. */
+/** The error thrown when a call to another process fails. */
 export interface CallFailure extends Error {
   /**
-   * Whether the other process has answered: its code threw, and `message` is what it said. Otherwise no reply came, or none
-   * in time: nobody knows whether it did what it was asked for, or will do it yet.
+   * Whether the other process responded. If true, the operation threw an error, which `message` describes. If false, no
+   * response arrived in time and the outcome is unknown: the operation may have run, may still run, or may never run.
    */
   readonly answered: boolean;
 }
 
 /**
- * A part: an export by the name that the lab gives it, one for each kind of process. Each operation takes one request and
- * resolves with its reply, both of them what JSON can carry. Who was asked and throws has told the other so.
+ * A factory for the operations of one kind of process, such as a coordinator or a service. Export it under the name
+ * that the lab specifies. Each operation takes a request and resolves with a response, both JSON-serializable. If an
+ * operation throws, its caller receives a {@link CallFailure}.
  */
 export type Part<Handed extends PartTools, Operations> = (tools: Handed) => Operations;
 
-/** What the code of a client of ZooKeeper is handed. */
+/** The tools for a client that uses ZooKeeper. */
 export interface ZooKeeperTools extends Tools {
-  /** A session at the lab's ZooKeeper; it reconnects by itself, and never sends a request twice. */
+  /** A client for the lab's ZooKeeper server. It reconnects automatically but never resends a request. */
   readonly zookeeper: ZooKeeper;
 }
 
 /**
- * Whether the session is known to be alive.
- * - `connected`: a server has answered lately.
- * - `suspended`: the connection is broken, or no server was heard for two thirds of the session timeout. The session may
- *   be alive or not: nothing that depends on it may go on.
- * - `lost`: a server said that the session has expired, or none was heard for the whole session timeout. Its ephemeral
- *   nodes are gone, or will be.
+ * The state of a ZooKeeper session, as seen by the client.
+ * - `connected`: a server has responded recently.
+ * - `suspended`: the connection is down, or no server has responded for two thirds of the session timeout. The session
+ *   may have expired, so pause any work that depends on it.
+ * - `lost`: a server reported that the session expired, or no server has responded for the full session timeout. The
+ *   session's ephemeral nodes have been deleted, or will be.
  */
 export type SessionState = 'connected' | 'suspended' | 'lost';
 
-/** How a node is made. Ephemeral: it goes with the session. Sequential: its name gets a number of ten digits that grows. */
+/**
+ * The creation mode of a ZooKeeper node. An ephemeral node is deleted when its session ends. A sequential node has an
+ * increasing ten-digit number appended to its name.
+ */
 export type NodeMode = 'persistent' | 'ephemeral' | 'persistent-sequential' | 'ephemeral-sequential';
 
-/** What ZooKeeper says of a node. */
+/** The metadata of a ZooKeeper node. */
 export interface NodeStat {
-  /** The transaction that made the node: of two nodes, the one made later has the higher. */
+  /** The ID of the transaction that created the node. Nodes created later have higher IDs. */
   readonly czxid: bigint;
-  /** The transaction that wrote its data last. */
+  /** The ID of the transaction that last modified the node's data. */
   readonly mzxid: bigint;
-  /** How often its data was written. */
+  /** The number of changes to the node's data. */
   readonly version: number;
-  /** The session that an ephemeral node goes with; '0x0' for a persistent one. */
+  /** The ID of the session that owns an ephemeral node, or '0x0' for a persistent node. */
   readonly ephemeralOwner: string;
   readonly dataLength: number;
   readonly numChildren: number;
 }
 
-/** What a watch tells. */
+/** The change that triggered a ZooKeeper watch. */
 export interface WatchEvent {
   readonly type: 'NodeCreated' | 'NodeDeleted' | 'NodeDataChanged' | 'NodeChildrenChanged';
   readonly path: string;
 }
 
-/** Called once, at the first change after the request that set the watch; never, once the session is lost. */
+/**
+ * A one-time callback for the first change to a ZooKeeper node after the watch is set. It is never called once the
+ * session is lost.
+ */
 export type Watch = (event: WatchEvent) => void;
 
-/** How a request to ZooKeeper can fail. */
+/** The error thrown when a ZooKeeper request fails. */
 export interface ZooKeeperFailure extends Error {
   /**
-   * ZooKeeper's own name for it. After 'ConnectionLoss' and 'SessionExpired' nobody knows whether a request that was sent
-   * has been carried out; every other code is the server's answer.
+   * The ZooKeeper error code. After 'ConnectionLoss' or 'SessionExpired', a request that was sent may or may not have
+   * taken effect. Every other code is a definite response from the server.
    */
   readonly code:
     | 'NoNode'
@@ -197,165 +216,210 @@ export interface ZooKeeperFailure extends Error {
     | 'ConnectionLoss'
     | 'SessionExpired'
     | (string & {});
-  /** Whether the request was sent. One that was not has certainly not been carried out. */
+  /** Whether the request was sent. If false, the request definitely had no effect. */
   readonly sent: boolean;
 }
 
 /**
- * A client of ZooKeeper. Every request ends: while the session is not `connected` none is sent, and those under way are
- * rejected; what is rejected is never sent again. After a session is lost a new one begins by itself as soon as a server
- * can be reached, with another `session` and none of the nodes and watches of the one before.
- * @throws ZooKeeperFailure, from every request
+ * A ZooKeeper client that tracks the state of its session.
+ *
+ * Requests never hang. Whenever the state is not `connected`, no requests are sent and those in flight are rejected. A
+ * rejected request is never resent.
+ *
+ * After a session is lost, the client opens a new one as soon as a server is reachable. The new session has a different
+ * ID and none of the previous session's ephemeral nodes or watches.
+ * @throws ZooKeeperFailure from any request that fails.
  */
 export interface ZooKeeper {
-  /** The library that speaks to the server. */
+  /** The underlying client library. */
   readonly library: 'node-zookeeper-client' | 'zookeeper';
-  /** By the monotonic clock at this very moment: it is true also right after a pause of the whole process. */
+  /**
+   * The current session state. It is computed from the monotonic clock on every access, so it is accurate even
+   * immediately after a process pause.
+   */
   readonly state: SessionState;
-  /** Id of the session, as ZooKeeper writes it ('0x100…'); of a session that was lost until there is another. */
+  /** The session ID in ZooKeeper's format ('0x100…'). A lost session's ID remains here until a new session opens. */
   readonly session: string;
-  /** After how much silence a server ends the session, ms: what was agreed on, not what was asked for. */
+  /**
+   * The negotiated session timeout in milliseconds, which can differ from the requested value. The server expires the
+   * session after this long without contact from the client.
+   */
   readonly sessionTimeout: number;
   /**
-   * When the session may be over, on the clock of `performance.now()`, ms: its timeout, counted from the sending of the last
-   * request that was answered. After it nothing may go on that depends on the session. Before it a single server has not ended
-   * the session; of an ensemble that is not sure, since a server that is cut off from its leader still answers for a while, and
-   * it is the leader who ends sessions. Nor does it stop a write that is under way: only a fence that the store checks does.
+   * The time from which the session may have expired, in milliseconds on the `performance.now()` clock. It is one
+   * session timeout after the last acknowledged request was sent. Stop all work that depends on the session by this
+   * time.
+   *
+   * A standalone server never expires the session earlier. An ensemble can, because the leader expires sessions, and a
+   * follower that is partitioned from the leader keeps responding for a while.
+   *
+   * Checking this value cannot stop a write that is already in flight. That requires a fencing token check in the
+   * store.
    */
   readonly validUntil: number;
-  /** Calls `listener` at each change of the state, until the function that is returned is called. */
+  /**
+   * Calls `listener` whenever the session state changes.
+   * @returns a function that removes the listener.
+   */
   onState(listener: (state: SessionState) => void): () => void;
 
-  /** Makes a node; resolves with its path, which for a sequential one ends with its number. */
+  /** Creates a node and returns its path. The path of a sequential node ends with its sequence number. */
   create(path: string, data: string, mode: NodeMode): Promise<string>;
-  /** Removes a node; with a `version`, only if its data has just that. */
+  /** Deletes a node. If `version` is given, it must match the node's current version. */
   delete(path: string, version?: number): Promise<void>;
-  /** Resolves with undefined when there is no such node; the watch then waits for it. */
+  /**
+   * Returns a node's metadata, or undefined if the node does not exist. A watch on a missing node fires when the node
+   * is created.
+   */
   exists(path: string, watch?: Watch): Promise<NodeStat | undefined>;
+  /** Returns a node's data and metadata. */
   get(path: string, watch?: Watch): Promise<{ readonly data: string; readonly stat: NodeStat }>;
-  /** Writes a node's data; with a `version`, only if it has just that. */
+  /** Replaces a node's data. If `version` is given, it must match the node's current version. */
   set(path: string, data: string, version?: number): Promise<NodeStat>;
-  /** Names of the children, in no order. */
+  /** Returns the names of a node's children, in no particular order. */
   children(path: string, watch?: Watch): Promise<string[]>;
   /**
-   * Resolves once this server has applied all that was committed when its leader was asked. The leader answers alone, by
-   * what it knows: no majority is asked whether it still leads.
+   * Waits until the connected server has applied everything that was committed when the request reached its leader. The
+   * leader responds from its own state, without confirming with a quorum that it is still the leader.
    */
   sync(path: string): Promise<void>;
-  /** Ends the session at the server, and with it its ephemeral nodes; it is not made anew. */
+  /** Closes the session, which deletes its ephemeral nodes. The client does not open another session. */
   close(): Promise<void>;
 }
 
-/** One server of Consul, by its HTTP API: https://developer.hashicorp.com/consul/api-docs. No request is sent twice. */
+/**
+ * A client for one Consul server's HTTP API. It never retries a request. See
+ * https://developer.hashicorp.com/consul/api-docs.
+ */
 export interface Consul {
   /**
-   * Reads: `get('/v1/catalog/service/payments?stale')`.
-   * @throws ConsulFailure
+   * Sends a GET request. For example: `get('/v1/catalog/service/payments?stale')`.
+   * @throws ConsulFailure if the request fails or times out.
    */
   get<Body = unknown>(path: string): Promise<ConsulReply<Body>>;
   /**
-   * Writes; `body` is sent as JSON.
-   * @throws ConsulFailure
+   * Sends a PUT request with `body` encoded as JSON.
+   * @throws ConsulFailure if the request fails or times out.
    */
   put<Body = unknown>(path: string, body?: unknown): Promise<ConsulReply<Body>>;
 }
 
+/** A response from Consul, with metadata that indicates how stale it may be. */
 export interface ConsulReply<Body> {
   readonly body: Body;
-  /** Whether the server that answered knew of a leader then. */
+  /** Whether the server had a known leader when it responded. */
   readonly knownLeader: boolean;
-  /** For how long it had not heard from the leader, ms; 0 when the leader itself has answered. */
+  /** Milliseconds since the server's last contact with the leader, or 0 if the leader itself responded. */
   readonly lastContact: number;
 }
 
-/** How a request to Consul can fail. */
+/** The error thrown when a Consul request fails. */
 export interface ConsulFailure extends Error {
-  /** The status of its answer, such as 500 for 'No cluster leader'; absent: none came within 10 s. */
+  /** The HTTP status, such as 500 for 'No cluster leader', or undefined if no response arrived within 10 seconds. */
   readonly status: number | undefined;
 }
 
-/** What a service is handed that owns a database and reaches RocketMQ. */
+/** The tools for a service that owns a database and connects to RocketMQ. */
 export interface RocketMqTools extends ServiceTools {
   readonly rocketmq: RocketMq;
 }
 
-/** One topic of a broker. Each method throws when the connection breaks; the next one connects anew. */
+/**
+ * A client for one topic on a RocketMQ broker. If the connection is lost, the current call throws and the next call
+ * reconnects.
+ */
 export interface RocketMq {
-  /** Sends a half message, which nobody receives yet. */
+  /** Sends a half message, which is invisible to consumers until it is committed. */
   prepare(key: string, body: string): Promise<RocketMqMessage>;
-  /** Has a half message delivered: one that `prepare` or `nextCheck` gave. */
+  /** Commits a half message returned by `prepare` or `nextCheck`, so that the broker delivers it. */
   commit(half: RocketMqMessage): Promise<void>;
-  /** Has the broker ask for it no more. */
+  /** Rolls back a half message, so that the broker stops checking its transaction status. */
   rollback(half: RocketMqMessage): Promise<void>;
-  /** Waits until the broker asks what has become of a half message. Who says nothing is asked again, 15 times in all. */
+  /**
+   * Waits for the broker's next transaction status check and returns the half message in question. Respond with
+   * `commit` or `rollback`. Otherwise the broker repeats the check, up to 15 times in total.
+   */
   nextCheck(): Promise<RocketMqMessage>;
-  /** Waits for the first message that is not acknowledged. */
+  /** Waits for the first unacknowledged message and returns it. */
   receive(): Promise<RocketMqMessage>;
+  /** Acknowledges a message by advancing the consumer offset past it. */
   acknowledge(message: RocketMqMessage): Promise<void>;
-  /** Has the broker check again all that it has given up: an operator's command. */
+  /** Restarts status checks for all half messages that the broker has given up on. This is an admin operation. */
   resume(): Promise<void>;
 }
 
+/** A RocketMQ message or half message. */
 export interface RocketMqMessage {
   readonly key: string;
   readonly body: string;
-  /** Its place in its queue. Each copy of a message has another. */
+  /** The message's position in its queue. Each copy of a message has a different offset. */
   readonly offset: number;
-  /** How often the broker has checked it. */
+  /** The number of transaction status checks that the broker has made for this message. */
   readonly checks: number;
 }
 
-/** What a process is handed that reaches both servers of Eureka. */
+/** The tools for a process that connects to both Eureka servers. */
 export interface EurekasTools extends PartTools {
   readonly eurekas: Readonly<Record<'eureka-1' | 'eureka-2', Eureka>>;
 }
 
-/** One server of Eureka. Each method throws when there is no answer within 2 s. */
+/** A client for one Eureka server. Every method throws if no response arrives within 2 seconds. */
 export interface Eureka {
-  /** The hosts that this server has for an application, in the order of the alphabet. */
+  /** Returns the hosts registered for an application on this server, in alphabetical order. */
   instances(app: string): Promise<string[]>;
-  /** Registers this process as an instance, with a lease of 1 s. */
+  /** Registers this process as an instance of `app`, with a one-second lease. */
   register(app: string, host: string): Promise<void>;
-  /** A heartbeat. false: the server does not know the instance, which has to register again. */
+  /**
+   * Sends a heartbeat to renew this instance's lease.
+   * @returns false if the server has no record of the instance, which must then register again.
+   */
   renew(app: string): Promise<boolean>;
-  /** Takes this process off the list. */
+  /** Deregisters this process's instance of `app`. */
   cancel(app: string): Promise<void>;
 }
 
-/** What `acquire` may tell of the lock it got. */
+/** Optional details that `acquire` can return about the lock it acquired. */
 export interface LockLease {
-  /** The lock's own value: what the key holds while this client has the lock. */
+  /** The owner token, which is the key's value while this client holds the lock. */
   readonly token?: string;
-  /** Until when the lease is valid at the latest, on the clock of `performance.now()`, ms. Counts from before the request that won it was sent. */
+  /**
+   * The time after which the lock must be treated as lost, in milliseconds on the `performance.now()` clock. Measure
+   * the lease from just before you send the request that acquires the lock.
+   */
   readonly validUntil?: number;
-  /** The fencing token: higher than that of every holder before. */
+  /** The fencing token, which must be higher than that of every previous holder. */
   readonly fence?: number | bigint | string;
-  /** Aborted when the lock is known to be lost: the work stops then. */
+  /** A signal to abort when the client detects that it has lost the lock. Aborting it stops the client's work. */
   readonly lost?: AbortSignal;
 }
 
-/** A lock, as the clients of a scene use it. */
+/** The distributed lock interface that a lock client implements. */
 export interface Lock {
   /**
-   * Waits until this client holds the lock `key`. Where the tools have a `refusal`, it may reject with one.
-   * @param ttl length of the lease in ms: how long the lock may be held without a release
+   * Waits until this client holds the lock `key`. If the lab's tools include `refusal`, this method may throw a refusal
+   * instead.
+   * @param ttl the lease duration in milliseconds, after which the lock expires if it has not been released.
    */
   acquire(key: string, ttl: number): Promise<LockLease | undefined>;
-  /** Gives the lock up. Resolves with false when it was not this client's any more. */
+  /**
+   * Releases the lock.
+   * @returns false if this client no longer held the lock.
+   */
   release(key: string): Promise<boolean>;
 }
 
-/** A lock with the store that it protects. */
+/** A lock that can also write to the store it protects. */
 export interface WritingLock extends Lock {
   /**
-   * Writes `value` to what `key` protects, in the name of the lock that this client got last.
-   * Resolves with false when it was not written: the lock is known to be lost, or the store has refused it.
+   * Writes `value` to the resource that `key` protects, under this client's most recently acquired lock.
+   * @returns false if nothing was written, because the client detected that the lock was lost or the store rejected the
+   * write.
    */
   write(key: string, value: string): Promise<boolean>;
 }
 
-/** The default export of a lock client's file. */
+/** A function that creates a {@link Lock}. A lock client's file has one as its default export. */
 export type LockFactory<Handed extends Tools = RedisTools> = (tools: Handed) => Lock;
 
-/** The default export of a lock client's file where the lab has a store. */
+/** A function that creates a {@link WritingLock}. It is the client's default export in labs that have a store. */
 export type WritingLockFactory<Handed extends Tools = RedisTools & PostgresTools> = (tools: Handed) => WritingLock;

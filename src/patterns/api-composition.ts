@@ -1,48 +1,53 @@
 /**
- * API composition: what a join does where the tables have several owners. One of them reads its own rows, asks each of the
- * others once for all that it needs to know, and puts the answers together in memory.
- * Source: Chris Richardson, Microservices Patterns (2018), chapter 7; https://microservices.io/patterns/data/api-composition.html
+ * API composition, which replaces a SQL join when the tables belong to different services. One service reads its own
+ * rows, sends a batch request to each of the other services, and joins the results in memory.
  *
- * Guarantees: a result within the time limit, even if an owner does not respond. A failed request leaves out only its own
- * data. "Not found" is kept distinct from "no response".
+ * Source: Chris Richardson, Microservices Patterns (2018), chapter 7;
+ * https://microservices.io/patterns/data/api-composition.html
  *
- * Requirements: each owner accepts many IDs in one request, and the responses fit in memory. IDs are matched as text,
+ * Guarantees: a lookup finishes within the time limit, even if a service does not respond. When a request fails, only
+ * that request's data is missing. "Not found" is kept distinct from "no response".
+ *
+ * Requirements: each service accepts many IDs in one request, and the responses fit in memory. IDs are matched as text,
  * because drivers often return a bigint as a string.
  *
- * Limits: a request that times out is not cancelled. The responses reflect different moments; a consistent snapshot needs a
- * single owner, or a copy that messages keep up to date (CQRS).
+ * Limits: a request that times out is not canceled. The responses reflect different points in time. For a consistent
+ * snapshot, keep the data in one service, or query a copy that is updated by messages (CQRS).
  */
 
+/** A record ID. IDs are compared as text, so 1 matches '1'. */
 export type Id = number | string;
 
-/** What can be told apart by an id. */
+/** A record that has an ID. */
 export interface Identified {
   readonly id: Id;
 }
 
+/** Options for {@link lookUp}. */
 export interface LookUpOptions {
-  /** An owner that does not answer within so many ms counts as one that cannot be asked. */
+  /** Request timeout in milliseconds. A request that takes longer counts as failed. */
   readonly limit: number;
-  /** So many ids are asked for at once; of more, several requests are made side by side. Absent: all at once. */
+  /** Maximum number of IDs per request (default: unlimited). Larger lookups are split into parallel requests. */
   readonly most?: number;
 }
 
-/** What an owner has said. */
+/** The result of a batch lookup, including any failed requests. */
 export interface Answers<Answer> {
   /**
-   * What is to be said of an id: what `told` makes of the owner's answer, which is undefined where the owner knows nothing of
-   * it; null where the owner has said nothing.
+   * Passes the record for `id` to a mapping function and returns the result.
+   * @param told the mapping function. It receives undefined if the service has no such record.
+   * @returns null, without calling the function, if the request for this ID failed.
    */
   tell<T>(id: Id, told: (answer: Answer | undefined) => T): T | null;
-  /** Why some were not answered, one error for each request that was not; empty: all were. */
+  /** One error per failed request. Empty if all requests succeeded. */
   readonly failures: readonly unknown[];
 }
 
 /**
- * Asks an owner for several things at once, each of them once. Failed requests are reported in the result.
- * @param ids may have some several times; of none, nobody is asked
- * @param ask sends one request; the owner answers in any order, and leaves out what it does not know
- * @throws RangeError when `most` is less than 1
+ * Fetches records from another service in batches. Failed requests are reported in the result instead of being thrown.
+ * @param ids the IDs to fetch. Duplicates are requested only once, and an empty list sends no request.
+ * @param ask sends one request. The service may return records in any order and omit those that it does not have.
+ * @throws RangeError if `most` is less than 1.
  */
 export async function lookUp<Answer extends Identified>(
   ids: readonly Id[],
@@ -75,12 +80,15 @@ function parted(ids: readonly Id[], most: number): Id[][] {
   return parts;
 }
 
-/** @throws Error when it takes longer, ms; what comes later is not waited for */
+/**
+ * Waits for `work` for at most `limit` milliseconds. A later result is ignored.
+ * @throws Error if the wait times out.
+ */
 async function within<T>(limit: number, work: Promise<T>): Promise<T> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const late = new Promise<never>((_, reject) => {
     // Node treats a longer delay, including Infinity, as 1 ms.
-    timer = setTimeout(() => reject(new Error(`No answer within ${limit} ms.`)), Math.min(limit, 2 ** 31 - 1));
+    timer = setTimeout(() => reject(new Error(`No response within ${limit} ms.`)), Math.min(limit, 2 ** 31 - 1));
   });
   return Promise.race([work, late]).finally(() => clearTimeout(timer));
 }

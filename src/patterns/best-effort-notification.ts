@@ -1,26 +1,31 @@
 /**
- * Best-effort notification: who has changed something tells whoever should know, a bounded number of times and ever more
- * rarely, until it is acknowledged; who was not reached asks for himself.
+ * Best-effort notification, in which a sender retries a notification a limited number of times at increasing intervals.
+ * Retries stop once the receiver acknowledges it. A receiver that missed every attempt catches up by querying the
+ * sender. As in a transactional outbox, the notification is stored in the same transaction as the change that it
+ * reports.
  *
- * Sources: payment platforms, whose merchants are told of a payment so. WeChat Pay's intervals,
- * https://pay.weixin.qq.com/wiki/doc/api/wxpay/en/pay/H5Payment/chapter8_7.shtml, and its advice to query,
- * https://pay.weixin.qq.com/wiki/doc/api/wxpay/en/guide/pos/ReasonableQueryMechanism.shtml; Alipay's are 4, 10, 10 minutes,
- * then 1, 2, 6, 15 hours. What is to be told is written with the change, in one transaction, as in an outbox.
+ * Sources: payment platforms use this pattern to notify merchants. See WeChat Pay's retry intervals,
+ * https://pay.weixin.qq.com/wiki/doc/api/wxpay/en/pay/H5Payment/chapter8_7.shtml, and its advice on querying,
+ * https://pay.weixin.qq.com/wiki/doc/api/wxpay/en/guide/pos/ReasonableQueryMechanism.shtml. Alipay's intervals are 4,
+ * 10 and 10 minutes, then 1, 2, 6 and 15 hours.
  *
- * Guarantees: a notice is retried on schedule until it is acknowledged or has used all its tries, even if the sender crashes.
+ * Guarantees: a notification is retried on schedule until it is acknowledged or reaches the retry limit, even if the
+ * sender crashes.
  *
- * Requirements: a notice carries a version and the new state, not a difference, so that lost, late and duplicate notices are
- * harmless. The receiver acknowledges only after its commit. PgBouncer's transaction mode is supported.
+ * Requirements: a notification carries a version and the full new state, not a delta, so that lost, late and duplicate
+ * notifications are harmless. The receiver acknowledges only after it commits. PgBouncer's transaction mode is
+ * supported.
  *
- * Limits: delivery is not guaranteed; receivers catch up with `reconcile`. A try is counted before it is made, so a crash or a
- * broken database connection can use one up without sending anything.
+ * Limits: delivery is not guaranteed, so receivers must catch up with `reconcile`. An attempt is counted before it is
+ * made, so a crash or a lost database connection can use up an attempt without sending anything.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
+/** A JSON value. */
 export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
 
-/** One session at a Postgres. */
+/** A Postgres session, which runs one query at a time. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -30,38 +35,41 @@ export interface Session {
 
 /** A service's own database. */
 export interface Database extends Session {
-  /** BEGIN, `work`, COMMIT; ROLLBACK when it throws. */
+  /** Runs `work` in a transaction, committing if it resolves and rolling back if it throws. */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** What something has become. */
+/** A notification that carries the new state of one entity, such as a payment. */
 export interface Notice {
   readonly key: string;
-  /** Counts the states of `key`: higher than that of all before, at most 2^53. */
+  /** The version of this state. It must be higher than all earlier versions of `key`, and at most 2^53. */
   readonly version: number;
   readonly body: Json;
 }
 
-/** WeChat Pay's pauses between its tries, ms: 15 of them, a day and four minutes in all. */
+/** WeChat Pay's 15 retry intervals in milliseconds, which add up to 24 hours and 4 minutes. */
 export const weChatPayIntervals: readonly number[] = [
   ...[15, 15, 30, 180, 600, 1200, 1800, 1800, 1800, 3600, 10_800, 10_800, 10_800, 21_600, 21_600],
 ].map((seconds) => seconds * 1000);
 
+/** The transport, timeout and retry schedule for sending notifications. */
 export interface Delivery {
   /**
-   * Sends a notice and resolves with the status of HTTP that came back; 2xx acknowledges it. The signal aborts when the
-   * time limit is over, and what comes after that does not count.
+   * Sends a notification and returns the HTTP status. Any 2xx status is an acknowledgment. The signal aborts when the
+   * attempt times out, and a later response is ignored.
    */
   readonly send: (notice: Notice, signal: AbortSignal) => Promise<number>;
-  /** How long the receiver may take to acknowledge, ms (default: 5000). */
+  /** Timeout for each attempt in milliseconds (default: 5000). */
   readonly limit?: number;
   /**
-   * Pauses between the tries, ms, each counted from the end of the time limit and random by a tenth of it more or less, so
-   * that a receiver that comes back is not met by all at once; one more try than pauses (default: {@link weChatPayIntervals}).
+   * Delays between attempts in milliseconds (default: {@link weChatPayIntervals}). A list of n delays allows n + 1
+   * attempts. Each delay starts when the previous attempt's timeout period ends, and has ±10% jitter so that a
+   * recovering receiver does not get all retries at once.
    */
   readonly intervals?: readonly number[];
 }
 
+/** SQL that creates the sender's `notification` table. */
 export const notificationSchema = `
 CREATE TABLE IF NOT EXISTS notification (
   key text NOT NULL,
@@ -76,9 +84,9 @@ CREATE TABLE IF NOT EXISTS notification (
 CREATE INDEX IF NOT EXISTS notification_due ON notification (next_try) WHERE state = 'pending';`;
 
 /**
- * Sees to it that a notice is sent: in the transaction of the change that it tells of, so that there is neither without the
- * other.
- * @throws the database's error
+ * Queues a notification for delivery. Call it in the same transaction as the change that it reports, so that both
+ * commit or neither does.
+ * @throws the database's error if a query fails.
  */
 export async function notify(session: Session, { key, version, body }: Notice): Promise<void> {
   await session.query('INSERT INTO notification (key, version, body) VALUES ($1, $2, $3)', [
@@ -89,10 +97,10 @@ export async function notify(session: Session, { key, version, body }: Notice): 
 }
 
 /**
- * Sends all notices that are due, up to 100 side by side. A try is counted, and the next one set, before it is made: when
- * the sender dies over it, whoever comes after makes the next one in its time. Any number of senders may do it at once.
- * @returns in how many ms the next notice is due; undefined when none is pending
- * @throws the database's error
+ * Sends up to 100 due notifications in parallel. It counts each attempt and schedules the next one before sending, so
+ * if this sender crashes, another sender retries on schedule. Any number of senders can run concurrently.
+ * @returns the milliseconds until the next notification is due, or undefined if none is pending.
+ * @throws the database's error if a query fails.
  */
 export async function sendDue(database: Database, delivery: Delivery): Promise<number | undefined> {
   const { send, limit = 5000, intervals = weChatPayIntervals } = delivery;
@@ -118,9 +126,10 @@ export async function sendDue(database: Database, delivery: Delivery): Promise<n
 }
 
 /**
- * Sends whatever is due until the signal aborts; it looks for new notices every `look` ms (default: 1000). What is being sent
- * then has its time limit, and a database that is silent gets no more.
- * @param failed told of the database's errors, after which it goes on
+ * Sends notifications as they become due, until the signal aborts. After the abort, it waits at most `delivery.limit`
+ * milliseconds for work in progress, even if the database is unresponsive.
+ * @param look the polling interval for new notifications in milliseconds (default: 1000).
+ * @param failed receives database errors. Sending continues after an error.
  */
 export async function sendUntil(
   signal: AbortSignal,
@@ -139,7 +148,10 @@ export async function sendUntil(
   }
 }
 
-/** Sends by POST to `url`, as JSON; a redirect is not followed, and is no acknowledgement. */
+/**
+ * Returns a `send` function that posts notifications to `url` as JSON. A redirect is not followed and does not count as
+ * an acknowledgment.
+ */
 export function postTo(url: string): Delivery['send'] {
   return async (notice, signal) => {
     const response = await fetch(url, {
@@ -155,9 +167,9 @@ export function postTo(url: string): Delivery['send'] {
 }
 
 /**
- * What `key` is by now, for a receiver that asks. A sender answers with this whether or not the notice was given up.
- * @returns undefined when it was never told of
- * @throws the database's error
+ * Returns the latest notification for `key`, or undefined if there is none. Use it to serve receivers' status queries.
+ * It includes notifications that the sender has stopped retrying.
+ * @throws the database's error if a query fails.
  */
 export async function latestNotice(session: Session, key: string): Promise<Notice | undefined> {
   const { rows } = await session.query<Notice>(
@@ -167,7 +179,7 @@ export async function latestNotice(session: Session, key: string): Promise<Notic
   return rows[0];
 }
 
-/** One try. @returns why it was not acknowledged, or undefined */
+/** Makes one delivery attempt. Returns the reason for its failure, or undefined if it was acknowledged. */
 async function attempt(send: Delivery['send'], notice: Notice, limit: number): Promise<string | undefined> {
   const signal = AbortSignal.timeout(limit);
   const late = new Promise<never>((_, reject) => {
@@ -183,7 +195,7 @@ async function attempt(send: Delivery['send'], notice: Notice, limit: number): P
   }
 }
 
-/** Whatever has been noted of this notice in the meantime: it has arrived. */
+/** Marks a notification as acknowledged, overriding any failure that was recorded in the meantime. */
 async function acknowledged(database: Database, key: string, version: number): Promise<void> {
   await database.query(
     `UPDATE notification SET state = 'acknowledged', problem = NULL WHERE key = $1 AND version = $2`,
@@ -198,7 +210,10 @@ async function failed(database: Database, key: string, version: number, problem:
   );
 }
 
-/** Also gives up what a sender had tried for the last time when it died. */
+/**
+ * Returns the milliseconds until the next notification is due. Also marks a notification as 'given up' if its sender
+ * crashed during the final attempt.
+ */
 async function untilNext(database: Database, intervals: number): Promise<number | undefined> {
   const { rows } = await database.query<{ ms: number | null }>(
     `WITH over AS (
@@ -212,15 +227,15 @@ async function untilNext(database: Database, intervals: number): Promise<number 
   return ms === null ? undefined : Math.max(0, ms);
 }
 
-/** What a receiver keeps beside its own tables: the version that it has of each key. */
+/** SQL that creates the receiver's `received` table, which stores the latest applied version of each key. */
 export const receivedSchema = 'CREATE TABLE IF NOT EXISTS received (key text PRIMARY KEY, version bigint NOT NULL);';
 
 /**
- * Takes a notice in, unless that version of `key` or a newer one was taken in before. Acknowledge it once this resolves,
- * with whatever; when it throws, do not.
- * @param apply writes what the thing has become, in the same transaction
- * @returns whether it was news
- * @throws the database's error, or that of `apply`
+ * Applies a notification, unless the same or a newer version of its key has already been applied. Acknowledge the
+ * notification if this function resolves, even with false. Do not acknowledge it if the function throws.
+ * @param apply writes the new state, in the same transaction that records the version.
+ * @returns true if the notification was applied, or false if it was a duplicate or out of date.
+ * @throws the error from `apply` or from the database.
  */
 export function receive(
   database: Database,
@@ -240,10 +255,10 @@ export function receive(
 }
 
 /**
- * Asks for each of `keys` what it has become, and takes that in as if it had been told: for those of which a receiver
- * should have heard by now. One that cannot be asked for is left for the next time.
- * @param ask what the sender answers with its latest notice
- * @returns the keys of which there was news, and those of which nothing could be learned
+ * Catches up on missed notifications by querying the sender and applying the latest state of each key.
+ * @param keys the keys whose notifications are overdue.
+ * @param ask fetches the sender's latest notification for a key.
+ * @returns the updated keys in `healed`, and the keys that failed in `unknown`. Retry the failed keys on the next run.
  */
 export async function reconcile(
   database: Database,
@@ -263,7 +278,10 @@ export async function reconcile(
   return { healed, unknown };
 }
 
-/** Resolves as `work` does; but after the signal only for `ms` more, since a server may be silent. @throws the signal's reason */
+/**
+ * Waits for `work`, but for at most `ms` milliseconds after the signal aborts, because a server may never respond.
+ * @throws the signal's reason if that grace period ends first.
+ */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {

@@ -1,43 +1,53 @@
 /**
- * Idempotency key on Redis: `SET key NX PX` claims the key, the effect follows, and the answer takes the place of the claim.
- * It is quick, and it keeps the load of duplicates off the database. It is not a proof.
+ * Idempotency keys stored in Redis. A request claims its key with `SET key NX PX`, runs its effect (the business
+ * operation), and then replaces the claim with the response. This is fast and keeps duplicate requests away from the
+ * database, but some failures can still cause a duplicate effect.
  *
- * Source: `SET` with NX, https://redis.io/docs/latest/commands/set/; the statuses are those of "The Idempotency-Key HTTP
+ * Sources: `SET` with NX, https://redis.io/docs/latest/commands/set/. The status codes follow "The Idempotency-Key HTTP
  * Header Field", https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/
  *
- * Guarantees: each key takes effect at most once, whichever instances receive the request, and retries get the first response.
- * An effect that throws may still have happened, as after a lost COMMIT, so retries are refused until `resolve` is called.
+ * Guarantees: each key takes effect at most once, whichever instances receive the request, and retries get the first
+ * response. An effect that throws may still have been applied, for example if the response to COMMIT was lost, so
+ * retries are rejected until `resolve` is called.
  *
- * Requirements: Redis keeps the key, no instance dies, and none is frozen or disconnected from Redis until its lease expires.
- * A slow effect is safe: its claim is renewed while it runs. Retries arrive within `keep`.
+ * Requirements: Redis keeps the key, no instance crashes, and no instance stays frozen or disconnected from Redis long
+ * enough for its lease to expire. A slow effect is safe, because its claim is renewed while it runs. Retries arrive
+ * within `keep`.
  *
- * Limits: the key and the effect are in two systems. If an instance dies after the effect, a retry after the lease runs the
- * effect again. So does a retry after Redis has lost the key in a restart, an eviction or a failover. Where that matters, use a
- * unique key in the database: `idempotency-key.ts`.
+ * Limits: the key and the effect are in different systems. If an instance crashes after the effect, a retry that
+ * arrives after the lease expires runs the effect again. So does a retry after Redis has lost the key in a restart, an
+ * eviction or a failover. If that is unacceptable, use a unique key in the database (`idempotency-key.ts`).
  *
- * Upgrades: an early version (70e1d91) stored entries under the request's raw key. See the option `legacyKeys`.
+ * Upgrades: an early version (70e1d91) stored entries under the request's raw key. See the `legacyKeys` option.
  */
 import { createHash, randomUUID } from 'node:crypto';
 
-/** The commands of Redis that are needed; a connection of ioredis has them, to one Redis or to a cluster. */
+/**
+ * The Redis commands that {@link RedisIdempotencyKeys} needs. An ioredis `Redis` or `Cluster` client implements this
+ * interface.
+ */
 export interface RedisCommands {
   set(key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX'): Promise<'OK' | null>;
   get(key: string): Promise<string | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
 }
 
-/** An answer as HTTP has it; `body` is what JSON can carry. */
+/** An HTTP-style response with a status code and a JSON-serializable body. */
 export interface Answer {
   readonly status: number;
   readonly body: unknown;
 }
 
+/** Options for {@link RedisIdempotencyKeys}. */
 export interface RedisIdempotencyKeyOptions {
-  /** How long a claim lasts, in ms (default: 30 000). It is renewed while the effect runs, for at most `keep` ms. */
+  /**
+   * Lease duration of a claim in milliseconds (default: 30,000). The claim is renewed while the effect runs, for at
+   * most `keep` milliseconds.
+   */
   readonly lease?: number;
-  /** So long an answer is kept, ms: longer than anybody asks again (default: a day). */
+  /** Retention period for responses in milliseconds (default: one day). It must exceed the clients' retry window. */
   readonly keep?: number;
-  /** What the names of all its keys in Redis begin with, so that no request can name another's (default: 'idempotency:'). */
+  /** Prefix for Redis key names, which keeps requests from accessing unrelated keys (default: 'idempotency:'). */
   readonly prefix?: string;
   /**
    * How to treat entries under the request's raw key. They have no scope, so calls with an `account` or a custom `prefix` never
@@ -55,28 +65,32 @@ export interface RedisIdempotencyKeyOptions {
   readonly hadNoEffect?: (error: unknown) => boolean | Promise<boolean>;
 }
 
+/** Per-request options for {@link RedisIdempotencyKeys}. */
 export interface AnswerOptions {
-  /** Who asks, as the service knows him and not as the request says: two accounts may use the same key. */
+  /**
+   * The caller's account, which scopes the key so that two accounts can use the same key. Take it from authentication,
+   * not from a value that the request supplies.
+   */
   readonly account?: string;
-  /** Ends the wait. An effect that has begun goes on, and its answer is kept. */
+  /** A signal that stops the wait. An effect that has already started keeps running, and its response is stored. */
   readonly signal?: AbortSignal;
 }
 
-/** What a key has as its value: a claim, or the answer. */
+/** The value stored under a key, which holds either a claim or a response. */
 interface Entry {
   readonly fingerprint: string;
   readonly claim?: string;
   readonly answer?: Answer;
 }
 
-/** No key is longer. */
+/** Maximum length of an idempotency key. */
 const longest = 255;
 
 const defaultPrefix = 'idempotency:';
 
 const unknownCode = 'outcome-unknown';
 
-/** Renews our claim or replaces it with the answer, unless another request has the key. Safe to send twice. */
+/** Renews the caller's claim or replaces it with the response, unless another request owns the key. Idempotent. */
 const replaceClaim = `
 local value = redis.call('get', KEYS[1])
 if not value or value == ARGV[1] or value == ARGV[2] then
@@ -84,7 +98,10 @@ if not value or value == ARGV[1] or value == ARGV[2] then
 end
 return false`;
 
-/** Reads a raw key if it expires and starts like an entry. With arguments, first claims the key if it is free. */
+/**
+ * Reads a raw key if it has a TTL and its value looks like an entry. If given arguments, the script first tries to
+ * claim the key.
+ */
 const legacyLookup = `
 if ARGV[1] then redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) end
 if redis.call('type', KEYS[1]).ok == 'string' and redis.call('pttl', KEYS[1]) >= 0
@@ -93,17 +110,20 @@ if redis.call('type', KEYS[1]).ok == 'string' and redis.call('pttl', KEYS[1]) >=
 end
 return false`;
 
-/** Takes back our own claim, and nobody else's. */
+/** Deletes the key only if it still holds the caller's claim. */
 const takeBack = `
 if redis.call('get', KEYS[1]) == ARGV[1] then
   return redis.call('del', KEYS[1])
 end
 return 0`;
 
-/** Processes a request and returns its response. If it throws, retries are refused unless `hadNoEffect` accepts the error. */
+/**
+ * A handler that processes a request and returns its response. If it throws, retries are rejected unless `hadNoEffect`
+ * returns true for the error.
+ */
 export type Effect<Request> = (request: Request) => Promise<Answer>;
 
-/** The effect finished after another request had taken over its expired claim. */
+/** The error thrown when an effect finishes after another request has taken over its expired claim. */
 export class ClaimLost extends Error {
   override readonly name = 'ClaimLost';
   /** The result of this run of the effect. Retries get the other request's result. */
@@ -115,6 +135,7 @@ export class ClaimLost extends Error {
   }
 }
 
+/** Deduplicates requests by storing their idempotency keys and responses in Redis. */
 export class RedisIdempotencyKeys<Request> {
   readonly #redis: RedisCommands;
   readonly #effect: Effect<Request>;
@@ -146,10 +167,13 @@ export class RedisIdempotencyKeys<Request> {
   }
 
   /**
-   * Returns the effect's response, from this call or the first one. 400: the key is missing. 409: the request is in progress;
-   * retry later. 422: the key belongs to another request. 500 with `code: 'outcome-unknown'`: the effect threw; see `resolve`.
-   * @throws the effect's error, a Redis error or the signal's reason; the request may be retried with the same key
-   * @throws ClaimLost
+   * Runs the effect for a new key, or returns the stored response for a retry. It can also return these statuses:
+   * - 400: the key is missing or too long.
+   * - 409: a request with this key is in progress. Retry later.
+   * - 422: the key was used for a different request.
+   * - 500 with `code: 'outcome-unknown'`: the effect threw in an earlier attempt. See {@link resolve}.
+   * @throws the effect's error, a Redis error or the signal's reason. The request can be retried with the same key.
+   * @throws ClaimLost if another request took over the key while the effect was running.
    */
   async answer(
     key: string | undefined,
@@ -198,7 +222,7 @@ export class RedisIdempotencyKeys<Request> {
       outcome === 'no-effect'
         ? Number(await this.#redis.eval(takeBack, 1, one, stored)) === 1
         : this.#replace([one], stored, JSON.stringify({ fingerprint, answer: outcome }), this.#keep);
-    // The copy under the raw key goes first, so that an interrupted call can be repeated.
+    // Update the copy under the raw key first, so that an interrupted call can be retried.
     if (raw && JSON.stringify(await this.#legacyEntry(raw, fingerprint)) === stored) await settle(raw);
     return settle(name);
   }
@@ -214,13 +238,14 @@ export class RedisIdempotencyKeys<Request> {
     try {
       const sent = performance.now();
       const claiming = this.#claim(name, claim);
-      // Two commands, because the names are in different cluster slots. Only the winner of the first may claim the raw key.
+      // This takes two commands, because the keys are in different cluster slots. Only the request that claimed the
+      // scoped key may claim the raw key.
       const rawClaim = writesRaw && (await claiming) === claim ? claim : undefined;
       const [there, legacy] = await Promise.all([claiming, this.#legacyEntry(raw, fingerprint, rawClaim)]);
       if (legacy?.claim !== id) names = [name];
       const others = legacy && legacy.claim !== id ? [legacy] : [];
       if (there !== claim) return replay(there === null ? others : [JSON.parse(there), ...others], fingerprint);
-      // After a late reply, the claim may have expired already.
+      // If the response was slow, the claim may already have expired.
       const late = performance.now() - sent > this.#lease / 3;
       if (others.length > 0 || (late && !(await this.#replace(names, claim, claim, this.#lease)))) {
         await release();
@@ -228,7 +253,7 @@ export class RedisIdempotencyKeys<Request> {
       }
       signal?.throwIfAborted();
     } catch (error) {
-      // The effect has not started. This command follows a claim that may still be in flight.
+      // The effect has not started, so release the claim. The release is queued behind any claim still in flight.
       void release();
       throw error;
     }
@@ -261,7 +286,10 @@ export class RedisIdempotencyKeys<Request> {
     });
   }
 
-  /** Calls `send` after each third of the lease, for at most `keep` ms, ignoring errors. @returns a function that stops it */
+  /**
+   * Calls `send` three times per lease period for at most `keep` milliseconds, ignoring errors.
+   * @returns a function that stops the calls.
+   */
   #repeat(send: () => Promise<unknown>): () => void {
     const deadline = performance.now() + this.#keep;
     const stop = (): void => clearInterval(timer);
@@ -270,13 +298,13 @@ export class RedisIdempotencyKeys<Request> {
     return stop;
   }
 
-  /** @returns false if another request has one of the names */
+  /** Replaces the claim with `value` under each name. Returns false if another request owns any of the names. */
   async #replace(names: readonly string[], claim: string, value: string, ttl: number): Promise<boolean> {
     const replies = names.map((name) => this.#redis.eval(replaceClaim, 1, name, claim, value, String(ttl)));
     return (await Promise.all(replies)).every(Boolean);
   }
 
-  /** The entry under a raw key. The client chooses that name, so the value may be anyone's. */
+  /** Returns the entry under a raw key. The client chooses that key, so it may hold unrelated data. */
   async #legacyEntry(raw: string | undefined, fingerprint: string, claim?: string): Promise<Entry | undefined> {
     if (raw === undefined) return undefined;
     const args = claim ? [claim, String(this.#lease)] : [];
@@ -286,13 +314,13 @@ export class RedisIdempotencyKeys<Request> {
     });
     const entry = parseLegacy(value);
     if (!entry || !looksScoped(raw)) return entry;
-    // The entry may belong to an account under another prefix. Neither reveal its answer nor repeat its effect.
+    // The entry may belong to an account under another prefix, so do not reveal its response or repeat its effect.
     return entry.fingerprint === fingerprint ? { fingerprint } : undefined;
   }
 
   /**
-   * Claims a key where it is free. @returns what it has then: our own claim also when the answer to that was lost, and the
-   * connection has sent it again
+   * Claims the key if it is free, and returns the key's current value. A failed SET can still mean that the claim
+   * succeeded, because the client may have resent the command after a lost response.
    */
   async #claim(name: string, claim: string): Promise<string | null> {
     if ((await this.#redis.set(name, claim, 'PX', this.#lease, 'NX')) === 'OK') return claim;
@@ -300,7 +328,10 @@ export class RedisIdempotencyKeys<Request> {
   }
 }
 
-/** The response when other requests have the key. Without entries, a claim has just expired and a retry may take it. */
+/**
+ * Returns the response for a key that another request has claimed. If there are no entries, the claim has just expired
+ * and a retry can take the key.
+ */
 function replay(entries: readonly Entry[], fingerprint: string): Answer {
   const same = entries.filter((entry) => entry.fingerprint === fingerprint);
   if (entries.length > 0 && same.length === 0)
@@ -309,7 +340,7 @@ function replay(entries: readonly Entry[], fingerprint: string): Answer {
   return same.find((entry) => entry.answer)?.answer ?? inProgress;
 }
 
-/** Whether a raw key ends in `["account","key"]`, as the current names do. */
+/** Returns whether a raw key ends in `["account","key"]`, as scoped keys do. */
 function looksScoped(raw: string): boolean {
   return /\[".*",".*"\]$/s.test(raw);
 }
@@ -328,7 +359,10 @@ function parseLegacy(value: unknown): Entry | undefined {
   }
 }
 
-/** An ordinary response, so earlier versions replay it too. `attempt` keeps a delayed `resolve` from matching a later failure. */
+/**
+ * Builds the response for an unknown outcome. It has the usual format, so earlier versions can replay it too. `attempt`
+ * keeps a delayed `resolve` from matching a later failure.
+ */
 function unknownOutcome(attempt: string): Answer {
   const error =
     'An earlier request with this idempotency key failed and may have taken effect. Check its outcome before using a new key.';
@@ -339,7 +373,7 @@ function refusal(status: number, error: string): Answer {
   return { status, body: { error } };
 }
 
-/** The same for the same request, in whichever order its fields come. */
+/** Returns a hash of the request that does not depend on the order of its fields. */
 function fingerprintOf(request: unknown): string {
   const canonical = JSON.stringify(request, (_, value: unknown) =>
     typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -351,7 +385,10 @@ function fingerprintOf(request: unknown): string {
     .digest('hex');
 }
 
-/** Resolves as `work` does, unless the signal comes before that. @throws its reason */
+/**
+ * Waits for `work`, unless the signal aborts first.
+ * @throws the signal's reason if it aborts.
+ */
 function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {
@@ -362,7 +399,9 @@ function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Pr
   });
 }
 
-/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+/**
+ * Rejects node-redis clients, which have the same method names but silently ignore positional arguments such as `NX`.
+ */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -1,26 +1,30 @@
 /**
- * Idempotency key on Postgres: a request that may come twice carries a key of its own. The key, what the request changes and
- * the answer to it are one transaction, so that all of it is there or none: whoever comes later with the key gets the first
- * answer, and changes nothing.
+ * Idempotency keys stored in Postgres. Each request carries a unique key that stays the same across retries. The key,
+ * the request's changes and its response are committed in one transaction, so a later request with the same key gets
+ * the stored response and changes nothing.
  *
- * Sources: "The Idempotency-Key HTTP Header Field", for the statuses 400, 409 and 422,
- * https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/; B. Leach, "Designing robust and predictable
- * APIs with idempotency", https://stripe.com/blog/idempotency; who inserts a key that another has inserted and not committed
- * waits for that one, https://www.postgresql.org/docs/current/transaction-iso.html#XACT-READ-COMMITTED
+ * Sources:
+ * - Status codes 400, 409 and 422: "The Idempotency-Key HTTP Header Field",
+ *   https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/
+ * - B. Leach, "Designing robust and predictable APIs with idempotency", https://stripe.com/blog/idempotency
+ * - An INSERT waits for an uncommitted transaction that has inserted the same key:
+ *   https://www.postgresql.org/docs/current/transaction-iso.html#XACT-READ-COMMITTED
  *
- * Guarantees: each key takes effect once, however often, whenever and at whichever instances the request arrives. An
- * instance that dies before COMMIT has changed nothing. If an instance sends no statement for `lease` ms, Postgres ends its
- * session: its request fails and a retry can proceed. Works behind PgBouncer in transaction mode.
+ * Guarantees: each key takes effect once, no matter how often the request arrives or which instances receive it. An
+ * instance that crashes before COMMIT has changed nothing. If an instance sends no statement for `lease` milliseconds,
+ * Postgres terminates its session, so its request fails and a retry can proceed. Works behind PgBouncer in transaction
+ * mode.
  *
- * Requirements: the key has not been forgotten. Keys are scoped by `account` or cannot be guessed, because the same key and
- * request return the stored response. Pass `account` on every call that shares a table, or on none: it is part of the
- * stored key, so a request first sent without it is not recognized with it.
+ * Requirements: retries arrive before `forget` deletes the key. Keys are scoped by `account` or are unguessable,
+ * because anyone who sends the same key and request gets the stored response. Pass `account` on every call that shares
+ * a table, or on none. It is part of the stored key, so a retry that adds it is treated as a new request.
  *
- * Limits: only changes in this database are covered. An email or a card payment needs an outbox (`local-message-table.ts`),
- * or an idempotency key at the other system.
+ * Limits: only changes in this database are covered. An email or a card payment needs an outbox
+ * (`local-message-table.ts`), or an idempotency key in the other system.
  */
 import { createHash } from 'node:crypto';
 
+/** A Postgres session, which runs one query at a time. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -28,37 +32,52 @@ export interface Session {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
-/** The service's own Postgres, with transactions that are READ COMMITTED, as they are by default. */
+/** The service's own Postgres database. Transactions must use READ COMMITTED, the default isolation level. */
 export interface Database extends Session {
-  /** BEGIN, `work`, COMMIT; ROLLBACK when it throws. Resolves only when it is committed. */
+  /**
+   * Runs `work` in a transaction, committing if it resolves and rolling back if it throws. Resolves only if the commit
+   * succeeded.
+   */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** An answer as HTTP has it; `body` is what JSON can carry. */
+/** An HTTP-style response with a status code and a JSON-serializable body. */
 export interface Answer {
   readonly status: number;
   readonly body: unknown;
 }
 
 /**
- * Does what a request asks for, in the transaction of `session` and nowhere else, and answers it. A refusal is an answer, too,
- * and is the answer from then on. What it throws is none: all is rolled back, and the request may come again.
+ * A handler that processes a request and returns its response. It must make all its changes in the given session's
+ * transaction. Any response that it returns is stored and replayed, including an error response. If it throws, the
+ * transaction rolls back and the request can be retried.
  */
 export type Effect<Request> = (session: Session, request: Request) => Promise<Answer>;
 
+/** Options for {@link IdempotencyKeys}. */
 export interface IdempotencyKeyOptions {
-  /** So long is waited for whoever is at work on the same key, or has locked a row, before it is given up, ms (default: 1000). */
+  /**
+   * Lock timeout in milliseconds (default: 1000). It limits the wait for a concurrent request with the same key, and
+   * for any row lock.
+   */
   readonly wait?: number;
-  /** So long an instance may stand still in the midst of a request before its session is ended, ms (default: 10 000). */
+  /** Maximum idle time during a request before Postgres terminates the session, in milliseconds (default: 10,000). */
   readonly lease?: number;
 }
 
+/** Per-request options for {@link IdempotencyKeys.answer} and {@link answerByRow}. */
 export interface AnswerOptions {
-  /** Who asks, as the service knows him and not as the request says: two accounts may use the same key. */
+  /**
+   * The caller's account, which scopes the key so that two accounts can use the same key. Take it from authentication,
+   * not from a value that the request supplies.
+   */
   readonly account?: string;
 }
 
-/** A row for each key that was answered. The answer is kept as it was written, to be given again to the letter. */
+/**
+ * SQL that creates the `idempotency_key` table, which has one row per completed request. Responses are stored verbatim
+ * so that they can be replayed exactly.
+ */
 export const idempotencyKeys = `
 CREATE TABLE IF NOT EXISTS idempotency_key (
   key text PRIMARY KEY,
@@ -68,27 +87,28 @@ CREATE TABLE IF NOT EXISTS idempotency_key (
 );
 CREATE INDEX IF NOT EXISTS idempotency_key_created ON idempotency_key (created);`;
 
-/** No key is longer. */
+/** Maximum length of an idempotency key. */
 const longest = 255;
 
-// The limits hold for this transaction only. Beside another with the same key this waits until that one is committed or
-// rolled back.
+// The timeouts apply only to this transaction. If a concurrent transaction has inserted the same key, the INSERT waits
+// for it to commit or roll back.
 const claim = `
 INSERT INTO idempotency_key (key, fingerprint) SELECT $1, $2
 WHERE set_config('lock_timeout', $3, true) IS NOT NULL
   AND set_config('idle_in_transaction_session_timeout', $4, true) IS NOT NULL
 ON CONFLICT (key) DO NOTHING`;
 
-/** What Postgres calls a wait for a lock that took longer than `lock_timeout`. */
+/** The SQLSTATE for a lock wait that exceeded `lock_timeout`. */
 const lockNotAvailable = '55P03';
 
+/** Deduplicates requests by committing each idempotency key and response together with the request's changes. */
 export class IdempotencyKeys<Request> {
   readonly #database: Database;
   readonly #effect: Effect<Request>;
   readonly #wait: number;
   readonly #lease: number;
 
-  /** @param database where the table `idempotency_key` is, beside what `effect` changes */
+  /** @param database the database that contains both the `idempotency_key` table and the data that `effect` changes. */
   constructor(
     database: Database,
     effect: Effect<Request>,
@@ -101,10 +121,12 @@ export class IdempotencyKeys<Request> {
   }
 
   /**
-   * Answers a request: with the effect's answer, now or from the first time. 400: it has no key. 409: another is at work on
-   * the key; ask again later. 422: the key was another request's.
-   * @throws what the effect throws, and the database. After an error of the COMMIT nobody knows whether it was done: who asks
-   *   again with the key finds out
+   * Runs the effect for a new key, or returns the stored response for a retry. It can also return these statuses:
+   * - 400: the key is missing or invalid.
+   * - 409: a request with this key is in progress. Retry later.
+   * - 422: the key was used for a different request.
+   * @throws the error from the effect or from the database. After an error during COMMIT, the outcome is unknown. Retry
+   * with the same key to get a definite result.
    */
   async answer(key: string | undefined, request: Request, { account }: AnswerOptions = {}): Promise<Answer> {
     const name = nameOf(key, account);
@@ -121,16 +143,16 @@ export class IdempotencyKeys<Request> {
         return answer;
       });
     } catch (error) {
-      // A wait of the effect's is its own business.
+      // Only a timeout on the key itself indicates a concurrent duplicate. Rethrow lock timeouts from the effect.
       if (!claimed && (error as { code?: unknown } | null)?.code === lockNotAvailable) return inProgress();
       throw error;
     }
   }
 
   /**
-   * Removes keys that are old. A request that comes again after that is taken for a new one.
-   * @param olderThan ms; longer than anybody asks again
-   * @returns how many
+   * Deletes old idempotency keys. A retry that arrives after its key is deleted is treated as a new request.
+   * @param olderThan the minimum age in milliseconds. It must exceed the clients' retry window.
+   * @returns the number of keys deleted.
    */
   async forget(olderThan: number): Promise<number> {
     const { rowCount } = await this.#database.query(
@@ -141,27 +163,35 @@ export class IdempotencyKeys<Request> {
   }
 }
 
-/** What is known of a key that was answered. */
+/** The fingerprint and response of a completed request. */
 export interface Answered {
   readonly fingerprint: string;
   readonly answer: Answer;
 }
 
-/** A table of the service's own, with two columns more: `key text UNIQUE, fingerprint text`. */
+/**
+ * An adapter for a business table that stores idempotency keys in its own rows. The table needs two extra columns: `key
+ * text UNIQUE` and `fingerprint text`.
+ */
 export interface KeyedTable<Request> {
-  /** As an {@link Effect}. Unless it refuses, with a status of 400 or more and nothing changed, it inserts a row with these two. */
+  /**
+   * Processes a request like an {@link Effect}, and inserts a row that contains `key` and `fingerprint`. To reject the
+   * request, change nothing and return a status of 400 or higher.
+   */
   write(session: Session, request: Request, key: string, fingerprint: string): Promise<Answer>;
-  /** The answer again, made of the row with this key. */
+  /** Rebuilds the response from the row with this key. Returns undefined if there is no such row. */
   read(session: Session, key: string): Promise<Answered | undefined>;
 }
 
 /**
- * The same without a statement of its own, where a request writes a row anyway: the key is a unique column of that row, and
- * fails the transaction of a duplicate.
+ * Deduplicates a request with a unique column in a row that the request inserts anyway. A duplicate violates the unique
+ * constraint and rolls back, so a successful request needs no extra statements.
  *
- * The price: a duplicate does its work before it is rolled back. A refusal has no row, so the same request may succeed later.
- * And nothing limits a wait: set `lock_timeout` and `idle_in_transaction_session_timeout` for the service's role.
- * @throws as {@link IdempotencyKeys.answer}
+ * This has three drawbacks compared with {@link IdempotencyKeys}:
+ * - A duplicate does its work before it is rolled back.
+ * - A rejected request leaves no row, so the same request may succeed later.
+ * - Waits have no timeout. Set `lock_timeout` and `idle_in_transaction_session_timeout` on the service's role.
+ * @throws the same errors as {@link IdempotencyKeys.answer}.
  */
 export async function answerByRow<Request>(
   database: Database,
@@ -176,14 +206,17 @@ export async function answerByRow<Request>(
   return database
     .transaction((session) => table.write(session, request, name, fingerprint))
     .then(
-      // A duplicate may be refused for what the first has done: the money is spent.
+      // A duplicate may be rejected only because the original succeeded, for example by spending the balance.
       async (answer) => (answer.status < 400 ? answer : ((await before()) ?? answer)),
-      // The key was there, or the reply to the COMMIT was lost.
+      // The key may already exist, or the response to COMMIT may have been lost. Either way, look for the row.
       async (error) => (await before().catch(() => undefined)) ?? Promise.reject(error),
     );
 }
 
-/** The first answer. A row that can be seen has one, since they are committed together. undefined: there is none, or no more. */
+/**
+ * Returns the stored response, or undefined if the key has no row. A visible row always has a response, because both
+ * are committed together.
+ */
 async function replay(session: Session, key: string, fingerprint: string): Promise<Answer | undefined> {
   const { rows } = await session.query<Answered>('SELECT fingerprint, answer FROM idempotency_key WHERE key = $1', [
     key,
@@ -197,12 +230,12 @@ function again(first: Answered | undefined, fingerprint: string): Answer | undef
   return first.answer;
 }
 
-/** undefined: it is no key. */
+/** Returns the key as it is stored in the table, or undefined if the key is invalid. */
 function nameOf(key: string | undefined, account: string | undefined): string | undefined {
   if (typeof key !== 'string' || key === '' || key.length > longest) return undefined;
   // Postgres cannot store a NUL byte in text. With an account, JSON escapes it.
   if (account === undefined && key.includes('\0')) return undefined;
-  // The two are told apart whatever stands in them.
+  // JSON keeps the account and the key apart, whatever characters they contain.
   return account === undefined ? key : JSON.stringify([account, key]);
 }
 
@@ -218,7 +251,7 @@ function refusal(status: number, error: string): Answer {
   return { status, body: { error } };
 }
 
-/** The same for the same request, in whichever order its fields come. */
+/** Returns a hash of the request that does not depend on the order of its fields. */
 function fingerprintOf(request: unknown): string {
   const canonical = JSON.stringify(request, (_, value: unknown) =>
     typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -1,28 +1,30 @@
 /**
- * One queue for each key, in effect: a stable hash of the key picks one of a few streams of Redis (a partition), and each
- * partition has one worker at a time, so that what is sent for a key is done in order, and keys are done side by side.
+ * A partitioned queue on Redis Streams that preserves message order per key. A stable hash maps each key to one of
+ * several streams (partitions), and each partition has one worker at a time. Messages with the same key are processed
+ * in order, while different keys are processed in parallel.
  *
- * Sources: partitions and their order, https://kafka.apache.org/documentation/#intro_concepts_and_terms; an owner's epoch,
- * which is a fencing token, Martin Kleppmann, "How to do distributed locking",
- * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html; the hash, FNV-1a,
- * http://www.isthe.com/chongo/tech/comp/fnv/
+ * Sources:
+ * - Partitions and ordering: https://kafka.apache.org/documentation/#intro_concepts_and_terms
+ * - The owner's epoch as a fencing token: Martin Kleppmann, "How to do distributed locking",
+ *   https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
+ * - The FNV-1a hash: http://www.isthe.com/chongo/tech/comp/fnv/
  *
- * Guarantees: each message takes effect once, in the order of its key's numbers, despite duplicates, reordering and a connection
- * that breaks during COMMIT. A transaction commits only if the partition's epoch and the key's number are unchanged, so a paused
- * worker cannot write after a takeover. A handler may outlast the lease.
+ * Guarantees: each message takes effect once, in sequence order within its key, despite duplicates, reordering and
+ * connection loss during COMMIT. A transaction commits only if the partition's epoch and the key's sequence number are
+ * unchanged, so a paused worker cannot write after a takeover. A handler may run longer than the lease.
  *
- * Requirements: Redis keeps every entry after `position`; earlier entries may be trimmed. Each queue has its own tables. Drain
- * the queue before you change the number of partitions. On Redis Cluster, give the stream a hash tag ('{queue}'), because one
- * command reads all partitions. PgBouncer's transaction mode is supported.
+ * Requirements: Redis keeps every entry after the partition's saved `position`. Earlier entries may be trimmed. Each
+ * queue has its own tables. Drain the queue before you change the number of partitions. On Redis Cluster, give the
+ * stream a hash tag ('{queue}'), because one command reads all partitions. PgBouncer's transaction mode is supported.
  *
- * Limits: there is no order between keys. A message that always fails, or was never sent, blocks its key. Other keys continue,
- * but `position` stops advancing, and the next owner reads again from there. A handler that blocks the event loop for two
- * leases looks like a frozen worker, and Postgres ends its transaction.
+ * Limits: messages with different keys are not ordered. A message that always fails, or was never sent, blocks its key.
+ * Other keys continue, but `position` stops advancing, and the next owner rereads the stream from there. A handler that
+ * blocks the event loop for two lease periods looks like a frozen worker, and Postgres terminates its transaction.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
-/** One session at a Postgres: one query at a time. */
+/** A Postgres session, which runs one query at a time. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -30,13 +32,16 @@ export interface Session {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
-/** The database that the messages change. */
+/** The database that message handlers write to. */
 export interface Database extends Session {
-  /** BEGIN, `work`, COMMIT; ROLLBACK when it throws. */
+  /** Runs `work` in a transaction, committing if it resolves and rolling back if it throws. */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** The commands of Redis that sender and worker need; a connection of ioredis has them. A worker's is its own, since it waits on it. */
+/**
+ * The Redis commands that senders and workers need. An ioredis client implements this interface. Give each worker a
+ * dedicated connection, because workers use blocking reads.
+ */
 export interface Streams {
   xadd(stream: string, id: '*', ...fields: string[]): Promise<string | null>;
   xread(
@@ -49,39 +54,51 @@ export interface Streams {
   ): Promise<unknown>;
 }
 
+/** A message with an ordering key and a sequence number. */
 export interface Message {
   readonly key: string;
-  /** 1 is the key's first. */
+  /** The message's sequence number within its key, starting at 1. */
   readonly number: number;
   readonly payload: string;
 }
 
-/** Makes the change that a message asks for, in the transaction of `session`, and nowhere else. */
+/** A handler that applies a message. It must make all its changes in the given session's transaction. */
 export type Handle = (session: Session, message: Message) => Promise<unknown>;
 
+/** The queue's name and partition count, which must be the same for all senders and workers. */
 export interface QueueOptions {
-  /** What the streams' names begin with: 'queue' stands for 'queue:0', 'queue:1'… */
+  /** Prefix for the stream names. For example, 'queue' produces 'queue:0', 'queue:1' and so on. */
   readonly stream: string;
-  /** How many there are. */
+  /** The number of partitions. */
   readonly partitions: number;
 }
 
+/** Options for {@link KeyedQueueWorker}. */
 export interface WorkerOptions extends QueueOptions {
-  /** The worker's name, which no other that is alive has. */
+  /** The worker's name, which must be unique among running workers. */
   readonly name: string;
-  /** Partitions that it takes at once where they are free (default: all). The others it takes when their worker is gone. */
+  /**
+   * The partitions that this worker claims at startup if they are free (default: all). After one lease period, it also
+   * claims any other partition that has no active owner.
+   */
   readonly home?: readonly number[];
-  /** So long a partition is a worker's that is not heard of, ms (default: 10,000). */
+  /** Partition lease duration in milliseconds (default: 10,000). Another worker can take over once it expires. */
   readonly lease?: number;
-  /** Pause before a message that failed is tried again, ms (default: 100). Those of its key wait. */
+  /** Delay in milliseconds before retrying a failed message (default: 100). Later messages with the same key wait. */
   readonly retry?: number;
-  /** A transaction that takes longer than this is rolled back and retried with twice the limit, ms (default: 300,000). */
+  /**
+   * Transaction timeout in milliseconds (default: 300,000). A transaction that exceeds it is rolled back and retried
+   * with twice the timeout.
+   */
   readonly timeout?: number;
-  /** Told of what fails; the worker goes on after it. */
+  /** A callback that receives errors. The worker continues after an error. */
   readonly failed?: (error: unknown) => void;
 }
 
-/** Who owns each partition and how far it has come; and which message of each key was the last. */
+/**
+ * SQL that creates the queue's tables. They store each partition's owner and position, and the last applied sequence
+ * number of each key.
+ */
 export const queueTables = `
 CREATE TABLE queue_partition (
   partition int PRIMARY KEY,
@@ -92,7 +109,8 @@ CREATE TABLE queue_partition (
 );
 CREATE TABLE queue_key (key text PRIMARY KEY, number bigint NOT NULL);`;
 
-// A restarted worker reclaims its partitions by name. One that an open transaction has locked is returned without an epoch.
+// A restarted worker reclaims its partitions by name. A partition that is locked by an open transaction is returned
+// without an epoch.
 const claim = `
 WITH free AS (
   SELECT partition FROM queue_partition
@@ -108,15 +126,16 @@ const keep = `
 UPDATE queue_partition SET position = $3, until = clock_timestamp() + $4 * interval '1 ms'
 WHERE partition = $1 AND epoch = $2`;
 
-// The timeout releases the locks of a frozen worker. With $4, the partition's lock prevents claims but allows renewals.
+// The timeout releases a frozen worker's locks. If $4 is true, the statement also locks the partition's row, which
+// blocks claims but allows renewals.
 const begin = `
 SELECT set_config('idle_in_transaction_session_timeout', $2, true),
   (SELECT number FROM queue_key WHERE key = $1) AS number,
   (SELECT epoch FROM queue_partition WHERE partition = $3) AS epoch,
   (SELECT true FROM queue_partition WHERE partition = $3 AND $4 FOR KEY SHARE) AS pinned`;
 
-// The partition's lock prevents a claim until COMMIT. The number may have changed even under the same epoch: an earlier
-// transaction whose connection broke can still be committing.
+// Locking the partition's row prevents a takeover until COMMIT. The sequence number may have changed even within the
+// same epoch, because an earlier transaction that lost its connection can still be committing.
 const note = `
 WITH mine AS (SELECT FROM queue_partition WHERE partition = $3 AND epoch = $4 FOR SHARE), advanced AS (
   INSERT INTO queue_key (key, number) SELECT $1, $2 FROM mine
@@ -124,7 +143,7 @@ WITH mine AS (SELECT FROM queue_partition WHERE partition = $3 AND epoch = $4 FO
 )
 SELECT EXISTS (SELECT FROM mine) AS owned, EXISTS (SELECT FROM advanced) AS advanced`;
 
-/** Which partition a key belongs to: the same in every process, every language and every year. */
+/** Returns the partition for a key. It uses FNV-1a, so the result is stable across processes, languages and time. */
 export function partitionOf(key: string, partitions: number): number {
   let hash = 0x811c9dc5;
   for (const byte of new TextEncoder().encode(key)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
@@ -132,8 +151,8 @@ export function partitionOf(key: string, partitions: number): number {
 }
 
 /**
- * Sends a message. One whose reply is lost may be sent again: it is known by its number.
- * @throws the error of Redis; whether it was sent is unknown then
+ * Appends a message to its key's partition. Retrying is safe, because workers detect duplicates by sequence number.
+ * @throws the Redis error if the command fails. The message may or may not have been appended.
  */
 export async function send(streams: Streams, message: Message, { stream, partitions }: QueueOptions): Promise<void> {
   refuseNodeRedis(streams);
@@ -142,28 +161,28 @@ export async function send(streams: Streams, message: Message, { stream, partiti
   await streams.xadd(`${stream}:${partitionOf(key, partitions)}`, '*', ...fields);
 }
 
-/** Thrown in a transaction, to roll it back. */
+/** The error that rolls back a transaction when another worker has taken over the partition. */
 class Moved extends Error {
   constructor(partition: number) {
-    super(`Partition ${partition} has another owner.`);
+    super(`Partition ${partition} was taken over by another worker.`);
   }
 }
 
 interface Entry {
-  /** Of the stream. */
+  /** The stream entry ID. */
   readonly id: string;
-  /** Id of the one before it there, or that one's place. */
+  /** The stream ID to read from in order to get this entry again. */
   readonly after: string;
   readonly message: Message;
 }
 
-/** So many messages of a key that stands still are kept in hand; the others are read again when their turn comes. */
+/** Maximum number of messages buffered per key. Any others are reread from the stream when they are needed. */
 const most = 100;
 /** A worker takes on no more work while this many transactions are running or waiting for a connection. */
 const maxRunning = 100;
-/** How often a worker checks on running transactions and locked partitions, ms. */
+/** Interval between checks on running transactions and locked partitions, in milliseconds. */
 const pollInterval = 50;
-/** How long running transactions may continue after an abort, ms. */
+/** Time that running transactions get to finish after an abort, in milliseconds. */
 const gracePeriod = 1000;
 
 /** The unapplied messages of one key, sorted by number. */
@@ -172,7 +191,10 @@ interface Lane {
   entries: Entry[];
   /** The highest number that is known to be committed. */
   applied: number;
-  /** When to try next, on the clock of `performance.now()`, ms. Infinite while the next message is missing. */
+  /**
+   * Time of the next attempt, in milliseconds on the `performance.now()` clock. Infinite while the next message is
+   * missing.
+   */
   due: number;
   running: boolean;
   /** Drops to 1 after a failure and doubles after a commit, so that a failing message cannot hold back its predecessors. */
@@ -191,11 +213,12 @@ interface Owned {
   cursor: string;
   /** The position in the database. All entries up to it are done. */
   saved: string;
-  /** When to renew the lease, on the clock of `performance.now()`, ms. */
+  /** Time of the next lease renewal, in milliseconds on the `performance.now()` clock. */
   renew: number;
   readonly lanes: Map<string, Lane>;
 }
 
+/** A worker that claims partitions and applies each key's messages in order. */
 export class KeyedQueueWorker {
   readonly #streams: Streams;
   readonly #database: Database;
@@ -205,13 +228,14 @@ export class KeyedQueueWorker {
   /** Running transactions, each with the controller that cancels it. */
   readonly #running = new Map<Promise<void>, AbortController>();
   /**
-   * Set once a partition was lost during a transaction. Renewals may be waiting for a connection that a handler occupies, so
-   * later transactions lock their partition from the start. Otherwise two workers could interrupt each other forever.
+   * Whether transactions lock their partition from the start. This is enabled after a partition is lost during a
+   * transaction, which can happen when renewals wait for a connection that a handler is using. Without it, two workers
+   * could interrupt each other forever.
    */
   #pinsPartitions = false;
   #completed = 0;
   #claimDue = 0;
-  /** From when on partitions that are not at home here, and free, are taken: their worker may be about to start. */
+  /** The time when this worker may start claiming partitions outside `home`. The delay lets other workers start up. */
   #standIn = Number.POSITIVE_INFINITY;
 
   constructor(streams: Streams, database: Database, handle: Handle, options: WorkerOptions) {
@@ -245,7 +269,7 @@ export class KeyedQueueWorker {
     await this.#stop(signal.reason);
   }
 
-  /** Makes the rows of the partitions where there are none. */
+  /** Creates any missing partition rows. */
   async open(): Promise<void> {
     const { partitions, lease } = this.#options;
     await this.#database.query(
@@ -255,16 +279,17 @@ export class KeyedQueueWorker {
     this.#standIn = performance.now() + lease;
   }
 
-  /** Partitions that it takes for its own. */
+  /** The partitions that this worker has claimed. The list can be stale after a takeover. */
   get owned(): number[] {
     return [...this.#owned.keys()];
   }
 
   /**
-   * Takes partitions that are free, receives what there is or comes within `wait` ms, and does it.
-   * @param signal stops the turn as it stops {@link run}
-   * @returns how many messages are done with
-   * @throws the error of either server, the signal's reason
+   * Runs one processing cycle. It claims free partitions, waits up to `wait` milliseconds for messages, and applies
+   * them.
+   * @param signal stops the cycle in the same way that it stops {@link run}.
+   * @returns the number of messages completed.
+   * @throws a Redis error, a database error or the signal's reason.
    */
   async turn(wait: number, signal?: AbortSignal): Promise<number> {
     const before = this.#completed;
@@ -325,7 +350,7 @@ export class KeyedQueueWorker {
     }
   }
 
-  /** When there is something to do, whatever comes. */
+  /** Returns the next time that work is due even if no message arrives. */
   #nextDue(): number {
     if (this.#running.size > 0) return 0;
     let next = this.#claimDue;
@@ -342,7 +367,7 @@ export class KeyedQueueWorker {
     const names = owned.map(({ partition }) => `${this.#options.stream}:${partition}`);
     const cursors = owned.map(({ cursor }) => cursor);
     const answer = await this.#streams.xread('COUNT', 100, 'BLOCK', ms, 'STREAMS', ...names, ...cursors);
-    // Nobody waits for it any more: it is read again.
+    // The caller has stopped waiting. Leave the cursors unchanged so that these entries are read again.
     if (signal?.aborted) return;
     for (const [name, entries] of (answer as [string, RawEntry[]][] | null) ?? []) {
       // The reply includes the client's key prefix, if it has one.
@@ -387,7 +412,7 @@ export class KeyedQueueWorker {
     }
   }
 
-  /** Applies consecutive messages for up to a quarter of the lease. @returns the key's number after the transaction */
+  /** Applies consecutive messages for up to a quarter of the lease, and returns the key's new sequence number. */
   async #apply(session: Session, owned: Owned, lane: Lane, stop?: AbortSignal): Promise<number> {
     const { lease } = this.#options;
     const { partition, epoch } = owned;
@@ -411,7 +436,7 @@ export class KeyedQueueWorker {
       this.#pinsPartitions = true;
       throw new Moved(partition);
     }
-    if (!result.advanced) throw new Error(`Another transaction has already applied messages of key '${lane.key}'.`);
+    if (!result.advanced) throw new Error(`Another transaction has already applied messages for key '${lane.key}'.`);
     return number;
   }
 
@@ -427,7 +452,7 @@ export class KeyedQueueWorker {
     else owned.saved = position;
   }
 
-  /** Another has it. What was in hand is read by the other as well. */
+  /** Drops a partition after a takeover. The new owner rereads any messages that were buffered here. */
   #lose(owned: Owned): void {
     if (this.#owned.get(owned.partition) === owned) this.#owned.delete(owned.partition);
   }
@@ -456,7 +481,7 @@ function addEntry({ lanes }: Owned, entry: Entry): void {
   };
 }
 
-/** Removes a key's entries up to the committed number `last`. @returns how many it removed */
+/** Removes a key's entries up to the committed sequence number `last`, and returns how many were removed. */
 function advance(owned: Owned, lane: Lane, last: number): number {
   const before = lane.entries.length;
   lane.applied = last;
@@ -464,7 +489,8 @@ function advance(owned: Owned, lane: Lane, last: number): number {
   lane.due = lane.entries[0]?.message.number === last + 1 ? 0 : Number.POSITIVE_INFINITY;
   if (lane.missed && lane.missed.highest <= last) lane.missed = undefined;
   if (!lane.missed && lane.entries.length === 0) owned.lanes.delete(lane.key);
-  // Rewind only for the next message, and keep the lane: otherwise applied messages could displace it again, forever.
+  // Rewind only when the next message is needed, and keep the lane. Otherwise, rereading already applied messages could
+  // push that message out of the buffer every time.
   if (lane.missed && lane.missed.lowest <= last + 1) {
     owned.cursor = earliest([owned.cursor, lane.missed.after]);
     lane.missed = undefined;
@@ -472,14 +498,14 @@ function advance(owned: Owned, lane: Lane, last: number): number {
   return before - lane.entries.length;
 }
 
-/** The stream ID up to which all messages are applied. */
+/** Returns the stream ID up to which all messages have been applied. */
 function doneUpTo({ cursor, lanes }: Owned): string {
   const open = [...lanes.values()].flatMap(({ entries }) => entries.map(({ after }) => after));
   for (const { missed } of lanes.values()) if (missed) open.push(missed.after);
   return earliest([cursor, ...open]);
 }
 
-/** Ids of a stream are a time and a number within it. */
+/** Returns the lowest stream ID, comparing by timestamp and then by sequence number. */
 function earliest(ids: readonly string[]): string {
   const parts = (id: string): number[] => id.split('-').map(Number);
   return ids.reduce((first, id) => {
@@ -490,7 +516,7 @@ function earliest(ids: readonly string[]): string {
 
 type RawEntry = readonly [id: string, fields: readonly string[]];
 
-/** undefined: `send` has not made it. */
+/** Parses a stream entry's fields. Returns undefined if they are not in the format that `send` writes. */
 function messageOf(list: readonly string[]): Message | undefined {
   const field = (name: string): string | undefined => list.find((_, i) => i % 2 === 1 && list[i - 1] === name);
   const [key, number, payload] = ['key', 'number', 'payload'].map(field);
@@ -534,7 +560,10 @@ async function withKeepalive<T>(
   }
 }
 
-/** Resolves as `work` does, unless the signal comes before that. @throws its reason */
+/**
+ * Waits for `work`, unless the signal aborts first.
+ * @throws the signal's reason if it aborts.
+ */
 function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {
@@ -560,7 +589,7 @@ function report(failed: (error: unknown) => void, error: unknown): void {
   );
 }
 
-/** node-redis has methods with similar names, but different arguments and replies. */
+/** Rejects node-redis clients, whose methods have similar names but different arguments and responses. */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

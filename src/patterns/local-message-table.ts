@@ -1,27 +1,29 @@
 /**
- * The sending half of the local message table (transactional outbox): a message is a row that commits or vanishes with the
- * change which it tells of, and a relay carries committed rows to a stream of Redis. The receiving half is
- * `message-inbox.ts`.
+ * The sending side of a transactional outbox (local message table). Each message is inserted as a row in the same
+ * transaction as the change that it describes, and a relay publishes committed rows to a Redis stream. The receiving
+ * side is in `message-inbox.ts`.
  *
- * Sources: Pat Helland, "Life beyond Distributed Transactions: an Apostate's Opinion",
- * https://queue.acm.org/detail.cfm?id=3025012; Dan Pritchett of eBay, "BASE: An Acid Alternative",
- * https://queue.acm.org/detail.cfm?id=1394128; Chris Richardson, "Transactional outbox",
- * https://microservices.io/patterns/data/transactional-outbox.html
+ * Sources:
+ * - Pat Helland, "Life beyond Distributed Transactions: an Apostate's Opinion",
+ *   https://queue.acm.org/detail.cfm?id=3025012
+ * - Dan Pritchett of eBay, "BASE: An Acid Alternative", https://queue.acm.org/detail.cfm?id=1394128
+ * - Chris Richardson, "Transactional outbox", https://microservices.io/patterns/data/transactional-outbox.html
  *
- * Guarantees: a message is published at least once if its transaction committed, and never otherwise. The messages of a key
- * first appear in the order of their commits. The relay's lock and settings last for one transaction, so it can share a pool
- * and run behind PgBouncer in transaction mode.
+ * Guarantees: a message is published at least once if its transaction committed, and never otherwise. Apart from
+ * duplicates, messages with the same key are published in commit order. The relay's advisory lock (its claim) and its
+ * settings last for one transaction, so it can share a pool and run behind PgBouncer in transaction mode.
  *
- * Requirements: Redis keeps what it has acknowledged; otherwise messages marked as sent are lost. `listen` needs a direct
- * connection to Postgres. Sent rows may be deleted at any time. The relay does not trim the stream.
+ * Requirements: Redis does not lose acknowledged writes, because a message marked as sent is never published again.
+ * `listen` needs a direct connection to Postgres. Sent rows may be deleted at any time. The relay does not trim the
+ * stream.
  *
- * Limits: a message may appear more than once, for example after a crash between publishing and marking, a lost claim or a lost
- * reply. The receiver detects duplicates by key and number.
+ * Limits: a message may be published more than once, for example if the relay crashes before marking it as sent, loses
+ * its claim or misses a response. The receiver detects duplicates by key and sequence number.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
-/** One session at a Postgres (14 or later): one query at a time. */
+/** A Postgres session, which runs one query at a time. Requires Postgres 14 or later. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -29,49 +31,54 @@ export interface Session {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
-/** The database of the service that sends. */
+/** The sending service's database. */
 export interface Database {
-  /** Runs `use` on a session of its own. */
+  /** Runs `use` on a dedicated session. */
   session<T>(use: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** The commands of Redis that the relay needs; a connection of ioredis has them, to one Redis or to a cluster. */
+/** The Redis commands that the relay needs. An ioredis `Redis` or `Cluster` client implements this interface. */
 export interface Streams {
   xadd(stream: string, id: '*', ...fields: string[]): Promise<string | null>;
   /**
-   * Publishes many messages with one command. Without it each has one of its own, and where the connection breaks, the client of
-   * a Redis Cluster, which sends each of them again by itself, may turn them around.
+   * Runs a Lua script, which lets the relay publish a batch with one command. Without this method, the relay sends one
+   * XADD per message, and a Redis Cluster client may reorder those commands when it retries them after a connection
+   * failure.
    */
   eval?(script: string, keys: number, ...args: string[]): Promise<unknown>;
 }
 
 /**
- * Calls `heard` at each NOTIFY on a channel, until the function that it resolves with is called. It may miss some: what
- * nobody heard is found by the relay's next look.
+ * A function that subscribes to a Postgres NOTIFY channel. It calls `heard` for each notification, and resolves with a
+ * function that unsubscribes. Missed notifications are harmless, because the relay also polls.
  */
 export type Listen = (channel: string, heard: () => void) => Promise<() => void>;
 
+/** Options for {@link relay}. */
 export interface RelayOptions {
-  /** Key of the stream. */
+  /** The Redis key of the destination stream. */
   readonly stream: string;
-  /** Messages at a time (default: 1000). */
+  /** Maximum number of messages per batch (default: 1000). */
   readonly batch?: number;
-  /** Longest time between two looks at the table, ms (default: 5000): what an idle relay asks, and what a NOTIFY saves. */
+  /** Interval at which an idle relay polls the outbox, in milliseconds (default: 5000). A NOTIFY wakes it sooner. */
   readonly look?: number;
-  /** Postgres ends a publishing transaction that is idle this long, releasing its claim, ms (default: 3 looks, at least 1000). */
+  /**
+   * Idle timeout for a publishing transaction in milliseconds (default: three times `look`, but at least 1000). When it
+   * elapses, Postgres terminates the transaction, which releases the relay's claim.
+   */
   readonly silence?: number;
-  /** Wakes the relay when messages are announced; without it, messages wait for the next look. */
+  /** A subscription that wakes the relay when messages are announced. Without it, messages wait for the next poll. */
   readonly listen?: Listen;
-  /** Told of what fails; the relay begins anew after it. */
+  /** A callback that receives errors. The relay retries after an error. */
   readonly failed?: (error: unknown) => void;
-  /** Ends the relay. */
+  /** A signal that stops the relay. */
   readonly signal: AbortSignal;
 }
 
 /**
- * The tables of the sender. `outbox_key` counts the messages of each key. To count is to lock the key's row until the end of
- * the transaction, so that the numbers, and the ids of the rows, of one key are in the order of its commits. It is a function
- * so that Postgres keeps its plan.
+ * SQL that creates the sender's outbox tables. `outbox_key` holds a sequence counter for each key. Incrementing a
+ * counter locks its row until the transaction ends, so a key's sequence numbers and row IDs both follow commit order.
+ * The increment is in a function so that Postgres caches its query plan.
  */
 export const outboxTables = `
 CREATE TABLE outbox_key (key text PRIMARY KEY, number bigint NOT NULL) WITH (fillfactor = 70);
@@ -91,14 +98,15 @@ BEGIN
   RETURN counted;
 END $$;`;
 
-/** What is notified when there are messages. */
+/** The NOTIFY channel that announces new messages. */
 const channel = 'outbox';
 
-/** The advisory lock of whoever publishes: 'dlob' in ASCII. */
+/** The ID of the advisory lock that the publishing relay holds ('dlob' in ASCII). */
 const claimLock = 0x646c6f62;
 
-// Takes the claim and reads the first batch. The snapshot is older than the claim, so FOR UPDATE is needed to skip rows that the
-// previous holder has just marked. A mark that a server crash undoes only causes a duplicate, so COMMIT need not wait for the disk.
+// Takes the claim and reads the first batch. The snapshot is older than the claim, so FOR UPDATE is needed to skip rows
+// that the previous holder has just marked as sent. Losing those updates in a server crash only causes duplicates, so
+// COMMIT does not need to wait for a disk flush.
 const claimStatement = `
 WITH claim AS MATERIALIZED (
   SELECT pg_try_advisory_xact_lock($2) AS claimed,
@@ -110,18 +118,18 @@ SELECT claimed, unsent.* FROM claim LEFT JOIN LATERAL (
 
 const defaultBatch = 1000;
 
-/** Keeps transactions short during a backlog, and limits how many marks a crash can undo. */
+/** A limit that keeps transactions short during a backlog, and bounds the duplicates that a crash can cause. */
 const batchesPerTransaction = 10;
 
-// The number comes first, and the id after it.
+// Take the sequence number first, so that the row ID is generated while the key is locked.
 const enqueueStatement = `
 INSERT INTO outbox (key, number, payload) SELECT $1, number, $2 FROM outbox_number($1) AS number RETURNING number`;
 
 /**
- * Puts a message into the outbox, in the transaction that `session` is in: the one with the change. A transaction with
- * messages of several keys enqueues them in one order everywhere, or Postgres may have to break a deadlock.
- * @param key messages of one key stay in order
- * @returns the message's number within its key: 1, 2, 3…
+ * Adds a message to the outbox. Call it in the same transaction as the change that the message describes. If a
+ * transaction enqueues messages for several keys, always use the same key order to avoid deadlocks.
+ * @param key the ordering key. Messages with the same key are published in order.
+ * @returns the message's sequence number within its key, starting at 1.
  */
 export async function enqueue(session: Session, key: string, payload: string): Promise<number> {
   const { rows } = await session.query<{ number: string }>(enqueueStatement, [key, payload]);
@@ -129,11 +137,11 @@ export async function enqueue(session: Session, key: string, payload: string): P
 }
 
 /**
- * Makes a function that tells the relay of messages, to be called after their COMMIT. A NOTIFY in their own transaction would
- * cost more: Postgres has transactions that notify commit one after the other. One that is lost leaves the messages to the
- * relay's next look.
- * @param most ms for which commits may gather for the next NOTIFY while they keep coming (default: 25); one that comes alone is
- *   told at once
+ * Returns a function that wakes the relay with a NOTIFY. Call it after committing a transaction that enqueued messages.
+ * Sending NOTIFY inside that transaction would be slower, because Postgres serializes the commits of notifying
+ * transactions. If a notification is lost, the relay finds the messages on its next poll.
+ * @param most the maximum time in milliseconds for which a burst of commits is batched into one NOTIFY (default: 25).
+ * An isolated commit is announced immediately.
  */
 export function announcer(database: Session, most = 25): () => void {
   let lately = false;
@@ -144,7 +152,7 @@ export function announcer(database: Session, most = 25): () => void {
     if (lately) return;
     lately = true;
     const sent = database.query(`NOTIFY ${channel}`).catch(() => {});
-    // It may be heard before the commits that come while it is under way: they need one more.
+    // The relay may handle this NOTIFY before later transactions commit, so those need another NOTIFY.
     void Promise.all([sent, pause(gathering)]).then(() => {
       lately = false;
       gathering = again ? Math.min(most, 2 * gathering + 1) : 0;
@@ -154,10 +162,10 @@ export function announcer(database: Session, most = 25): () => void {
 }
 
 /**
- * Publishes all that is unsent, batch by batch. It goes by a mark on each row and not by the last id that it saw: ids are given
- * when a row is written, and a lower one may commit after a higher.
- * @returns how many it published
- * @throws the error of either server; what was published and not marked is then published again
+ * Publishes all unsent messages in batches. It marks each row as sent instead of tracking the last published ID,
+ * because IDs are assigned on insert, and a row with a lower ID can commit later.
+ * @returns the number of messages published.
+ * @throws a Redis or database error. Messages that were published but not yet marked as sent will be published again.
  */
 export async function publishUnsent(session: Session, streams: Streams, options: PublishOptions): Promise<number> {
   refuseNodeRedis(streams);
@@ -171,7 +179,10 @@ export async function publishUnsent(session: Session, streams: Streams, options:
 
 type PublishOptions = Pick<RelayOptions, 'stream' | 'batch'> & { readonly signal?: AbortSignal };
 
-/** Publishes and marks up to `limit` batches, starting with `first`. @returns whether more rows may be waiting */
+/**
+ * Publishes up to `limit` batches, starting with `first`, and marks them as sent.
+ * @returns whether more rows may be waiting.
+ */
 async function publishBatches(
   session: Session,
   streams: Streams,
@@ -186,7 +197,8 @@ async function publishBatches(
   while (rows.length > 0) {
     batches += 1;
     const last = rows.length < batch || batches === limit || signal?.aborted;
-    // While Redis has a batch, Postgres marks the one before and reads the next. To mark first would be to lose it with us.
+    // While this batch is being published, mark the previous batch as sent and read the next one. A batch must never be
+    // marked before it is published, because a crash in between would lose it.
     const around = mark(session, before).then(() => (last ? [] : readUnsent(session, batch, rows)));
     const [sent, next] = await Promise.allSettled([publish(streams, stream, rows), around]);
     if (sent.status === 'rejected') throw sent.reason;
@@ -199,7 +211,7 @@ async function publishBatches(
   return batches === limit;
 }
 
-/** A row of the outbox. Postgres's bigint comes as a string. */
+/** An outbox row. The driver returns bigint columns as strings. */
 interface Row {
   readonly id: string;
   readonly key: string;
@@ -207,7 +219,7 @@ interface Row {
   readonly payload: string;
 }
 
-/** A batch without the rows that are about to be published. */
+/** Reads the next batch of unsent rows, excluding those that are currently being published. */
 async function readUnsent(session: Session, batch: number, without: readonly Row[]): Promise<Row[]> {
   const { rows } = await session.query<Row>(
     'SELECT id, key, number, payload FROM outbox WHERE sent_at IS NULL AND id <> ALL($2::bigint[]) ORDER BY id LIMIT $1',
@@ -221,10 +233,10 @@ for i = 1, #ARGV, 3 do
   redis.call('xadd', KEYS[1], '*', 'key', ARGV[i], 'number', ARGV[i + 1], 'payload', ARGV[i + 2])
 end`;
 
-/** So many messages at a time keep Redis from others for a few ms at the most. */
+/** Maximum number of messages per script call, chosen to block Redis for no more than a few milliseconds. */
 const atOnce = 1000;
 
-/** In order, also where a connection sends a command again: no other is under way. */
+/** Appends rows to the stream. Only one script call is in flight at a time, so a resent call cannot reorder them. */
 async function publish(streams: Streams, stream: string, rows: readonly Row[]): Promise<void> {
   if (!streams.eval) {
     const fields = rows.map(({ key, number, payload }) => ['key', key, 'number', number, 'payload', payload]);
@@ -289,7 +301,10 @@ export async function relay(database: Database, streams: Streams, options: Relay
 /** The result of one pass over the outbox. 'standby': another relay holds the claim. */
 type Pass = 'drained' | 'more' | 'standby';
 
-/** Publishes in one transaction. @param unmarked receives the published batches until their marks are committed */
+/**
+ * Takes the claim and publishes unsent messages in one transaction.
+ * @param unmarked collects the published batches until the transaction that marks them as sent commits.
+ */
 async function publishWithClaim(
   session: Session,
   streams: Streams,
@@ -321,7 +336,7 @@ async function publishWithClaim(
   }
 }
 
-/** Remembers that it rang while nobody listened: what commits between a look and the wait after it is not left lying. */
+/** A wake-up signal that stays set until it is consumed, so a commit between a poll and the next wait is not missed. */
 class Bell {
   #rung = false;
   #heard: (() => void) | undefined;
@@ -335,7 +350,7 @@ class Bell {
     this.#heard?.();
   }
 
-  /** Resolves when it rings, or has rung since it was last heard; after `ms` at the latest. @returns whether it rang */
+  /** Waits up to `ms` milliseconds for a wake-up, and returns whether there has been one since the previous call. */
   async rings(ms: number): Promise<boolean> {
     if (!this.#rung) {
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -350,7 +365,10 @@ class Bell {
   }
 }
 
-/** Resolves as `work` does; but after the signal only for `ms` more, since a server may be silent. @throws the signal's reason */
+/**
+ * Waits for `work`, but for at most `ms` milliseconds after the signal aborts, because a server may never respond.
+ * @throws the signal's reason if that grace period ends first.
+ */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {
@@ -375,7 +393,7 @@ function report(failed: (error: unknown) => void, error: unknown): void {
   );
 }
 
-/** node-redis has methods with similar names, but different arguments and replies. */
+/** Rejects node-redis clients, whose methods have similar names but different arguments and responses. */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -1,29 +1,34 @@
 /**
- * The receiving half of a message table (transactional inbox, idempotent consumer): what a message changes and the row that
- * says it was handled are one transaction, so that a message which is delivered twice has one effect. Messages come from a
- * consumer group of a Redis stream; each has a key and a number within it: 1, 2, 3…
+ * A transactional inbox (idempotent consumer), which is the receiving side of a transactional outbox. A message's
+ * changes commit in the same transaction as the row that marks it as handled, so a redelivered message takes effect
+ * only once. Messages come from a Redis Streams consumer group. Each has a key and a sequence number within that key,
+ * starting at 1.
  *
- * Sources: Pat Helland, "Life beyond Distributed Transactions: an Apostate's Opinion",
- * https://queue.acm.org/detail.cfm?id=3025012; Chris Richardson, "Idempotent consumer",
- * https://microservices.io/patterns/communication-style/idempotent-consumer.html; consumer groups,
- * https://redis.io/docs/latest/develop/data-types/streams/
+ * Sources:
+ * - Pat Helland, "Life beyond Distributed Transactions: an Apostate's Opinion",
+ *   https://queue.acm.org/detail.cfm?id=3025012
+ * - Chris Richardson, "Idempotent consumer",
+ *   https://microservices.io/patterns/communication-style/idempotent-consumer.html
+ * - Consumer groups: https://redis.io/docs/latest/develop/data-types/streams/
  *
- * Guarantees: each message takes effect exactly once, in the order of its key's numbers, despite duplicates, reordering and
- * concurrent consumers: a number's row can be written only after the previous number's. A message whose handler fails five times
- * is parked, together with the later messages of its key. Other keys continue. Any thrown value counts as a failure, except for
- * a broken connection and the codes in `transientCodes`, which are retried without limit.
+ * Guarantees: each message takes effect exactly once, in sequence order within its key, despite duplicates, reordering
+ * and concurrent consumers. A message's row can be inserted only after its predecessor's row. If the handler fails five
+ * times, the message is parked (set aside, as in a dead-letter queue), together with later messages for the same key.
+ * Other keys continue. Any thrown value counts as a failure, except for a lost connection and the codes in
+ * `transientCodes`, which are retried without limit.
  *
- * Requirements: the newest row of each key is kept, and one sender numbers each key without gaps (`local-message-table.ts`).
- * Set `idle_in_transaction_session_timeout` above the slowest handler's duration, or a frozen consumer blocks its keys.
- * PgBouncer's transaction mode is supported.
+ * Requirements: the newest row of each key is kept, and one sender numbers each key's messages without gaps
+ * (`local-message-table.ts`). Set `idle_in_transaction_session_timeout` so that a frozen consumer cannot block its
+ * keys, and make it longer than the slowest handler's duration. PgBouncer's transaction mode is supported.
  *
- * Limits: a rollback does not undo what a handler does elsewhere, such as sending mail. Messages behind a missing number stay
- * pending in the stream. So does a message whose key is too long for a Postgres index (about 2,700 bytes). A key or payload
- * with a NUL byte is stored as JSON behind `jsonPrefix`; handlers and the functions here use the original text.
+ * Limits: a rollback does not undo a handler's external side effects, such as sending email. Messages that follow a gap
+ * in the sequence stay pending in the stream. So does a message whose key is too long for a Postgres index (about 2,700
+ * bytes). A key or payload with a NUL byte is stored as JSON prefixed with `jsonPrefix`, but handlers and this module's
+ * functions use the original text.
  */
 import { inspect } from 'node:util';
 
-/** One session at a Postgres: one query at a time. */
+/** A Postgres session, which runs one query at a time. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -31,40 +36,50 @@ export interface Session {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
-/** The database of the service that receives. */
+/** The receiving service's database. */
 export interface Database extends Session {
-  /** BEGIN, `work`, COMMIT; ROLLBACK when it throws. Throws as well when Postgres answers COMMIT with ROLLBACK. */
+  /**
+   * Runs `work` in a transaction, committing if it resolves and rolling back if it throws. Must also throw if Postgres
+   * responds to COMMIT with ROLLBACK.
+   */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
+/** A message with an ordering key and a sequence number. */
 export interface Message {
   readonly key: string;
-  /** 1 is the key's first. */
+  /** The message's sequence number within its key, starting at 1. */
   readonly number: number;
   readonly payload: string;
 }
 
-/** Makes the change that a message asks for, in the transaction of `session`, and nowhere else. */
+/** A handler that applies a message. It must make all its changes in the given session's transaction. */
 export type Handle = (session: Session, message: Message) => Promise<void>;
 
-/** A message as a consumer hands it over; tried before 'perhaps' by a consumer that has ended since, or 'here', and it failed. */
+/**
+ * A delivered message and its retry status. `tried` is 'never' on the first delivery, 'perhaps' if an earlier attempt
+ * may have been interrupted, and 'here' if an attempt in this consumer failed.
+ */
 export interface Delivery {
   readonly message: Message;
   readonly tried: 'never' | 'perhaps' | 'here';
 }
 
+/** Options for {@link Inbox}. */
 export interface InboxOptions {
-  /** How often a message is tried before it is parked (default: 5). */
+  /** Maximum number of attempts before a message is parked (default: 5). */
   readonly tries?: number;
-  /** Told of what `handle` and the database throw. */
+  /** A callback that receives errors from the handler and the database. */
   readonly failed?: (error: unknown) => void;
 }
 
 /**
- * The tables of the receiver. The newest row of each key has to stay: it says whose turn is next. It is a message's turn when
- * the one before it was handled, and neither it nor one before it is parked. `inbox_receive` writes the rows of those whose
- * turn it is, and returns their places in its lists, from 0. They are functions so that Postgres keeps their plans, and so
- * that many messages cost one statement.
+ * SQL that creates the receiver's inbox tables and functions. Never delete a key's newest `inbox` row, because it
+ * determines which message comes next.
+ *
+ * A message is ready when its predecessor has been handled and neither it nor an earlier message is parked.
+ * `inbox_receive` inserts rows for the ready messages and returns their zero-based positions in its input arrays. Using
+ * functions lets Postgres cache the query plans and process a batch in one statement.
  */
 export const inboxTables = `
 CREATE TABLE inbox (
@@ -91,13 +106,13 @@ CREATE FUNCTION inbox_receive(keys text[], numbers bigint[]) RETURNS SETOF integ
 BEGIN
   FOR i IN 1 .. cardinality(keys) LOOP
     CONTINUE WHEN NOT inbox_turn(keys[i], numbers[i]);
-    -- Who handles the same number at the same time waits here until the other has committed, and then finds it done.
+    -- A concurrent transaction for the same message waits here for the first to commit, then skips the message.
     INSERT INTO inbox (key, number) VALUES (keys[i], numbers[i]) ON CONFLICT DO NOTHING;
     IF FOUND THEN RETURN NEXT i - 1; END IF;
   END LOOP;
 END $$;`;
 
-// The lock on the row before makes who resumes the key and who parks behind it take turns.
+// Locking the first parked row serializes this statement with a concurrent `resumeParked` for the same key.
 const parkBehind = `
 INSERT INTO inbox_trouble (key, number, payload, tries, error, parked)
 SELECT $1, $2, $3, 0, 'waits behind number ' || number, true FROM (
@@ -108,7 +123,7 @@ ON CONFLICT (key, number) DO UPDATE SET parked = true`;
 const forgetTries = 'DELETE FROM inbox_trouble WHERE key = $1 AND number = $2';
 const unpark = `${forgetTries} AND parked`;
 
-// A message that comes from a consumer which has ended may be what ended it: its try is counted before it is made.
+// A message taken over from a crashed consumer may have caused the crash, so count the attempt before making it.
 const countTry = `
 INSERT INTO inbox_trouble AS t (key, number, payload, tries, error, parked)
 SELECT $1, $2, $3, 2, 'its consumer ended', false
@@ -116,7 +131,7 @@ WHERE inbox_turn($1, $2) AND NOT EXISTS (SELECT FROM inbox WHERE key = $1 AND nu
 ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + 1
 RETURNING tries`;
 
-// $5: 1 for a try that was not counted yet.
+// $5 is 1 if this attempt has not been counted yet, and 0 otherwise.
 const noteFailure = `
 INSERT INTO inbox_trouble AS t (key, number, payload, tries, error, parked)
 SELECT $1, $2, $3, 1, $4, false
@@ -124,12 +139,12 @@ WHERE NOT EXISTS (SELECT FROM inbox WHERE key = $1 AND number = $2)
 ON CONFLICT (key, number) DO UPDATE SET tries = t.tries + $5, error = $4
 RETURNING tries`;
 
-// Follows `receive`, whose row served only as a lock.
+// Runs after `receive`, and deletes the row that `receive` inserted, which served only as a lock.
 const park = `
 WITH unlocked AS (DELETE FROM inbox WHERE key = $1 AND number = $2)
 UPDATE inbox_trouble SET parked = true WHERE key = $1 AND number = $2`;
 
-/** SQLSTATEs and Node.js error codes that say nothing about the message. */
+/** SQLSTATEs and Node.js error codes for transient failures that are not caused by the message. */
 const transientCodes: ReadonlySet<unknown> = new Set([
   // Connection failures. 08P01 is excluded: a wrong number of parameters causes it.
   ...['08000', '08001', '08003', '08004', '08006', '08007'],
@@ -143,12 +158,15 @@ const transientCodes: ReadonlySet<unknown> = new Set([
 
 /** One call of the handler. */
 interface Try {
-  /** Errors of the handler's queries, including those that it caught. */
+  /** Errors from the handler's queries, including those that it caught. */
   readonly errors: unknown[];
   state: 'running' | 'returned' | 'threw';
 }
 
-/** Whether a query failed because of what it asked for. The connection errors of pg have no code; PgBouncer's are FATAL. */
+/**
+ * Returns whether an error was caused by the statement itself. Connection errors from `pg` have no code, and those from
+ * PgBouncer have severity FATAL.
+ */
 function isStatementError(error: unknown): boolean {
   // pg could not serialize a parameter.
   if (error instanceof TypeError || error instanceof RangeError) return true;
@@ -156,7 +174,7 @@ function isStatementError(error: unknown): boolean {
   return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) && !transientCodes.has(code) && severity !== 'FATAL';
 }
 
-/** Whether a failed transaction uses up one of the message's tries. */
+/** Returns whether a failed transaction counts toward the message's attempt limit. */
 function countsAsFailure(tried: Try | undefined, error: unknown): boolean {
   if (!tried || tried.state === 'running' || !tried.errors.every(isStatementError)) return false;
   if (tried.state === 'threw') return !transientCodes.has((error as { code?: unknown } | null)?.code);
@@ -164,20 +182,26 @@ function countsAsFailure(tried: Try | undefined, error: unknown): boolean {
   return isStatementError(error) || tried.errors.length > 0;
 }
 
-/** What has become of a message; 'early': one before it has not been handled yet. */
+/**
+ * The result of passing a message to {@link handleOnce}.
+ * - 'handled': the handler ran.
+ * - 'again': the message is a duplicate.
+ * - 'parked': this message or an earlier one with the same key is parked.
+ * - 'early': the previous message with the same key has not been handled yet.
+ */
 export type Fate = 'handled' | 'again' | 'parked' | 'early';
 
 /**
- * Handles a message in the transaction of `session`, with its row in the inbox, if it is its turn.
- * @param noted whether there may be a note of an earlier try, which a success takes away
- * @throws what `handle` or the database throws; the transaction has to be rolled back then
+ * Handles a message and records it in the inbox if it is next in its key's sequence. Call it inside a transaction.
+ * @param noted whether an earlier attempt may have been recorded. If true, that record is deleted on success.
+ * @throws the error from `handle` or from the database. The caller must then roll back the transaction.
  */
 export async function handleOnce(session: Session, message: Message, handle: Handle, noted = false): Promise<Fate> {
   const received = await receive(session, [message]);
   return handleReceived(session, message, handle, received.has(0), noted);
 }
 
-/** Writes the rows of the messages whose turn it is. @returns their places in the list */
+/** Inserts inbox rows for the messages that are next in sequence, and returns their indexes in `messages`. */
 async function receive(session: Session, messages: readonly Omit<Message, 'payload'>[]): Promise<ReadonlySet<number>> {
   const { rows } = await session.query<{ place: number }>('SELECT inbox_receive($1, $2) AS place', [
     messages.map(({ key }) => encode(key)),
@@ -186,7 +210,10 @@ async function receive(session: Session, messages: readonly Omit<Message, 'paylo
   return new Set(rows.map(({ place }) => place));
 }
 
-/** @param received whether its row in the inbox was written in this transaction */
+/**
+ * Runs the handler if the inbox accepted the message. Otherwise, determines why it did not.
+ * @param received whether this transaction inserted the message's inbox row.
+ */
 async function handleReceived(
   session: Session,
   message: Message,
@@ -201,7 +228,7 @@ async function handleReceived(
     return 'handled';
   }
   if (await wasHandled(session, key, number)) {
-    // A try may have been counted while another transaction was committing this message.
+    // An attempt may have been counted while another transaction was committing this message.
     if (noted) await session.query(`${forgetTries} AND NOT parked`, [encode(key), number]);
     return 'again';
   }
@@ -209,9 +236,9 @@ async function handleReceived(
 }
 
 /**
- * Handles what is parked of a key, in order and in one transaction, once its cause is gone.
- * @returns the numbers that are done now
- * @throws what `handle` throws; all stays parked then
+ * Handles a key's parked messages in order, in one transaction. Call it after fixing the cause of the failure.
+ * @returns the sequence numbers of the completed messages.
+ * @throws the error from `handle`. All the messages then stay parked.
  */
 export function resumeParked(database: Database, key: string, handle: Handle): Promise<number[]> {
   return database.transaction(async (session) => {
@@ -222,7 +249,7 @@ export function resumeParked(database: Database, key: string, handle: Handle): P
     const done: number[] = [];
     for (const { number: count, payload } of rows) {
       const number = Number(count);
-      // One before it is still to come.
+      // Stop at a gap in the sequence, because the previous message has not arrived yet.
       if (number > 1 && !(await wasHandled(session, key, number - 1))) break;
       await session.query(unpark, [encode(key), number]);
       const received = await receive(session, [{ key, number }]);
@@ -234,15 +261,17 @@ export function resumeParked(database: Database, key: string, handle: Handle): P
 }
 
 /**
- * Gives up the parked message that a key waits for, since it can never be handled: it counts as handled, without an effect,
- * and the key can be resumed.
- * @throws Error when it is not parked, or not the one that the others wait for
+ * Skips the parked message that is blocking a key, marking it as handled without running the handler. Use it for a
+ * message that can never succeed, and then call {@link resumeParked}.
+ * @throws Error if the message is not parked or is not next in its key's sequence.
  */
 export async function skipParked(database: Database, key: string, number: number): Promise<void> {
   await database.transaction(async (session) => {
     const { rowCount } = await session.query(unpark, [encode(key), number]);
     if (rowCount === 1 && (await receive(session, [{ key, number }])).has(0)) return;
-    throw new Error(`Nothing waits for number ${number} of ${key}.`);
+    throw new Error(
+      `Cannot skip message ${number} for key '${key}': it is not the parked message that blocks the key.`,
+    );
   });
 }
 
@@ -251,10 +280,18 @@ async function wasHandled(session: Session, key: string, number: number): Promis
   return rowCount === 1;
 }
 
-/** What a consumer is told: whether it need not see the message again, or has to try it again, now or after others. */
+/**
+ * The result that the inbox reports to the consumer for one delivery.
+ * - 'done': acknowledge the message.
+ * - 'failed': retry the message.
+ * - 'early': retry the message after the earlier messages with the same key.
+ */
 export type Outcome = 'done' | 'failed' | 'early';
 
-/** What a consumer does with its messages; failures are noted in the database, so that tries count whoever makes them. */
+/**
+ * An inbox that handles each message once and parks messages that keep failing. Attempts are counted in the database,
+ * so the limit applies across all consumers.
+ */
 export class Inbox {
   readonly #database: Database;
   readonly #handle: Handle;
@@ -268,9 +305,12 @@ export class Inbox {
     this.#failed = (error) => report(failed, error);
   }
 
-  /** Takes messages in one transaction, for one COMMIT; when one of them fails, the others have one each. It never rejects. */
+  /**
+   * Handles a batch of messages in one transaction. If a message fails, the others are retried in separate
+   * transactions. This function never rejects.
+   */
   readonly take = async (deliveries: readonly Delivery[]): Promise<Outcome[]> => {
-    // What may end the process is tried alone, so that nothing else is counted as tried.
+    // Isolate messages that may crash the process, so that a crash does not count against the rest of the batch.
     if (deliveries.length > 1 && deliveries.some(({ tried }) => tried === 'perhaps')) return this.#oneByOne(deliveries);
     let at = -1;
     let last: Try | undefined;
@@ -307,14 +347,18 @@ export class Inbox {
       this.#failed(error);
       // An SQL error that one handler caught makes the next handler fail.
       if (caughtError && deliveries.length > 1) return this.#oneByOne(deliveries);
-      // Where it is the COMMIT that failed, each is to blame or none.
+      // If a batch fails at COMMIT, the failure cannot be attributed to any one message.
       const guilty = deliveries.length === 1 ? deliveries[0] : deliveries[at];
       const outcome = guilty && (countsAsFailure(last, error) ? await this.#note(guilty, error) : 'failed');
       return this.#oneByOne(deliveries, outcome && { guilty, outcome });
     }
   };
 
-  /** Each in a transaction of its own; one whose key waits for another is early. @param known of one that was tried already */
+  /**
+   * Handles each message in its own transaction. Once a message fails to complete, later messages with the same key are
+   * reported as 'early'.
+   * @param known the outcome of a delivery that has already been attempted.
+   */
   async #oneByOne(
     deliveries: readonly Delivery[],
     known?: { readonly guilty: Delivery; readonly outcome: Outcome },
@@ -331,7 +375,10 @@ export class Inbox {
     return outcomes;
   }
 
-  /** Counts a try that nobody may be there to count after it. @returns whether the message has had all its tries */
+  /**
+   * Counts a redelivery attempt in advance, in case it crashes the process.
+   * @returns true if the message exceeded its attempt limit and was parked.
+   */
   async #countedOut(delivery: Delivery | undefined): Promise<boolean> {
     if (delivery?.tried !== 'perhaps') return false;
     const { key, number, payload } = delivery.message;
@@ -340,7 +387,7 @@ export class Inbox {
     return (rows[0]?.tries ?? 0) > Math.max(2, this.#tries) && this.#park(delivery.message);
   }
 
-  /** Notes that a message has failed, and parks it after its last try. */
+  /** Records a failed attempt, and parks the message if it has reached its attempt limit. */
   async #note({ message, tried }: Delivery, error: unknown): Promise<Outcome> {
     const { key, number, payload } = message;
     try {
@@ -365,7 +412,7 @@ export class Inbox {
   }
 }
 
-/** The same session, whose errors are kept. */
+/** Wraps a session so that its query errors are collected in `errors`. */
 function remembering(session: Session, errors: unknown[]): Session {
   return {
     query: async (statement, values) => {
@@ -381,7 +428,7 @@ function remembering(session: Session, errors: unknown[]): Session {
 
 const jsonPrefix = '\x01json:';
 
-/** Postgres cannot store NUL bytes in text. Other text stays as it is, unless it looks encoded. */
+/** Encodes text that contains NUL bytes, which Postgres cannot store, or that already looks encoded. */
 function encode(text: string): string {
   // JavaScript callers may pass a numeric key.
   const needsEncoding = typeof text === 'string' && (text.includes('\0') || text.startsWith(jsonPrefix));

@@ -1,23 +1,25 @@
 /**
  * Adapts a `pg.Pool` or a single `pg.Client` to the `Database` interface that the other patterns use.
  *
- * Sources: transactions, https://node-postgres.com/features/transactions; a pool's clients and their errors,
- * https://node-postgres.com/apis/pool
+ * Sources:
+ * - Transactions: https://node-postgres.com/features/transactions
+ * - Pooled clients and their errors: https://node-postgres.com/apis/pool
  *
- * Guarantees: `transaction` resolves only if Postgres committed. A session refuses queries once its callback has settled or
- * the signal has fired, so no statement runs outside its transaction. An unfinished transaction is rolled back before its
- * connection is reused. Every wait ends with the signal. Works behind PgBouncer in transaction mode.
+ * Guarantees: `transaction` resolves only if Postgres committed. A session rejects queries once its callback has
+ * settled or the signal has aborted, so no statement runs outside its transaction. An unfinished transaction is rolled
+ * back before its connection is reused. Aborting the signal interrupts every wait. Works behind PgBouncer in
+ * transaction mode.
  *
- * Requirements: a callback queries only through the session it receives; using the database itself would wait for a second
- * connection. A `transaction` callback does not send COMMIT or ROLLBACK. While a session is using a single client, no other
- * code queries that client directly.
+ * Requirements: a callback queries only through the session it receives, because using the database itself would wait
+ * for a second connection. A `transaction` callback does not send COMMIT or ROLLBACK. While a session is using a single
+ * client, no other code queries that client directly.
  *
  * Limits: a COMMIT or a single statement that was already sent may still commit after a connection error or an abort. A
- * single client does not reconnect, and keeps its session settings and advisory locks after an abort. If `pg` is too old to
- * have `getTransactionStatus`, a `session` callback that returns without ending its transaction is not detected.
+ * single client does not reconnect, and keeps its session settings and advisory locks after an abort. If `pg` is too
+ * old to have `getTransactionStatus`, a `session` callback that returns without ending its transaction is not detected.
  */
 
-/** One session at a Postgres: one query at a time. */
+/** A Postgres session, which runs one query at a time. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -25,17 +27,18 @@ export interface Session {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
+/** A Postgres database that runs single queries, dedicated sessions and transactions. */
 export interface Database extends Session {
-  /** Runs `use` on a session of its own; a transaction that it begins, it ends. */
+  /** Runs `use` on a dedicated session. The callback must commit or roll back any transaction that it begins. */
   session<T>(use: (session: Session) => Promise<T>): Promise<T>;
-  /** BEGIN, `work`, COMMIT; ROLLBACK when it throws. */
+  /** Runs `work` in a transaction, committing if it resolves and rolling back if it throws. */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** What is needed of a `pg.Client`. */
+/** The subset of `pg.Client` that the adapter uses. */
 export interface PgClient {
   query(statement: string, values?: unknown[]): Promise<PgResult>;
-  /** 'I' when idle, 'T' in a transaction, 'E' in a failed transaction. */
+  /** Returns 'I' when idle, 'T' in a transaction, or 'E' in a failed transaction. */
   getTransactionStatus?(): string | null;
   on(event: 'error', listener: (error: Error) => void): unknown;
   listenerCount(event: 'error'): number;
@@ -43,19 +46,22 @@ export interface PgClient {
 
 interface PgResult {
   readonly command: string;
-  // biome-ignore lint/suspicious/noExplicitAny: as `pg` has it; whoever asks says what a row is.
+  // biome-ignore lint/suspicious/noExplicitAny: matches the type in `pg`, where the caller specifies the row type.
   readonly rows: any[];
   readonly rowCount: number | null;
 }
 
-/** What is needed of a `pg.Pool`. */
+/** The subset of `pg.Pool` that the adapter uses. */
 export interface PgPool {
   connect(): Promise<PgClient & { release(destroy?: boolean): void }>;
   on(event: 'error', listener: (error: Error) => void): unknown;
   listenerCount(event: 'error'): number;
 }
 
-/** @param signal ends every wait, and closes the connections that are in use */
+/**
+ * Wraps a `pg.Pool` as a {@link Database}.
+ * @param signal interrupts every wait and closes the connections that are in use.
+ */
 export function databaseOfPool(pool: PgPool, signal?: AbortSignal): Database {
   handleErrors(pool);
   const session: Database['session'] = async (use) => {
@@ -90,9 +96,9 @@ export function databaseOfPool(pool: PgPool, signal?: AbortSignal): Database {
 const queues = new WeakMap<PgClient, { task: Promise<unknown>; rollback: Promise<unknown> }>();
 
 /**
- * Runs sessions one at a time, in the order in which they are requested.
- * @param client a connected client
- * @param signal ends every wait; a statement that was already sent keeps running
+ * Wraps a single `pg.Client` as a {@link Database}. Sessions run one at a time, in the order requested.
+ * @param client a connected client.
+ * @param signal interrupts every wait. A statement that was already sent keeps running.
  */
 export function databaseOfClient(client: PgClient, signal?: AbortSignal): Database {
   handleErrors(client);
@@ -121,7 +127,10 @@ export function databaseOfClient(client: PgClient, signal?: AbortSignal): Databa
   };
 }
 
-/** @param abandon called, before the caller sees the outcome, if the connection may be busy or in a transaction */
+/**
+ * Runs `use` on the client, and rolls back any transaction that it leaves open.
+ * @param abandon called, before the caller sees the outcome, if the connection may be busy or in a transaction.
+ */
 async function runSession<T>(
   client: PgClient,
   signal: AbortSignal | undefined,
@@ -182,12 +191,15 @@ async function runSession<T>(
   }
 }
 
-/** Lends a session until `use` settles. After one branch of a `Promise.all` has thrown, the others are still running. */
+/**
+ * Gives `use` a session that rejects queries once `use` settles. This matters with `Promise.all`, where the other
+ * branches keep running after one has thrown.
+ */
 async function withScope<T>(session: Session, use: (session: Session) => Promise<T>): Promise<T> {
   let over = false;
   const query: Session['query'] = (statement, values) =>
     over
-      ? Promise.reject(new Error('This session is over. Await every query before its callback returns or throws.'))
+      ? Promise.reject(new Error('This session has ended. Await every query before its callback returns or throws.'))
       : session.query(statement, values);
   try {
     return await use({ query });
@@ -196,12 +208,12 @@ async function withScope<T>(session: Session, use: (session: Session) => Promise
   }
 }
 
-/** {@link runSession} rolls back when this throws. */
+/** Runs `work` between BEGIN and COMMIT. If this function throws, {@link runSession} rolls back. */
 async function transact<T>(session: Session, work: (session: Session) => Promise<T>): Promise<T> {
   await session.query('BEGIN');
   const result = await withScope(session, work);
   const { command } = (await session.query('COMMIT')) as Result<never>;
-  if (command !== 'COMMIT') throw new Error('The transaction was rolled back: one of its statements had failed.');
+  if (command !== 'COMMIT') throw new Error('The transaction was rolled back because one of its statements failed.');
   return result;
 }
 
@@ -218,7 +230,7 @@ async function send<Row>(client: PgClient, statement: string, values: readonly u
   return { command, rows, rowCount: rowCount ?? 0 };
 }
 
-/** Whether it is Postgres that says no, and goes on: by a SQLSTATE that does not end the session. */
+/** Returns whether the error came from Postgres and has a SQLSTATE that leaves the session usable. */
 function isAnswer(error: unknown): boolean {
   const { code } = (error ?? {}) as { readonly code?: unknown };
   return typeof code === 'string' && /^(?!08|57P|E[A-Z])[0-9A-Z]{5}$/.test(code);
@@ -227,13 +239,16 @@ function isAnswer(error: unknown): boolean {
 /** Why a connection ended, such as a server timeout. Afterwards, `pg` only reports that the client is "not queryable". */
 const firstErrors = new WeakMap<object, Error>();
 
-/** An 'error' event without a listener would end the process. */
+/** Adds an 'error' listener if there is none, because an unhandled 'error' event would crash the process. */
 function handleErrors(emitter: Pick<PgPool, 'on' | 'listenerCount'>): void {
   if (emitter.listenerCount('error') > 0) return;
   emitter.on('error', (error) => firstErrors.set(emitter, firstErrors.get(emitter) ?? error));
 }
 
-/** Resolves as `work` does, unless the signal comes before that. @throws its reason */
+/**
+ * Waits for `work`, unless the signal aborts first.
+ * @throws the signal's reason if it aborts.
+ */
 function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {

@@ -1,45 +1,57 @@
 /**
- * A lock on one Redis for work that writes: each grant has a fencing token, a watchdog keeps the lease alive while the
- * work goes on, and a holder that has lost the lock is told.
+ * A single-server Redis lock with fencing tokens and automatic lease renewal. Each acquisition gets a fencing token. A
+ * watchdog renews the lease while the lock is held, and notifies the holder if the lock is lost. The underlying lock
+ * works like `redis-lock.ts`.
  *
- * Sources: fencing tokens, Martin Kleppmann, "How to do distributed locking",
- * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html; the watchdog, Redisson,
- * https://redisson.pro/docs/data-and-services/locks-and-synchronizers/; the lock itself as in `redis-lock.ts`.
+ * Sources:
+ * - Fencing tokens: Martin Kleppmann, "How to do distributed locking",
+ *   https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
+ * - Redisson's watchdog: https://redisson.pro/docs/data-and-services/locks-and-synchronizers/
  *
- * What it promises: until `validUntil` no other client of this Redis holds the same key, and tokens of one key grow with each
- * grant, so a store that remembers the highest it has seen can refuse whoever comes late (`fenced-write.ts`).
+ * Guarantees: until `validUntil`, no other client of this Redis server holds the same lock. A key's fencing token
+ * increases with every acquisition, so a store that tracks the highest token can reject stale writes
+ * (`fenced-write.ts`).
  *
- * Under which conditions: that Redis neither loses data nor is failed over nor evicts the keys; tokens begin anew when it does
- * (`store-issued-fence.ts` has some that do not). The clocks of both machines run at the same speed.
+ * Requirements: the client's and the server's clocks run at the same rate. Redis does not lose data, fail over or evict
+ * the keys, because any of these can make it reissue a token. For tokens that survive these failures, use
+ * `store-issued-fence.ts`.
  *
- * Where it is not enough: a frozen holder's watchdog is frozen as well, and a holder may be told late that it has lost; only
- * the store can keep its writes out.
+ * Limits: when a process freezes, its watchdog freezes too, so a holder can lose the lock well before it is notified.
+ * Only the store can reject that holder's writes.
  *
- * Upgrades: an early version (70e1d91) counted in `{key}:fence` even when the key had a hash tag. For such keys, each grant
- * continues from the higher of the two counters and updates both, so old and new processes can run together.
+ * Upgrades: an early version (70e1d91) kept the counter in `{key}:fence` even when the key had a hash tag. For such
+ * keys, each acquisition continues from the higher of the two counters and updates both, so old and new processes can
+ * run together.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** The command of Redis that the lock needs; a connection of ioredis has it, to one Redis or to a cluster. */
+/** The Redis command that the lock needs. An ioredis `Redis` or `Cluster` client implements this interface. */
 export interface RedisScripts {
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
 }
 
+/** Options for {@link acquireFencedLock}. */
 export interface FencedLockOptions {
-  /** Length of the lease, whole ms; renewed at a third of it while the lock is held. */
+  /** Lease duration in whole milliseconds. The watchdog renews the lease every `ttl / 3` while the lock is held. */
   readonly ttl: number;
-  /** Longest pause between two tries while somebody else holds the lock, ms; each is random between half of it and all. */
+  /** Maximum delay between attempts in milliseconds (default: 50). Each delay is a random 50–100% of this value. */
   readonly retry?: number;
-  /** The watchdog does not renew a lock that was held for so long, ms: work that hangs must not keep it for ever. */
+  /**
+   * Time in milliseconds after which the watchdog stops renewing the lease (default: unlimited). Set it so that a hung
+   * task cannot hold the lock forever.
+   */
   readonly maximumAge?: number;
-  /** Gives up the wait, also for an answer. */
+  /** A signal that cancels the acquisition, even while a request is in flight. */
   readonly signal?: AbortSignal;
 }
 
-// Takes the lock and counts, in one step: the token. A client that finds its own value was granted the lock before and did not
-// hear of it; nobody can have been granted it after that: the token, and for how long it is still ours, ms. 0: it is another's.
-// KEYS[3], if given, is the legacy counter. A value there that is not an integer is left unchanged.
+// Atomically acquires the lock and increments the counter. The script returns one of these values:
+// - The new fencing token, if the lock was free.
+// - [fencing token, remaining lease in milliseconds], if the caller already holds the lock because an earlier response
+//   was lost. No other client can have incremented the counter since then.
+// - 0, if another client holds the lock.
+// KEYS[3], if given, is the legacy counter. It is left unchanged if its value is not an integer.
 const acquireScript = `
 if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
   local fence = redis.call('incr', KEYS[2])
@@ -69,7 +81,7 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** What Redis answers while it starts, fails over or is too busy; its other errors do not pass. */
+/** Matches the transient errors that Redis returns while it is starting, failing over or overloaded. */
 const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
@@ -78,12 +90,15 @@ const maxDelay = 2 ** 31 - 1;
 /** Matches a name with a hash tag: the text in its first braces, from which Redis Cluster computes the slot. */
 const hashTag = /^[^{]*\{[^}]+\}/;
 
-/** A lock that was won. */
+/** An acquired Redis lock with a fencing token and a watchdog that renews its lease. */
 export class FencedLock {
   readonly key: string;
-  /** 20 random bytes in hex: the key's value while the lock is ours. */
+  /** The owner token (20 random bytes in hex), which is the key's value while this client holds the lock. */
   readonly token: string;
-  /** Higher than that of every grant of this key before. The store must refuse a write with a lower one. */
+  /**
+   * The fencing token, which increases with every acquisition of this key. The store must reject a write whose token is
+   * lower than the highest it has seen.
+   */
   readonly fence: number;
   readonly #redis: RedisScripts;
   readonly #ttl: number;
@@ -91,10 +106,10 @@ export class FencedLock {
   readonly #lost = new AbortController();
   #validUntil: number;
   #watchdog: NodeJS.Timeout | undefined;
-  /** Given back or lost: a renewal that is under way is the last. */
+  /** Whether the lock has been released or lost. Once this is true, no further renewals are scheduled. */
   #ended = false;
 
-  /** @param from when its lease began at the earliest, on the clock of `performance.now()`, ms */
+  /** @param from the earliest possible start of the lease, in milliseconds on the `performance.now()` clock. */
   constructor(
     redis: RedisScripts,
     key: string,
@@ -113,28 +128,35 @@ export class FencedLock {
     this.#watch();
   }
 
-  /** Until when the lock is ours at the latest, on the clock of `performance.now()`, ms; grows as it is renewed. */
+  /**
+   * The time after which the lock must be treated as lost, in milliseconds on the `performance.now()` clock. Each
+   * renewal extends it.
+   */
   get validUntil(): number {
     return this.#validUntil;
   }
 
-  /** Aborted when the lock is lost: stop the work. It may come late; writes are kept out by the fence alone. */
+  /**
+   * A signal that aborts when the lock is lost, at which point the work should stop. It can fire late, so only a
+   * fencing token check in the store reliably prevents stale writes.
+   */
   get lost(): AbortSignal {
     return this.#lost.signal;
   }
 
   /**
-   * Gives the lock up, and ends the watchdog whatever becomes of it.
-   * @param signal ends the wait for an answer
-   * @returns false when it was not ours any more
-   * @throws the error of the connection, or the signal's reason; the lock is then free at `validUntil` at the latest
+   * Releases the lock and stops the watchdog. The watchdog stops even if the release fails.
+   * @param signal stops the wait for the response.
+   * @returns false if this client no longer held the lock, for example because the lease had expired.
+   * @throws the connection's error or the signal's reason if no response arrives. If the release did not reach Redis,
+   * the lock is freed when its lease expires.
    */
   async release(signal?: AbortSignal): Promise<boolean> {
     this.#end();
     return Number(await within(undefined, this.#redis.eval(releaseScript, 1, this.key, this.token), signal)) === 1;
   }
 
-  /** Looks again at a third of the lease, or at its end if that is sooner. */
+  /** Schedules the next check after a third of the lease duration, or at expiration if that is sooner. */
   #watch(): void {
     const left = this.#validUntil - performance.now();
     this.#watchdog = setTimeout(() => void this.#look(), Math.max(0, Math.min(this.#ttl / 3, left, maxDelay)));
@@ -142,16 +164,19 @@ export class FencedLock {
   }
 
   async #look(): Promise<void> {
-    if (performance.now() >= this.#validUntil) return this.#lose('its lease has run out');
+    if (performance.now() >= this.#validUntil) return this.#lose('its lease expired');
     if (performance.now() < this.#renewUntil && !(await this.#renew()))
-      return this.#lose('Redis has given it to nobody or another');
+      return this.#lose('its key is missing or belongs to another client');
     if (!this.#ended) this.#watch();
   }
 
-  /** Whether it may still be ours: a renewal without an answer says nothing, the end of the lease will. */
+  /**
+   * Tries to renew the lease. Returns false only if Redis confirms that the lock is lost. If no response arrives, the
+   * current lease stays valid until it expires.
+   */
   async #renew(): Promise<boolean> {
     const sent = performance.now();
-    // A reply that does not come must not keep the watchdog from the end of the lease.
+    // Limit the wait, so that a missing response cannot keep the watchdog from detecting that the lease has expired.
     const asked = this.#redis.eval(renewScript, 1, this.key, this.token, String(this.#ttl)).catch(() => undefined);
     const patience = Math.max(0, Math.min(this.#ttl / 3, this.#validUntil - sent));
     const answer = Number(await Promise.race([asked, pause(Math.min(patience, maxDelay), undefined, { ref: false })]));
@@ -167,15 +192,16 @@ export class FencedLock {
   #lose(why: string): void {
     if (this.#ended) return;
     this.#end();
-    this.#lost.abort(new Error(`The lock ${this.key} is lost: ${why}.`));
+    this.#lost.abort(new Error(`The lock ${this.key} was lost: ${why}.`));
   }
 }
 
 /**
- * Waits for the lock `key`, its whole name in Redis; its fencing tokens are counted in {@link fenceKey}, which stays.
- * Connections that fail are outlived.
- * @throws the signal's reason when the wait is given up, and nothing of the lock stays in a Redis that can be reached; an error
- *   that Redis answers and will answer again, as for a key of another type
+ * Acquires a Redis lock with a fencing token, waiting until the lock is free. Connection failures are retried. Before
+ * throwing, the function sends a release, so no lock is left behind as long as Redis is reachable.
+ * @param key the lock's full key name in Redis. Its token counter is stored under {@link fenceKey} and never expires.
+ * @throws the signal's reason if it aborts.
+ * @throws the Redis error if a retry cannot fix it, for example when the key has the wrong type.
  */
 export async function acquireFencedLock(
   redis: RedisScripts,
@@ -192,7 +218,7 @@ export async function acquireFencedLock(
       const sent = performance.now();
       let rejected: string | undefined;
       const asked = redis.eval(acquireScript, keys.length, ...keys, token, String(ttl));
-      // An answer that takes as long as the lease is worth nothing.
+      // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
       const answer = await within(ttl, asked, signal).catch((error) => {
         // If the server rejects the legacy name, the early version could not use it either.
         if (keys.length > 2 && error instanceof Error && /CROSSSLOT|NOPERM/.test(error.message)) rejected = keys.pop();
@@ -205,21 +231,22 @@ export async function acquireFencedLock(
       await pause(retry * (0.5 + Math.random() / 2), undefined, signal ? { signal } : {});
     }
   } catch (error) {
-    // A request that is still under way may be granted: this one comes after it.
+    // A request that is still in flight may yet acquire the lock, so queue a release behind it.
     redis.eval(releaseScript, 1, key, token).catch(() => {});
     throw signal?.aborted ? signal.reason : explainCrossSlot(error, key);
   }
 }
 
 /**
- * Where the tokens of a key are counted: on the same node of a Redis Cluster, which goes by what stands in the first braces, or
- * by the whole name where there are none. A name with a closing brace and no such pair has no neighbour there, and Redis says so.
+ * Returns the Redis key of a lock's fencing token counter, which is in the same cluster slot as the lock. Redis Cluster
+ * hashes a key's hash tag (the text in its first braces), or the whole key if it has none. If a lock name contains a
+ * closing brace but no hash tag, the slots differ and Redis Cluster returns a CROSSSLOT error.
  */
 export function fenceKey(key: string): string {
   return hashTag.test(key) ? `${key}:fence` : `{${key}}:fence`;
 }
 
-/** Whether the legacy names of `key` differ from the current ones and can be in the same cluster slot. */
+/** Returns whether the legacy names of `key` differ from the current ones and can be in the same cluster slot. */
 function hasLegacyNames(redis: object, key: string): boolean {
   const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
   return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));
@@ -233,7 +260,10 @@ function explainCrossSlot(cause: unknown, key: string): unknown {
 
 let unused = '';
 
-/** Asking the system for random bytes takes longer than all else that is done here, so it is asked for many at once. */
+/**
+ * Returns a random owner token. Random bytes are generated in bulk, because generating them costs more than the rest of
+ * the client-side work.
+ */
 function newToken(): string {
   unused ||= randomBytes(20 * 100).toString('hex');
   const token = unused.slice(0, 40);
@@ -241,17 +271,22 @@ function newToken(): string {
   return token;
 }
 
-/** What may be otherwise at the next try is let pass: no answer, or one of a Redis that will be well. @throws every other error */
+/**
+ * Ignores errors that a retry may fix (connection errors, timeouts and transient Redis errors) and rethrows the rest.
+ */
 function unlessPassing(error: unknown): void {
   if (error instanceof Error && error.name === 'ReplyError' && !passing.test(error.message)) throw error;
 }
 
-/** Waits for an answer, but not for longer than `limit` ms, and not when the signal ends the wait. @throws its reason */
+/**
+ * Waits for a response for at most `limit` milliseconds.
+ * @throws Error if the wait times out, or the signal's reason if it aborts.
+ */
 function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (limit === undefined && !signal) return answer;
   return new Promise((resolve, reject) => {
     const giveUp = (): void =>
-      end(() => reject(signal?.aborted ? signal.reason : new Error(`No answer within ${limit} ms.`)));
+      end(() => reject(signal?.aborted ? signal.reason : new Error(`No response within ${limit} ms.`)));
     const timer = limit === undefined ? undefined : setTimeout(giveUp, Math.min(limit, maxDelay));
     const end = (settle: () => void): void => {
       clearTimeout(timer);
@@ -267,7 +302,9 @@ function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortS
   });
 }
 
-/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+/**
+ * Rejects node-redis clients, which have the same method names but silently ignore positional arguments such as `NX`.
+ */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

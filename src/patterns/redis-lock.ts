@@ -1,22 +1,25 @@
 /**
- * A lock on one Redis: `SET key token NX PX`, released by compare-and-delete.
+ * A single-server Redis lock, acquired with `SET key token NX PX` and released with an atomic compare-and-delete.
  *
- * Source: "Distributed Locks with Redis", the section on a single instance, https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/
+ * Source: "Distributed Locks with Redis", the section on a single instance,
+ * https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/
  *
- * What it promises: until `Lease.validUntil`, no other client of this Redis holds the same key. A request whose answer is lost
- * costs no lease, whether the connection sends it again by itself (ioredis does, unless told otherwise) or not: every try
- * after the first sets the key or finds it set by the same client, in one step.
+ * Guarantees: until `Lease.validUntil`, no other client of this Redis server holds the same lock. A lost response never
+ * leaves a client waiting for its own lease to expire, because each retry atomically sets the key or recognizes the
+ * client's own token. This works whether or not the Redis client resends commands automatically, as ioredis does by
+ * default.
  *
- * Under which conditions: that Redis neither loses data nor is failed over nor evicts the key, nobody else writes it, and the
- * clocks of both machines run at the same speed. In a Redis Cluster that is the node which has the key.
+ * Requirements: Redis does not lose data, fail over or evict the key, and no other code writes to the key. The client's
+ * and the server's clocks run at the same rate. In Redis Cluster, these requirements apply to the node that owns the
+ * key.
  *
- * Where it is not enough: a process that is frozen past its lease and then writes, writes beside the next holder; only a
- * fencing token at the store prevents that (`redis-fenced-lock.ts`).
+ * Limits: a process that pauses until its lease has expired can resume and write while another client holds the lock.
+ * Only a fencing token check in the store prevents that (`redis-fenced-lock.ts`).
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** The commands of Redis that the lock needs; a connection of ioredis has them, to one Redis or to a cluster. */
+/** The Redis commands that the lock needs. An ioredis `Redis` or `Cluster` client implements this interface. */
 export interface RedisCommands {
   set(key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX'): Promise<'OK' | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
@@ -24,25 +27,27 @@ export interface RedisCommands {
   get?: ((key: string) => Promise<string | null>) | object;
 }
 
+/** Options for {@link acquireRedisLock}. */
 export interface RedisLockOptions {
-  /** Length of the lease, whole ms: how long a crashed holder keeps the others out. */
+  /** Lease duration in whole milliseconds. A crashed holder blocks other clients for at most this long. */
   readonly ttl: number;
-  /** Longest pause between two tries while somebody else holds the lock, ms; each pause is random between half of it and all. */
+  /** Maximum delay between attempts in milliseconds (default: 50). Each delay is a random 50–100% of this value. */
   readonly retry?: number;
-  /** Gives up the wait, also for an answer. */
+  /** A signal that cancels the acquisition, even while a request is in flight. */
   readonly signal?: AbortSignal;
 }
 
-/** A lock that was won. */
+/** An acquired Redis lock. Pass it to {@link releaseRedisLock} to release it. */
 export interface Lease {
   readonly key: string;
-  /** 20 random bytes in hex: the key's value while the lock is ours. */
+  /** The owner token (20 random bytes in hex), which is the key's value while this client holds the lock. */
   readonly token: string;
-  /** Until when it is ours at the latest, on the clock of `performance.now()`, ms. */
+  /** The time after which the lock must be treated as lost, in milliseconds on the `performance.now()` clock. */
   readonly validUntil: number;
 }
 
-// For how long the lock is ours, ms; 0: it is another's. It may be ours already, by a request whose answer was lost.
+// Returns the remaining lease in milliseconds, or 0 if another client holds the lock. The caller may already hold the
+// lock if an earlier request succeeded but its response was lost.
 const retryScript = `
 if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
   return tonumber(ARGV[2])
@@ -58,20 +63,21 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** What Redis answers while it starts, fails over or is too busy; its other errors do not pass. */
+/** Matches the transient errors that Redis returns while it is starting, failing over or overloaded. */
 const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
 const maxDelay = 2 ** 31 - 1;
 
 /**
- * Waits for the lock `key`, its whole name in Redis. Connections that fail are outlived.
+ * Acquires a Redis lock, waiting until it is free. Connection failures are retried. Before throwing, the function sends
+ * a release, so no lock is left behind as long as Redis is reachable.
  *
- * The lease is counted on the monotonic clock from before the request was sent, since Redis has counted what is left of it
- * at some time after that.
- *
- * @throws the signal's reason when the wait is given up, and nothing of it stays in a Redis that can be reached; an error that
- *   Redis answers and will answer again, as for a key of another type
+ * The lease is measured on the monotonic clock from just before the request is sent. Redis starts counting later, so
+ * `validUntil` errs on the safe side.
+ * @param key the lock's full key name in Redis.
+ * @throws the signal's reason if it aborts.
+ * @throws the Redis error if a retry cannot fix it, for example when the key has the wrong type.
  */
 export async function acquireRedisLock(redis: RedisCommands, key: string, options: RedisLockOptions): Promise<Lease> {
   refuseNodeRedis(redis);
@@ -84,24 +90,25 @@ export async function acquireRedisLock(redis: RedisCommands, key: string, option
       const asked = first
         ? redis.set(key, token, 'PX', ttl, 'NX').then((answer) => (answer === 'OK' ? ttl : 0))
         : redis.eval(retryScript, 1, key, token, String(ttl));
-      // An answer that takes as long as the lease is worth nothing.
+      // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
       const left = await within(ttl, asked, signal).catch(unlessPassing);
       const validUntil = sent + Number(left ?? 0);
       if (performance.now() < validUntil) return { key, token, validUntil };
       await pause(retry * (0.5 + Math.random() / 2), undefined, signal ? { signal } : {});
     }
   } catch (error) {
-    // A request that is still under way may be granted: this one comes after it.
+    // A request that is still in flight may yet acquire the lock, so queue a release behind it.
     redis.eval(releaseScript, 1, key, token).catch(() => {});
     throw signal?.aborted ? signal.reason : error;
   }
 }
 
 /**
- * Gives the lock up.
- * @param signal ends the wait for an answer
- * @returns false when it was not ours any more: its lease had run out, and somebody else may hold it
- * @throws the error of the connection, or the signal's reason; the lock is then free at `validUntil` at the latest
+ * Releases a Redis lock, deleting its key only if it still contains this client's token.
+ * @param signal stops the wait for the response.
+ * @returns false if this client no longer held the lock, for example because the lease had expired.
+ * @throws the connection's error or the signal's reason if no response arrives. If the release did not reach Redis, the
+ * lock is freed when its lease expires.
  */
 export async function releaseRedisLock(redis: RedisCommands, lease: Lease, signal?: AbortSignal): Promise<boolean> {
   refuseNodeRedis(redis);
@@ -109,17 +116,22 @@ export async function releaseRedisLock(redis: RedisCommands, lease: Lease, signa
   return Number(await within(undefined, asked, signal)) === 1;
 }
 
-/** What may be otherwise at the next try is let pass: no answer, or one of a Redis that will be well. @throws every other error */
+/**
+ * Ignores errors that a retry may fix (connection errors, timeouts and transient Redis errors) and rethrows the rest.
+ */
 function unlessPassing(error: unknown): void {
   if (error instanceof Error && error.name === 'ReplyError' && !passing.test(error.message)) throw error;
 }
 
-/** Waits for an answer, but not for longer than `limit` ms, and not when the signal ends the wait. @throws its reason */
+/**
+ * Waits for a response for at most `limit` milliseconds.
+ * @throws Error if the wait times out, or the signal's reason if it aborts.
+ */
 function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (limit === undefined && !signal) return answer;
   return new Promise((resolve, reject) => {
     const giveUp = (): void =>
-      end(() => reject(signal?.aborted ? signal.reason : new Error(`No answer within ${limit} ms.`)));
+      end(() => reject(signal?.aborted ? signal.reason : new Error(`No response within ${limit} ms.`)));
     const timer = limit === undefined ? undefined : setTimeout(giveUp, Math.min(limit, maxDelay));
     const end = (settle: () => void): void => {
       clearTimeout(timer);
@@ -135,7 +147,9 @@ function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortS
   });
 }
 
-/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+/**
+ * Rejects node-redis clients, which have the same method names but silently ignore positional arguments such as `NX`.
+ */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -1,58 +1,70 @@
 /**
- * A lock on one Redis that wakes its waiters: they stand in a queue in Redis, in the order in which they came, and whoever
- * gives the lock up hands it to the first of them, in the same script and with a fresh lease. Nobody polls.
+ * A fair single-server Redis lock that notifies waiters through pub/sub, so they do not need to poll. Waiters join a
+ * FIFO queue in Redis. The release script atomically hands the lock to the first waiter with a fresh lease.
  *
- * Sources: the lock and its compare-and-delete, "Distributed Locks with Redis",
- * https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/; fencing tokens, Martin Kleppmann, "How to do
- * distributed locking", https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html; a message for each
- * waiter instead of one for all, the herd effect in ZooKeeper's lock recipe,
- * https://zookeeper.apache.org/doc/current/recipes.html#sc_recipes_Locks
+ * Sources:
+ * - The lock and compare-and-delete: "Distributed Locks with Redis",
+ *   https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/
+ * - Fencing tokens: Martin Kleppmann, "How to do distributed locking",
+ *   https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
+ * - Notifying waiters individually to avoid a thundering herd: ZooKeeper's lock recipe,
+ *   https://zookeeper.apache.org/doc/current/recipes.html#sc_recipes_Locks
  *
- * What it promises: who holds a key is decided by that key in Redis alone, and until `validUntil` it is nobody else's. A
- * message only repeats what the key says, and one that is lost costs time and nothing else, since every waiter asks again
- * when the leases before it must have run out. Fencing tokens of a key grow with each grant.
+ * Guarantees: until `validUntil`, no other client holds the same lock. Ownership depends only on the key in Redis, not
+ * on notifications. A lost notification only causes a delay, because each waiter retries once the leases ahead of it
+ * should have expired. A key's fencing token increases with every acquisition.
  *
- * Under which conditions: that Redis neither loses data nor is failed over nor evicts the keys, and the clocks of both machines
- * run at the same speed. In a Redis Cluster, or with the second connection at a replica, the server that hands the lock on
- * cannot see who listens: a waiter then has to ask for it within a tenth of its lease, or the next one gets it.
+ * Requirements: Redis does not lose data, fail over or evict the keys. The client's and the server's clocks run at the
+ * same rate. In Redis Cluster, or if the subscriber is connected to a replica, the server that hands over the lock
+ * cannot check whether a waiter is still subscribed. The waiter must then claim the lock within a tenth of its lease,
+ * or the lock passes to the next waiter.
  *
- * Where it is not enough: a holder that is frozen past its lease writes beside the next one, which only the store can prevent,
- * by the fence (`fenced-write.ts`); and a waiter whose connection broke may lose its place.
+ * Limits: a holder that pauses until its lease has expired can resume and write while another client holds the lock.
+ * Only a fencing token check in the store prevents that (`fenced-write.ts`). A waiter that loses its connection may
+ * lose its position in the queue.
  *
- * Upgrades: an early version (70e1d91) used `{key}:fence` and `{key}:queue` even when the key had a hash tag. For such keys, each
- * grant continues from the higher of the two counters and updates both, and waiters in the legacy queue are served first. A holder
- * that runs the early version does not wake the current queue, so those waiters may wait until its lease would have expired.
+ * Upgrades: an early version (70e1d91) used `{key}:fence` and `{key}:queue` even when the key had a hash tag. For such
+ * keys, each acquisition continues from the higher of the two counters and updates both, and waiters in the legacy
+ * queue are served first. A holder that runs the early version does not notify waiters in the current queue, so they
+ * may wait until its lease would have expired.
  */
 import { createHash, randomBytes } from 'node:crypto';
 
-/** What the lock needs of its connection for commands; one of ioredis has it, to one Redis or to a cluster. */
+/**
+ * The Redis connection that the lock uses for commands. An ioredis `Redis` or `Cluster` client implements this
+ * interface.
+ */
 export interface RedisScripts {
   evalsha(sha: string, keys: number, ...args: string[]): Promise<unknown>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
 }
 
-/** What it needs of a second connection, for messages; it may come and go, and says 'ready' whenever it is back. */
+/** The separate Redis connection that the lock uses for pub/sub. It must emit 'ready' every time it reconnects. */
 export interface RedisSubscriber {
   subscribe(channel: string): Promise<unknown>;
   on(event: 'message', listener: (channel: string, message: string) => void): unknown;
   on(event: 'ready', listener: () => void): unknown;
 }
 
+/** Options for {@link QueueLocks.acquire}. */
 export interface QueueLockOptions {
-  /** Length of the lease, whole ms: how long a crashed holder keeps the others out. */
+  /** Lease duration in whole milliseconds. A crashed holder blocks other clients for at most this long. */
   readonly ttl: number;
-  /** Gives up the wait, also for an answer. */
+  /** A signal that cancels the acquisition, even while a request is in flight. */
   readonly signal?: AbortSignal;
 }
 
-/** A lock that was won. */
+/** An acquired fair lock. Pass it to {@link QueueLocks.release} to release it. */
 export interface QueueLock {
   readonly key: string;
-  /** 20 random bytes in hex and a number: the key's value while the lock is ours. */
+  /** The owner token (20 random bytes in hex, plus a counter), which is the key's value while the lock is held. */
   readonly token: string;
-  /** Higher than that of every grant of this key before. The store must refuse a write with a lower one. */
+  /**
+   * The fencing token, which increases with every acquisition of this key. The store must reject a write whose token is
+   * lower than the highest it has seen.
+   */
   readonly fence: number;
-  /** Until when it is ours at the latest, on the clock of `performance.now()`, ms. */
+  /** The time after which the lock must be treated as lost, in milliseconds on the `performance.now()` clock. */
   readonly validUntil: number;
 }
 
@@ -62,8 +74,9 @@ interface Script {
 }
 
 /**
- * A script on the keys of one lock. ARGV: the caller's token, the length of its lease. What is done where nobody waits comes
- * before what all scripts share: Redis makes the functions anew each time.
+ * Builds a Lua script for one lock's keys. ARGV contains the caller's token and lease duration.
+ * @param alone the uncontended fast path. It runs before the queue helpers are defined, because Redis recreates those
+ * functions on every call.
  */
 function script(alone: string, body: string): Script {
   const code = `
@@ -86,17 +99,17 @@ local function nextFence()
 end
 ${alone}
 
--- The channel of a waiter's client is named by the token up to the dot.
+-- Returns the channel for a waiter, which is named after the part of its token before the dot.
 local function channelOf(waiter)
   return 'lock-waiter:' .. string.match(waiter, '^%x+')
 end
 
--- Whether a waiter is known to be there: it asks at this moment, or its client listens at this server.
+-- Returns whether a waiter is known to be alive, because it is the caller or is subscribed on this server.
 local function listens(waiter)
   return waiter == token or redis.call('pubsub', 'numsub', channelOf(waiter))[2] > 0
 end
 
--- Whether nobody can listen anywhere else: at a replica, or at another node of a cluster.
+-- Returns whether this server is standalone, so that no waiter can be subscribed on a replica or another cluster node.
 local function alone()
   return string.find(redis.call('info', 'replication'), 'connected_slaves:0', 1, true)
     and string.find(redis.call('info', 'cluster'), 'cluster_enabled:0', 1, true)
@@ -106,7 +119,8 @@ local function tell(waiter, what)
   if waiter ~= token then redis.call('publish', channelOf(waiter), waiter .. ' ' .. what) end
 end
 
--- The first waiter watches over the lease of the holder; if it may be gone, the next one does so, too.
+-- Sends the remaining lease to the first waiter so that it can retry on expiration. If that waiter may have
+-- disconnected, the next one is notified too.
 local function tellFirst(left)
   for _, entry in ipairs(redis.call('lrange', queue, 0, 9)) do
     local waiter = string.match(entry, '%S+')
@@ -119,7 +133,7 @@ local function nextWaiter()
   return legacyQueue and redis.call('lpop', legacyQueue) or redis.call('lpop', queue)
 end
 
--- The lock goes from its holder, or from nobody, to the first waiter that may be there, and is not taken back.
+-- Hands the lock to the first waiter that may still be alive. A handover is never revoked.
 local function handOver()
   local next = nextWaiter()
   while next do
@@ -131,7 +145,7 @@ local function handOver()
       redis.call('set', lock, waiter, 'PX', lease)
       local time = redis.call('time')
       local till = string.format('%.0f', time[1] * 1000 + math.floor(time[2] / 1000) + lease)
-      -- Redis sends first what was said last: who has the lock hears of it before who only watches.
+      -- Redis flushes the most recent recipient first, so publish to the new holder last to notify it soonest.
       tellFirst(lease)
       return tell(waiter, known and 'granted ' .. number .. ' ' .. till or 'first 0')
     end
@@ -143,9 +157,11 @@ ${body}`;
   return { code, sha: createHash('sha1').update(code).digest('hex') };
 }
 
-// Takes a lock that is free and that nobody waits for: its fence. Else its caller stands in the queue from now on: [0, how
-// many stand before it, lease left of the holder, Redis's clock]. A caller that finds its own token was granted the lock and
-// did not hear of it, or had to come for it, and has its whole lease from now on: [1, fence].
+// Acquires the lock or joins its queue. The script returns one of these values:
+// - The fencing token, if the lock was free and had no waiters.
+// - [0, number of waiters ahead, holder's remaining lease, Redis time], if the caller is queued.
+// - [1, fencing token], if the key already contains the caller's token. The caller either missed the grant or is
+//   claiming a handover, and its full lease starts now.
 const acquireScript = script(
   `if not legacyQueue and redis.call('exists', queue) == 0 and redis.call('set', lock, token, 'NX', 'PX', ttl) then
   return nextFence()
@@ -155,7 +171,7 @@ local holder = redis.call('get', lock)
 local place = holder ~= token and redis.call('lpos', queue, entry)
 if holder ~= token and not place then place = redis.call('rpush', queue, entry) - 1 end
 if not holder then
-  -- A lease has run out, and nobody was there to hand the lock over.
+  -- The lease expired without a release, so the lock has not been handed over yet.
   handOver()
   holder = redis.call('get', lock)
   place = redis.call('lpos', queue, entry)
@@ -166,7 +182,7 @@ if holder == token then
 end
 local left = redis.call('pttl', lock)
 if left < 0 then left = tonumber(ttl) end
--- A queue whose waiters have all died goes by itself.
+-- Set a TTL so that the queue is deleted if all its waiters crash.
 local wait = left + (place + 1) * ttl
 if redis.call('pttl', queue) < wait then redis.call('pexpire', queue, wait) end
 local time = redis.call('time')
@@ -180,7 +196,8 @@ if not legacyQueue and redis.call('exists', queue) == 0 then return redis.call('
 return 1`,
 );
 
-// Leaves the queue. A lock that was on its way to who leaves goes on to the next; a next first is told that it is.
+// Removes the caller from the queue. If the lock was already handed to the caller, it passes to the next waiter. If the
+// caller was first in line, the new first waiter is notified.
 const leaveScript = script(
   '',
   `local first = redis.call('lindex', queue, 0)
@@ -192,10 +209,13 @@ elseif first == token .. ' ' .. ttl then
 end`,
 );
 
-/** Added to a wait for the end of a lease, ms: Redis counts whole ones; and random, so that clients do not ask in step. */
+/**
+ * Returns the extra milliseconds to wait for a lease to expire. The margin covers Redis's millisecond rounding, and is
+ * random so that clients do not retry in lockstep.
+ */
 const grace = (): number => 2 + Math.random() * 5;
 
-/** What Redis answers while it starts, fails over or is too busy; its other errors do not pass. */
+/** Matches the transient errors that Redis returns while it is starting, failing over or overloaded. */
 const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
@@ -204,20 +224,20 @@ const maxDelay = 2 ** 31 - 1;
 /** Matches a name with a hash tag: the text in its first braces, from which Redis Cluster computes the slot. */
 const hashTag = /^[^{]*\{[^}]+\}/;
 
-/** A wait for a lock, from its first request to its grant. */
+/** The state of one acquisition, from the first request until the lock is granted. */
 class Wait {
   readonly key: string;
   readonly token: string;
   readonly ttl: number;
-  /** What was granted, once it was. */
+  /** The lock, once it has been granted. */
   lock: QueueLock | undefined;
-  /** Given up, or its lock given back: whatever is granted to it is to be passed on. */
+  /** Whether the acquisition was canceled or the lock released. Any later grant must be passed to the next waiter. */
   abandoned = false;
-  /** What Redis has answered, and will answer again. */
+  /** A Redis error that a retry cannot fix. */
   failure: unknown;
-  /** No lease of this wait can have begun before that, on our clock, ms. */
+  /** The earliest possible start of this acquisition's lease, in milliseconds on the local clock. */
   readonly #began = performance.now();
-  /** A moment of Redis's clock, and one of ours that was not after it, ms. */
+  /** A reading of the Redis clock and a local reading taken no later than that, both in milliseconds. */
   #clocks: { readonly redis: number; readonly ours: number } | undefined;
   #event = Promise.withResolvers<void>();
   #timer: NodeJS.Timeout | undefined;
@@ -228,7 +248,7 @@ class Wait {
     this.ttl = ttl;
   }
 
-  /** Resolves when there is something to do: it has been granted or given up, or it is time to ask again. */
+  /** Waits until the lock is granted, the acquisition is canceled, or a retry is due. */
   async event(): Promise<void> {
     await this.#event.promise;
     this.#event = Promise.withResolvers();
@@ -244,15 +264,15 @@ class Wait {
     this.#timer = setTimeout(() => this.wake(), Math.min(ms, maxDelay));
   }
 
-  /** Redis has answered that others are before us. At the latest when each of them has had its whole lease, we ask again. */
+  /** Schedules a retry for the time when the holder and every waiter ahead would have used up their leases. */
   queued(sent: number, ahead: number, left: number, clock: number): void {
     this.#clocks = { redis: clock, ours: sent };
     this.wakeIn(left + ahead * this.ttl + grace());
   }
 
   /**
-   * We are told that the lock is ours until `till` by Redis's clock, ms. When that is by ours follows from the last answer:
-   * a message that was long on its way is not taken for a fresh lease.
+   * Handles a notification that the lock is granted until `till`, in milliseconds on the Redis clock. The deadline is
+   * converted to local time using the last response, so a delayed notification is not mistaken for a fresh lease.
    */
   handed(fence: number, till: number): void {
     const now = performance.now();
@@ -263,13 +283,16 @@ class Wait {
 
   granted(fence: number, validUntil: number): void {
     const { key, token } = this;
-    // What is over already is as good as nothing: we ask again.
+    // Ignore a lease that has already expired. Waking without a lock triggers a retry.
     if (performance.now() < validUntil) this.lock = { key, token, fence, validUntil };
     this.wake();
   }
 }
 
-/** The locks of one process: a connection for commands, one for messages, and a channel of its own to be woken on. */
+/**
+ * A client that acquires and releases fair Redis locks for one process. It uses one connection for commands, and
+ * another to subscribe to its own notification channel.
+ */
 export class QueueLocks {
   readonly #commands: RedisScripts;
   readonly #subscriber: RedisSubscriber;
@@ -290,10 +313,12 @@ export class QueueLocks {
   }
 
   /**
-   * Waits for the lock `key`: one command when it is free, and none while others have it. Its fencing tokens are counted
-   * in `{key}:fence`, which stays; its waiters stand in `{key}:queue`. Connections that fail are outlived.
-   * @throws the signal's reason when the wait is given up; an error that Redis answers and will answer again, as for a key of
-   *   another type
+   * Acquires the lock `key`, waiting in its queue if necessary. Acquiring a free lock takes one command, and waiting
+   * needs no polling. Connection failures are retried.
+   *
+   * Waiters are stored in `{key}:queue`. The fencing token counter is stored in `{key}:fence` and never expires.
+   * @throws the signal's reason if it aborts.
+   * @throws the Redis error if a retry cannot fix it, for example when the key has the wrong type.
    */
   async acquire(key: string, { ttl, signal }: QueueLockOptions): Promise<QueueLock> {
     signal?.throwIfAborted();
@@ -318,11 +343,11 @@ export class QueueLocks {
   }
 
   /**
-   * Gives the lock up: it goes to the first waiter in the same step.
-   * @param signal ends the wait for an answer
-   * @returns false when it was not ours any more
-   * @throws the error of the connection, or the signal's reason; the lock is then passed on already, or free at `validUntil` at
-   *   the latest
+   * Releases the lock and atomically hands it to the first waiter.
+   * @param signal stops the wait for the response.
+   * @returns false if this client no longer held the lock, for example because the lease had expired.
+   * @throws the connection's error or the signal's reason if no response arrives. If the release did not reach Redis,
+   * the lock is freed when its lease expires.
    */
   async release({ key, token }: QueueLock, signal?: AbortSignal): Promise<boolean> {
     const wait = this.#waits.get(token);
@@ -331,14 +356,14 @@ export class QueueLocks {
     return Number(await unlessAborted(signal, this.#run(releaseScript, key, token))) === 1;
   }
 
-  /** Asks for the lock, or for our place in the queue; the answer wakes the wait, or tells when to wake it. */
+  /** Runs the acquire script, and then either wakes the waiter or schedules its next retry. */
   async #ask(wait: Wait): Promise<void> {
     const sent = performance.now();
-    // An answer that takes as long as the lease is worth nothing.
+    // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
     wait.wakeIn(wait.ttl);
     try {
       const answer = await this.#run(acquireScript, wait.key, wait.token, String(wait.ttl));
-      // A cluster may have carried it out after the release.
+      // In a cluster, this request may have run after the release, so undo it.
       if (wait.abandoned) return this.#leave(wait);
       if (wait.lock) return;
       if (!Array.isArray(answer)) return wait.granted(Number(answer), sent + wait.ttl);
@@ -351,12 +376,12 @@ export class QueueLocks {
         wait.failure = error;
         return wait.wake();
       }
-      // It may have been granted or not: our token tells, when Redis can be asked again.
+      // The request may or may not have acquired the lock. The retry finds out by comparing the owner token.
       wait.wakeIn(20 + Math.random() * 20);
     }
   }
 
-  /** What the channel of this process says: that a lock is ours, or that we are the first to get it. */
+  /** Handles a notification that a waiter has been granted the lock or is first in line. */
   #heard(message: string): void {
     const [token = '', what, number, till] = message.split(' ');
     const wait = this.#waits.get(token);
@@ -367,19 +392,19 @@ export class QueueLocks {
     else wait.wakeIn(Number(number) + grace());
   }
 
-  /** What was said while nobody listened is lost, so all who wait ask again. */
+  /** Subscribes and then makes all waiters retry, because notifications published while disconnected are lost. */
   #listen(): void {
     const asking = (): void => {
       for (const wait of this.#waits.values()) if (!wait.abandoned && !wait.lock) wait.wake();
     };
-    // A connection that breaks meanwhile is ready again some time.
+    // If the connection fails, the next 'ready' event subscribes again.
     this.#subscriber.subscribe(this.#channel).then(asking, () => {});
   }
 
-  /** Leaves the queue. When that fails the wait stays known, so that a lock which comes to it yet is passed on. */
+  /** Leaves the queue. If that fails, the waiter stays registered locally so that a later grant can be passed on. */
   #leave(wait: Wait): void {
     wait.abandoned = true;
-    // It comes after all that was asked for on this connection.
+    // This script runs after all earlier requests on the same connection.
     this.#run(leaveScript, wait.key, wait.token, String(wait.ttl)).then(
       () => this.#waits.delete(wait.token),
       () => {},
@@ -416,7 +441,7 @@ export class QueueLocks {
   }
 }
 
-/** Whether the legacy names of `key` differ from the current ones and can be in the same cluster slot. */
+/** Returns whether the legacy names of `key` differ from the current ones and can be in the same cluster slot. */
 function hasLegacyNames(redis: object, key: string): boolean {
   const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
   return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));
@@ -428,7 +453,10 @@ function explainCrossSlot(cause: unknown, key: string): unknown {
   return new Error(`${cause.message}. ${advice}`, { cause });
 }
 
-/** Resolves as `work` does, unless the signal comes before that. @throws its reason */
+/**
+ * Waits for `work`, unless the signal aborts first.
+ * @throws the signal's reason if it aborts.
+ */
 function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {
@@ -439,7 +467,9 @@ function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Pr
   });
 }
 
-/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+/**
+ * Rejects node-redis clients, which have the same method names but silently ignore positional arguments such as `NX`.
+ */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -1,66 +1,76 @@
 /**
- * RedLock: a lock on N independent Redis masters, held by whoever a majority of them has granted it.
+ * Redlock, a lock across several independent Redis masters. A client holds the lock once a majority of the masters have
+ * granted it.
  *
  * Source: "Distributed Locks with Redis", https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/
  *
- * What it promises: until `validUntil` no two clients hold a key at once, and the death of a minority of the masters stops
- * nobody.
+ * Guarantees: until `validUntil`, no other client holds the same lock. The lock remains available if a minority of the
+ * masters crash.
  *
- * Under which conditions: clocks run at nearly one speed, and no master forgets what it granted. One that restarts empty may
- * help a second majority, unless it stays away for the longest lease. The masters know nothing of one another: neither
- * replicas nor the nodes of one Redis Cluster are masters in this sense.
+ * Requirements: all clocks run at nearly the same rate, and no master loses a lock that it granted. A master that
+ * restarts without its data must stay offline for the longest lease duration, or it can help a second client reach a
+ * majority. The masters must be independent, so replicas and nodes of the same Redis Cluster do not qualify.
  *
- * Where it is not enough: a client that is frozen past its validity writes beside the next holder, which only a fencing token
- * at the store prevents, and there is none here.
+ * Limits: a client that pauses past `validUntil` can resume and write while another client holds the lock. Only a
+ * fencing token check in the store prevents that, and Redlock does not provide fencing tokens.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 
 /**
- * The commands of one master that the lock needs; a connection of ioredis has them. One that sends a `SET` again whose answer
- * was lost is told no, though the first was granted; then that master has the key for as long as the try takes, or the lock.
+ * A connection to one Redis master. An ioredis client implements this interface.
+ *
+ * If the client resends a successful `SET` after a lost response, the second `SET` fails and counts as a refusal. That
+ * master keeps the key until the attempt is undone or the lock is released.
  */
 export interface RedlockNode {
   set(key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX'): Promise<'OK' | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
 }
 
+/** Options for {@link acquireRedlock}. */
 export interface RedlockOptions {
-  /** Length of the lease on each master, whole ms. */
+  /** Lease duration on each master in whole milliseconds. */
   readonly ttl: number;
-  /** How long one master may take to answer, ms; far below the lease (default: a tenth of it, 10 to 100 ms). */
+  /** Timeout per master in milliseconds (default: `ttl / 10`, clamped to 10–100). Keep it far below the lease. */
   readonly nodeLimit?: number;
-  /** How often a lock that others hold is asked for before it is given up; default: until the signal says so. */
+  /** Maximum number of attempts to acquire a contended lock (default: unlimited, until the signal aborts). */
   readonly tries?: number;
-  /** Longest pause between two tries, ms; each is random, so that rivals do not split the votes again and again. */
+  /**
+   * Maximum delay between attempts in milliseconds (default: 100). Each delay is random, so that competing clients do
+   * not keep splitting the vote.
+   */
   readonly retry?: number;
-  /** How often the lease may be made longer, so that a holder that hangs is out one day (default: 10). */
+  /** Maximum number of lease extensions (default: 10). The limit keeps a stuck client from holding the lock forever. */
   readonly extensions?: number;
-  /** Gives up the wait. */
+  /** A signal that cancels the acquisition. */
   readonly signal?: AbortSignal;
 }
 
-/** How the masters answered. */
+/** A tally of the masters' responses to one attempt. */
 export interface Votes {
   readonly granted: number;
   readonly refused: number;
-  /** Did not answer in time, or not at all: they may have granted it. */
+  /** The number of masters that failed or had not responded in time. They may still have granted the lock. */
   readonly silent: number;
 }
 
-/** What a majority said, and who was heard. */
+/** The tally for one request, and the masters that responded. */
 interface Answers {
   readonly votes: Votes;
   readonly heard: ReadonlySet<RedlockNode>;
 }
 
-/** No majority granted the lock, or it took so long that nothing of the lease was left. Nothing of it stays on a master that can be reached. */
+/**
+ * The error thrown when a majority of the masters do not grant the lock before its lease expires. The failed attempt is
+ * undone on every reachable master.
+ */
 export class RedlockRefused extends Error {
   readonly votes: Votes;
 
   constructor(key: string, votes: Votes) {
     const { granted, refused, silent } = votes;
-    super(`${key} was not granted: ${granted} masters for it, ${refused} against it, ${silent} silent.`);
+    super(`${key} was not granted (masters: ${granted} accepted, ${refused} refused, ${silent} did not respond).`);
     this.votes = votes;
   }
 }
@@ -77,10 +87,10 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** A lock that a majority has granted. */
+/** A lock acquired on a majority of the Redis masters. */
 export class Redlock {
   readonly key: string;
-  /** 20 random bytes in hex: the key's value on the masters that granted it. */
+  /** The owner token (20 random bytes in hex), which is the key's value on the masters that granted the lock. */
   readonly token: string;
   readonly votes: Votes;
   readonly #nodes: readonly RedlockNode[];
@@ -88,7 +98,7 @@ export class Redlock {
   readonly #limit: number;
   #validUntil: number;
   #extensions: number;
-  /** How often an extension was asked for. */
+  /** The number of extensions requested so far. */
   #asked = 0;
 
   constructor(
@@ -107,15 +117,16 @@ export class Redlock {
     this.#extensions = extensions;
   }
 
-  /** Until when it is ours at the latest, on the clock of `performance.now()`, ms. */
+  /** The time after which the lock must be treated as lost, in milliseconds on the `performance.now()` clock. */
   get validUntil(): number {
     return this.#validUntil;
   }
 
   /**
-   * Makes the lease `ttl` ms long again, counted from now, if a majority still has it as ours, it is still valid, and it was
-   * not made longer too often.
-   * @returns whether it was extended; if not, the lock is valid for as long as it was, or for `ttl` ms if that is less
+   * Resets the lease to `ttl` milliseconds from now. This succeeds only if the lock is still valid, a majority of the
+   * masters still have this client's token, and the extension limit has not been reached.
+   * @returns whether the lease was extended. If not, the lock keeps its previous deadline, or expires after `ttl`
+   * milliseconds if that is sooner.
    */
   async extend(ttl: number): Promise<boolean> {
     const sent = performance.now();
@@ -124,21 +135,22 @@ export class Redlock {
     this.#asked += 1;
     const nth = this.#asked;
     const validUntil = sent + ttl - drift(ttl);
-    // A master that hears of a shorter lease has it from then on, whatever we hear of that.
+    // A master applies a shorter lease even if its response is lost, so lower the deadline before sending.
     this.#validUntil = Math.min(this.#validUntil, validUntil);
     const extend = (node: RedlockNode): Promise<boolean> =>
       node.eval(extendScript, 1, this.key, this.token, String(ttl)).then((answer) => Number(answer) === 1);
     const { votes } = await majority(this.#nodes, extend, this.#limit);
     if (votes.granted < quorum(this.#nodes) || performance.now() >= this.#validUntil) return false;
-    // Of several at once, the masters go by the last.
+    // If extensions overlap, the last one determines the lease on the masters.
     if (nth === this.#asked) this.#validUntil = validUntil;
     return true;
   }
 
   /**
-   * Gives the lock up on all masters, also on those that were silent, and waits for a majority that had it, or else for all
-   * that were not silent. A master that cannot be reached, or hears our `SET` only after this, lets it go with its lease.
-   * @returns whether it was still ours: a majority had our token
+   * Releases the lock on all masters, including those that did not respond during acquisition. It waits for a majority
+   * to confirm, or otherwise for all masters that responded during acquisition. If a master is unreachable, or receives
+   * the original `SET` after the release, its key remains until the lease expires.
+   * @returns whether this client still held the lock on a majority of the masters.
    */
   async release(): Promise<boolean> {
     return (await releaseOnAll(this.#nodes, this, this.#heard, this.#limit)) >= quorum(this.#nodes);
@@ -146,10 +158,12 @@ export class Redlock {
 }
 
 /**
- * Waits until a majority of `nodes` grants the lock `key`. All are asked at once, and nobody is waited for once there is a
- * majority or can be none; a try that fails is undone on all of them, because a silent master may have granted it. While
- * others hold the lock it is tried again; a majority that does not answer is no rival, and not waited for.
- * @throws RedlockRefused after `tries`, and when a majority is silent; the signal's reason when the wait is given up
+ * Acquires a lock on a majority of the Redis masters, retrying while another client holds it.
+ *
+ * Each attempt contacts all masters in parallel and ends as soon as a majority is reached or becomes impossible. A
+ * failed attempt is undone on every master, because a master that did not respond may still have granted the lock.
+ * @throws RedlockRefused after `tries` attempts, or without retrying if a majority of the masters do not respond.
+ * @throws the signal's reason if it aborts.
  */
 export async function acquireRedlock(
   nodes: readonly RedlockNode[],
@@ -178,7 +192,7 @@ export async function acquireRedlock(
       return new Redlock(nodes, lock, answers, { nodeLimit, extensions });
     }
     const undone = releaseOnAll(nodes, lock, heard, nodeLimit);
-    // Whoever gives up does not wait for that either.
+    // After an abort, let the cleanup finish in the background.
     signal?.throwIfAborted();
     await undone;
     signal?.throwIfAborted();
@@ -188,7 +202,7 @@ export async function acquireRedlock(
   }
 }
 
-/** By how much clocks may differ over a lease: 1 % of it and 2 ms. */
+/** Returns the allowance for clock drift during a lease, which is 1% of its duration plus 2 ms. */
 function drift(ttl: number): number {
   return ttl * 0.01 + 2;
 }
@@ -198,8 +212,8 @@ function quorum(nodes: readonly RedlockNode[]): number {
 }
 
 /**
- * Asks all at once; resolves as soon as there is a majority for it, or can be none and a majority has said so, or the time of
- * the nodes is over, or the signal comes.
+ * Sends a request to all masters in parallel and tallies the responses. Resolves as soon as the outcome is clear, the
+ * timeout elapses or the signal aborts.
  */
 function majority(
   nodes: readonly RedlockNode[],
@@ -211,12 +225,12 @@ function majority(
   const heard = new Set<RedlockNode>();
   let [granted, refused, failed] = [0, 0, 0];
   const count = (): void => resolve({ votes: { granted, refused, silent: nodes.length - granted - refused }, heard });
-  // Whose own process stood still for a moment hears first what has come in the meantime.
+  // If this process was paused, `setImmediate` lets it read the responses that arrived before it counts the votes.
   const timer = setTimeout(() => setImmediate(count), limit);
   signal?.addEventListener('abort', count);
   const look = (): void => {
     const open = nodes.length - granted - refused - failed;
-    // Not won, and it is known whether rivals or silence are to blame.
+    // Report a failure only once it is clear whether the cause is contention or unreachable masters.
     const told = heard.size >= quorum(nodes) || failed > nodes.length - quorum(nodes);
     if (granted >= quorum(nodes) || (granted + open < quorum(nodes) && told)) count();
   };
@@ -241,8 +255,9 @@ function majority(
 }
 
 /**
- * Tells all masters, and resolves with how many had our token, as soon as those are a majority, or all that `heard` has have
- * answered, or their time is over. The others are not waited for: a frozen master would cost each release its whole time.
+ * Sends a release to all masters and returns the number that confirmed deleting the key. Resolves as soon as a majority
+ * have confirmed, all masters in `heard` have responded, or the timeout elapses. It does not wait for the other
+ * masters, because one frozen master would delay every release by the full timeout.
  */
 async function releaseOnAll(
   nodes: readonly RedlockNode[],
@@ -268,7 +283,9 @@ async function releaseOnAll(
   return released;
 }
 
-/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+/**
+ * Rejects node-redis clients, which have the same method names but silently ignore positional arguments such as `NX`.
+ */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

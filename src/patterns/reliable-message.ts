@@ -1,33 +1,37 @@
 /**
- * Reliable message: RocketMQ's transactional message, with its broker built here on Redis Streams. The broker first keeps a
- * half message that nobody can consume; the producer then runs its local transaction and tells the broker to deliver or to
- * drop it; and where the broker is told nothing, it asks the producer (check-back), a bounded number of times.
+ * Reliable messaging with RocketMQ-style transactional messages, implemented on Redis Streams. The broker first stores
+ * a half message, which consumers cannot see. The producer then runs its local transaction, and commits or rolls back
+ * the message. If the broker receives neither decision, it checks the transaction's status with the producer a limited
+ * number of times.
  *
- * Source: "Transaction Message", https://rocketmq.apache.org/docs/featureBehavior/04transactionmessage/; RocketMQ's own limits
- * are the defaults here: the first check after 6 s, then one every 30 s, 15 in all. After the last RocketMQ puts the message
- * aside, where by default nobody looks; here it is parked, and can still be delivered or dropped.
+ * Source: "Transaction Message", https://rocketmq.apache.org/docs/featureBehavior/04transactionmessage/
  *
- * In Redis a half message is an entry of the stream `{topic}:half`. A consumer group of it counts the checks: they are the
- * deliveries of its pending entries. To commit is to move the entry to the stream `topic`, in one script.
+ * The defaults match RocketMQ's: the first check after 6 seconds, then one every 30 seconds, up to 15 in total. After
+ * the last check, RocketMQ sets the message aside and by default does nothing more with it. This implementation parks
+ * the message, so it can still be committed or rolled back.
  *
- * Guarantees: a message is delivered, at least once, if and only if its local transaction committed. A check that finds no
- * transaction records a rollback, so that a late producer cannot commit afterwards.
+ * In Redis, a half message is an entry in the stream `{topic}:half`. A consumer group on that stream tracks the number
+ * of checks through each pending entry's delivery count. Committing moves the entry to the stream `topic` in one atomic
+ * script.
  *
- * Requirements: the broker keeps its data, and reaches the producer before the last check. No transaction ID is used twice, not
- * even for a retry. Do not use both 'a' and '{a}' as topics: they share their half messages. PgBouncer's transaction mode is
- * supported.
+ * Guarantees: a message is delivered, at least once, if and only if its local transaction committed. A check that finds
+ * no transaction records a rollback, so that a slow producer cannot commit afterward.
  *
- * Limits: there is no order, and a message may be delivered more than once. The receiver detects duplicates by key
+ * Requirements: the broker keeps its data, and can reach the producer by the last check. No transaction ID is used
+ * twice, not even for a retry. Do not use both 'a' and '{a}' as topics, because they share their half messages.
+ * PgBouncer's transaction mode is supported.
+ *
+ * Limits: messages are not ordered, and may be delivered more than once. The receiver detects duplicates by key
  * (`message-inbox.ts`).
  *
- * Upgrades: an earlier version added braces even to a topic that has a hash tag ('{{shop}:orders}:half'). Half messages under
- * that legacy name are still checked, listed and decided.
+ * Upgrades: an earlier version added braces even to a topic that has a hash tag ('{{shop}:orders}:half'). Half messages
+ * under that legacy name can still be checked, listed, committed and rolled back.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
-/** One session at a Postgres: one query at a time. */
+/** A Postgres session, which runs one query at a time. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -38,13 +42,14 @@ export interface Session {
 /** The producer's database. */
 export interface Database {
   /**
-   * BEGIN, `work`, COMMIT; ROLLBACK when it throws. READ COMMITTED, Postgres's default. Throws as well when Postgres answers
-   * COMMIT with ROLLBACK, as it does when `work` has caught an error of it.
+   * Runs `work` in a transaction, committing if it resolves and rolling back if it throws. The isolation level must be
+   * READ COMMITTED, the Postgres default. This method must also throw if Postgres responds to COMMIT with ROLLBACK,
+   * which happens when `work` has caught a SQL error.
    */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** The commands of Redis that the broker needs; a connection of ioredis has them, to one Redis or to a cluster. */
+/** The Redis commands that the broker needs. An ioredis `Redis` or `Cluster` client implements this interface. */
 export interface BrokerStreams {
   xadd(stream: string, id: '*', ...fields: string[]): Promise<string | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
@@ -72,28 +77,35 @@ export interface BrokerStreams {
   hgetall(key: string): Promise<Record<string, string>>;
 }
 
-/** What a producer says of one of its transactions. */
+/** The status that a producer reports for a local transaction. */
 export type TransactionState = 'committed' | 'rolled-back' | 'unknown';
 
-/** Asks the producer of a transaction for its state: `checkTransaction` there. An error counts as 'unknown'. */
+/**
+ * A function that requests a transaction's status from its producer. The producer should respond with the result of
+ * {@link checkTransaction}. An error counts as 'unknown'.
+ */
 export type Ask = (transaction: string) => Promise<TransactionState>;
 
+/** Options for the broker's transaction status checks. */
 export interface CheckOptions {
-  /** Name of whoever checks, in the group. */
+  /** This process's consumer name in the consumer group that tracks the checks. */
   readonly name: string;
-  /** Time from the half message to the first check, ms (default: 6000). */
+  /** Delay before a half message's first check, in milliseconds (default: 6000). */
   readonly first?: number;
-  /** Time from one check to the next, ms (default: 30,000). */
+  /** Interval between checks in milliseconds (default: 30,000). */
   readonly interval?: number;
-  /** Checks before a message is parked (default: 15). */
+  /** Maximum number of checks before a message is parked (default: 15). */
   readonly checks?: number;
-  /** How long a producer may take to answer, ms (default: 3000). */
+  /** Timeout for the producer's response in milliseconds (default: 3000). */
   readonly patience?: number;
-  /** Prevents further checks from starting. */
+  /** A signal that prevents further checks from starting. */
   readonly signal?: AbortSignal;
 }
 
-/** The producer's table of its transactions. A row may be deleted when no half message of it is left and no producer can be late. */
+/**
+ * SQL that creates the producer's transaction status table. A row can be deleted once its half message is gone and no
+ * delayed producer can still start that transaction.
+ */
 export const transactionTable = `
 CREATE TABLE message_transaction (
   id text PRIMARY KEY,
@@ -101,29 +113,30 @@ CREATE TABLE message_transaction (
   decided_at timestamptz NOT NULL DEFAULT now()
 );`;
 
-/** The transaction was not begun: it was checked before and is rolled back for good, or its id was used before. */
+/** The error thrown when a transaction cannot start because a status check rolled it back or its ID was reused. */
 export class TransactionRefused extends Error {
   constructor(id: string) {
-    super(`The transaction ${id} is decided already: it came too late, or it is not the first of that name.`);
+    super(`Transaction ${id} is already decided: a status check rolled it back, or its ID was reused.`);
   }
 }
 
-/** A running transaction holds this advisory lock from its beginning to its end, whatever its end is. */
+/** SQL for the ID of the advisory lock that a transaction holds until it commits or rolls back. */
 const lockOf = 'hashtextextended($1, 1684828781)';
 
 const beginStatement = `
 WITH running AS MATERIALIZED (SELECT pg_advisory_xact_lock(${lockOf}))
 INSERT INTO message_transaction (id, state) SELECT $1, 'committed' FROM running ON CONFLICT DO NOTHING`;
 
-/** What a producer asks of the broker: a {@link TransactionBroker}, or a process that has one. */
+/** The broker operations that a producer uses. Pass a {@link TransactionBroker} or a proxy for a remote one. */
 export type HalfMessages = Pick<TransactionBroker, 'prepare' | 'commit' | 'rollback'>;
 
 /**
- * Sends a message with a local transaction: either both happen or neither.
- * @param work makes the change, in the transaction of `session`, and nowhere else
- * @param id of the transaction, and key of the message; never the same twice
- * @throws TransactionRefused; what `work` throws: then neither has happened; the database's error at COMMIT: then nobody
- * knows yet, and a check will find out
+ * Runs a local transaction and sends a message that is delivered only if the transaction commits.
+ * @param work makes the local changes, all of which must be in the given session's transaction.
+ * @param id the transaction ID, which is also the message key. Never reuse an ID.
+ * @throws TransactionRefused if the ID already has an outcome.
+ * @throws the error from `work`. Both the transaction and the message are then rolled back.
+ * @throws the database's error if COMMIT fails. The outcome is then unknown until a status check resolves it.
  */
 export async function sendInTransaction<T>(
   database: Database,
@@ -147,23 +160,25 @@ export async function sendInTransaction<T>(
     });
   } catch (error) {
     abandoned = true;
-    // A COMMIT that was sent may have come through, whatever became of its reply.
+    // Once COMMIT is sent, it may succeed even if its response is lost. Leave that case to the status check.
     if (!worked) await orElse(false, () => broker.rollback(half));
     throw error;
   }
-  // What the broker does not hear now, it asks for later.
+  // If this commit does not reach the broker, a later status check delivers the message.
   await orElse(false, () => broker.commit(half));
   return result;
 }
 
 /**
- * What has become of a transaction. One that runs is unknown. One that does not run and has left nothing is rolled back for
- * good: should its producer only have been slow, it will find that written when it begins.
- * @throws the database's error
+ * Returns a local transaction's status in response to the broker's status check. A running transaction is 'unknown'. A
+ * transaction that is not running and has no row is permanently recorded as rolled back, so a slow producer cannot
+ * start it afterward.
+ * @throws the database's error if a query fails.
  */
 export function checkTransaction(database: Database, id: string): Promise<TransactionState> {
   return database.transaction(async (session) => {
-    // Statements of their own, since each sees what was committed before it: who has the lock sees how its last holder ended.
+    // Use separate statements so that each gets a new snapshot. Statements that start after the lock is acquired can
+    // see whether its previous holder committed.
     const { rows } = await session.query<{ over: boolean }>(`SELECT pg_try_advisory_xact_lock(${lockOf}) AS over`, [
       id,
     ]);
@@ -180,7 +195,9 @@ export function checkTransaction(database: Database, id: string): Promise<Transa
   });
 }
 
-// Decides a half message once: KEYS the half messages, the topic, the parked; ARGV the entry, the group, what to do with it.
+// Commits, rolls back or parks a half message, unless it has already been committed or rolled back.
+// KEYS: the half message stream, the topic, and the hash of parked messages.
+// ARGV: the entry ID, the consumer group, and the decision.
 const decideScript = `
 local entry = redis.call('xrange', KEYS[1], ARGV[1], ARGV[1])[1]
 if not entry then return 0 end
@@ -220,10 +237,13 @@ interface Store {
 type Decision = 'commit' | 'rollback' | 'park';
 
 const group = 'checks';
-/** Half messages that are looked at together. */
+/** The number of half messages to read per batch. */
 const page = 100;
 
-/** The broker of one topic. Producers prepare, commit and roll back; whoever runs the broker checks. */
+/**
+ * A transactional message broker for one topic. Producers call `prepare`, `commit` and `rollback`. The process that
+ * hosts the broker calls `run` to perform status checks.
+ */
 export class TransactionBroker {
   readonly topic: string;
   readonly #streams: BrokerStreams;
@@ -234,14 +254,14 @@ export class TransactionBroker {
     refuseNodeRedis(streams);
     this.#streams = streams;
     this.topic = topic;
-    // A Redis Cluster goes by what stands in the first braces, or by the whole name where there are none.
+    // Keep all keys in the topic's slot. Redis Cluster hashes a key's hash tag, or the whole key if it has none.
     const hasHashTag = /^[^{]*\{[^}]+\}/.test(topic);
     const storeAt = (prefix: string): Store => ({ half: `${prefix}:half`, parked: `${prefix}:parked` });
     this.#store = storeAt(hasHashTag ? topic : `{${topic}}`);
     this.#legacy = hasHashTag ? storeAt(`{${topic}}`) : undefined;
   }
 
-  /** Keeps a half message. @returns its name at the broker */
+  /** Stores a half message and returns its ID. */
   async prepare(transaction: string, payload: string): Promise<string> {
     const fields = ['key', transaction, 'number', '1', 'payload', payload];
     if (this.#legacy) return String(await this.#streams.eval(prepareScript, 1, this.#store.half, ...fields));
@@ -249,23 +269,29 @@ export class TransactionBroker {
     return half ?? '';
   }
 
-  /** Delivers it, parked or not. @returns false when it was decided before */
+  /**
+   * Delivers a half message, even if it is parked.
+   * @returns false if the message was already committed or rolled back.
+   */
   commit(half: string): Promise<boolean> {
     return this.#decideAnywhere(half, 'commit');
   }
 
-  /** Drops it, parked or not. @returns false when it was decided before */
+  /**
+   * Discards a half message, even if it is parked.
+   * @returns false if the message was already committed or rolled back.
+   */
   rollback(half: string): Promise<boolean> {
     return this.#decideAnywhere(half, 'rollback');
   }
 
-  /** The messages that were unknown after their last check: the transaction of each, by the name of the half message. */
+  /** Returns the messages that were still undecided after their last check, as transaction IDs by half message ID. */
   async parked(): Promise<Record<string, string>> {
     const legacy = await this.#inLegacy(({ parked }) => this.#streams.hgetall(parked));
     return { ...legacy, ...(await this.#streams.hgetall(this.#store.parked)) };
   }
 
-  /** Makes the group that counts the checks, where there is none. */
+  /** Creates the consumer group that tracks status checks, if it does not exist. */
   async open(): Promise<void> {
     await this.#streams.xgroup('CREATE', this.#store.half, group, '0', 'MKSTREAM').catch((error: Error) => {
       if (!error.message.startsWith('BUSYGROUP')) throw error;
@@ -273,8 +299,9 @@ export class TransactionBroker {
   }
 
   /**
-   * Checks each half message that is due, once. Several may do so at a time: who claims one asks for it.
-   * @throws the error of Redis
+   * Runs one status check for each half message that is due. Several processes can call this method concurrently,
+   * because each claims a message before checking it.
+   * @throws the Redis error if a command fails.
    */
   async check(ask: Ask, options: CheckOptions): Promise<void> {
     await this.#checkStore(this.#store, ask, options);
@@ -285,8 +312,9 @@ export class TransactionBroker {
   }
 
   /**
-   * Looks each `look` ms for what is to be checked, until the signal says so; errors are told and outlived. A check that is
-   * under way then has its patience, and a Redis that is silent gets no more.
+   * Runs status checks until the signal aborts, polling for due messages every `look` milliseconds (default: 1000). It
+   * reports errors to `failed` and continues. After the abort, it waits at most `patience` milliseconds for checks in
+   * progress, even if Redis is unresponsive.
    */
   async run(
     ask: Ask,
@@ -313,7 +341,8 @@ export class TransactionBroker {
 
   async #checkStore(store: Store, ask: Ask, options: CheckOptions): Promise<void> {
     const { name, first = 6000, interval = 30_000, signal } = options;
-    // A half message's age counts from this read. It ends at the first partial page: a busy topic may never return an empty one.
+    // A half message's age is measured from this read. Stop at the first partial page, because a busy topic may never
+    // return an empty one.
     for (let received = page; received === page && !signal?.aborted; ) {
       const reply = await this.#streams.xreadgroup('GROUP', group, name, 'COUNT', page, 'STREAMS', store.half, '>');
       received = (reply as [string, unknown[]][] | null)?.[0]?.[1].length ?? 0;
@@ -334,12 +363,15 @@ export class TransactionBroker {
     }
   }
 
-  /** @param nth of its checks this is */
+  /**
+   * Claims a half message, checks its transaction's status and applies the result.
+   * @param nth the number of this check, starting at 1.
+   */
   async #checkOne(store: Store, ask: Ask, half: string, nth: number, options: CheckOptions): Promise<void> {
     const { name, first = 6000, interval = 30_000, checks = 15, patience = 3000 } = options;
     const claimed = await this.#streams.xclaim(store.half, group, name, nth === 1 ? first : interval, half);
     const fields = (claimed as [string, string[]][])[0]?.[1];
-    // Somebody else was faster, or it has been decided.
+    // Another process claimed the message first, or it has already been decided.
     if (!fields) return;
     const limit = new AbortController();
     const silence = pause(patience, 'unknown' as const, limit).catch(() => 'unknown' as const);
@@ -396,7 +428,10 @@ async function orElse<T>(fallback: T, call: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Resolves as `work` does; but after the signal only for `ms` more, since a server may be silent. @throws the signal's reason */
+/**
+ * Waits for `work`, but for at most `ms` milliseconds after the signal aborts, because a server may never respond.
+ * @throws the signal's reason if that grace period ends first.
+ */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {
@@ -421,7 +456,7 @@ function report(failed: (error: unknown) => void, error: unknown): void {
   );
 }
 
-/** node-redis has methods with similar names, but different arguments and replies. */
+/** Rejects node-redis clients, whose methods have similar names but different arguments and responses. */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

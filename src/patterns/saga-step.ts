@@ -1,23 +1,25 @@
 /**
- * A service's part in a saga: its steps and their compensations, each with a row beside the change, in one transaction.
- * The orchestrator that asks for them is in `saga.ts`.
+ * The participant side of a saga, which makes a service's steps and compensations idempotent. Each step or compensation
+ * records its outcome in the same transaction as its changes. The orchestrator is in `saga.ts`.
  *
- * Sources: Hector Garcia-Molina and Kenneth Salem, "Sagas" (SIGMOD 1987); the row that a compensation leaves for a step
- * which comes after it, DTM's "sub-transaction barrier", https://github.com/dtm-labs/dtm; the semantic lock, Chris
- * Richardson, "Microservices Patterns", chapter 4, after Lars Frank and Torben Zahle, "Semantic ACID properties in
- * multidatabases" (1998).
+ * Sources:
+ * - Hector Garcia-Molina and Kenneth Salem, "Sagas" (SIGMOD 1987)
+ * - Blocking a step that arrives after its compensation: DTM's "sub-transaction barrier",
+ *   https://github.com/dtm-labs/dtm
+ * - Semantic locks: Chris Richardson, "Microservices Patterns", chapter 4, based on Lars Frank and Torben Zahle,
+ *   "Semantic ACID properties in multidatabases" (1998)
  *
- * Guarantees: a step has one outcome, however often it is requested and in whatever order with its compensation. Each takes
- * effect at most once. Works behind PgBouncer in transaction mode.
+ * Guarantees: a step has a single recorded outcome, no matter how often or in which order the step and its compensation
+ * are requested. Each takes effect at most once. Works behind PgBouncer in transaction mode.
  *
- * Requirements: transactions are READ COMMITTED, the default. The rows of `saga_step` are kept as long as a request can
- * arrive.
+ * Requirements: transactions use READ COMMITTED, the default. Rows in `saga_step` are kept for as long as a request can
+ * still arrive.
  *
- * Limits: the compensation itself must be correct. It should reverse the change on the current row ('add 30'); restoring an
- * old value would undo other transactions' changes.
+ * Limits: the compensation itself must be correct. It should apply the inverse change to the current row, such as
+ * adding 30 back to a balance. Restoring an old value would overwrite other transactions' changes.
  */
 
-/** One session at a Postgres. */
+/** A Postgres session, which runs one query at a time. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -27,22 +29,23 @@ export interface Session {
 
 /** The service's own database. */
 export interface Database extends Session {
-  /** BEGIN, `work`, COMMIT; ROLLBACK when it throws. */
+  /** Runs `work` in a transaction, committing if it resolves and rolling back if it throws. */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** Which step of which saga: as `runSaga` sends them. */
+/** The saga ID and step index that `runSaga` sends with each request. */
 export interface StepId {
   readonly saga: string;
   readonly step: number;
 }
 
-/** How a step stands, for good; a step that is done can still be compensated. */
+/** The recorded outcome of a saga step. It is final, except that a completed step can still be compensated. */
 export type StepOutcome =
   | { readonly state: 'done' }
   | { readonly state: 'refused'; readonly reason: string }
   | { readonly state: 'compensated' };
 
+/** SQL that creates a participant's tables for step outcomes and semantic locks. */
 export const sagaStepSchema = `
 CREATE TABLE IF NOT EXISTS saga_step (
   saga text NOT NULL,
@@ -56,10 +59,13 @@ CREATE TABLE IF NOT EXISTS saga_lock (
   saga text NOT NULL
 );`;
 
-/** Thrown by the work of a step that must not be done: nothing of it stays, and the saga turns back. */
+/** The error that a step throws to reject a request. The step is rolled back and the saga starts compensating. */
 export class StepRefused extends Error {}
 
-/** The key is locked by another saga. The orchestrator asks again, as after every error, and gives up one day. */
+/**
+ * The error thrown when another saga holds a semantic lock. As with any other error, the orchestrator retries the step
+ * up to its retry limit.
+ */
 export class SemanticallyLocked extends Error {
   constructor(key: string) {
     super(`${key} is locked by another saga.`);
@@ -67,10 +73,11 @@ export class SemanticallyLocked extends Error {
 }
 
 /**
- * Does a step, unless it has an outcome: then that is the answer. Of several at once, the others wait for the first.
- * @param work the change; it throws {@link StepRefused} when the step must not be done
- * @returns 'compensated' when the step comes after its compensation
- * @throws the database's error, or another of `work`: whether the step is done is then unknown, and it may be asked again
+ * Runs a saga step once and records its outcome. A duplicate request gets the recorded outcome, after waiting for the
+ * first request if that is still running.
+ * @param work makes the step's changes, or throws {@link StepRefused} to reject the request.
+ * @returns the step's outcome, which is 'compensated' if the step arrives after its compensation.
+ * @throws a database error, or any other error from `work`. The outcome is then unknown, and the step is safe to retry.
  */
 export async function runStep(
   database: Database,
@@ -79,7 +86,7 @@ export async function runStep(
 ): Promise<StepOutcome> {
   try {
     return await database.transaction(async (session) => {
-      // First, since the work of a step that is done already would find another world, and may refuse.
+      // Check for a duplicate first. Rerunning a completed step would see the changed data and might wrongly refuse.
       if (!(await enter(session, id, 'done'))) return outcomeOf(session, id);
       await work(session);
       return { state: 'done' };
@@ -91,12 +98,13 @@ export async function runStep(
 }
 
 /**
- * Does a step that is one statement: done when that changes a row, refused when it changes none. The step's row is written
- * by the same statement, so no transaction is needed around it: one round trip instead of four.
- * @param statement INSERT, UPDATE or DELETE without RETURNING; `$1`, `$2` in it stand for `values`
- * @param refusal why it is refused when no row is changed
- * @returns as {@link runStep} does
- * @throws the database's error: whether the step is done is then unknown, and it may be asked again
+ * Runs a saga step that consists of a single SQL statement. The step is done if the statement changes a row, and
+ * refused otherwise. The same statement records the success, so it needs no explicit transaction and takes one round
+ * trip instead of four.
+ * @param statement an INSERT, UPDATE or DELETE without RETURNING. `values` are bound to `$1`, `$2` and so on.
+ * @param refusal the reason to report if no row is changed.
+ * @returns the step's outcome, as for {@link runStep}.
+ * @throws the database's error if a query fails. The outcome is then unknown, and the step is safe to retry.
  */
 export async function runStatement(
   database: Session,
@@ -124,9 +132,10 @@ export async function runStatement(
 }
 
 /**
- * Compensates a step: undoes it when it is done, and keeps it from being done later when it is not.
- * @param undo takes the change back. Left out by the pivot: what is done stays, and the answer is 'done'
- * @throws the database's error, or that of `undo`: the orchestrator asks again
+ * Compensates a saga step by undoing it, or by blocking it if it has not run yet.
+ * @param undo reverses the step's changes. Omit it for the pivot step, so that a completed pivot stays in effect and
+ * reports 'done'.
+ * @throws the error from `undo` or from the database. The orchestrator then retries.
  */
 export function compensateStep(
   database: Database,
@@ -143,7 +152,10 @@ export function compensateStep(
   });
 }
 
-/** Enters the outcome of a step that has none, after waiting for whoever is at it. @returns false when it has one */
+/**
+ * Records a step's outcome, after waiting for any concurrent transaction on the same step.
+ * @returns false if the step already has an outcome.
+ */
 async function enter(session: Session, { saga, step }: StepId, state: string, reason?: string): Promise<boolean> {
   const { rowCount } = await session.query(
     'INSERT INTO saga_step (saga, step, state, reason) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING',
@@ -153,19 +165,22 @@ async function enter(session: Session, { saga, step }: StepId, state: string, re
   return rowCount === 1;
 }
 
-/** For good: an orchestrator that asks again, later, must not be told otherwise than one that has turned back. */
+/** Records a refusal permanently, so that a retry cannot succeed after an orchestrator has started compensating. */
 async function refuse(database: Session, id: StepId, reason: string): Promise<StepOutcome> {
   await enter(database, id, 'refused', reason);
   return outcomeOf(database, id);
 }
 
-/** The outcome of a step that has one. */
+/** Returns a step's recorded outcome, which must exist. */
 async function outcomeOf(session: Session, id: StepId): Promise<StepOutcome> {
   const [outcome] = await outcomes(session, id);
   return outcome as StepOutcome;
 }
 
-/** One or none. Two compensations at once would both find the step done, so the row is locked. */
+/**
+ * Returns a step's outcome as a list of zero or one elements. It locks the row so that two concurrent compensations
+ * cannot both undo the step.
+ */
 async function outcomes(session: Session, { saga, step }: StepId): Promise<StepOutcome[]> {
   const { rows } = await session.query<{ outcome: StepOutcome }>(
     `SELECT json_strip_nulls(json_build_object('state', state, 'reason', reason)) AS outcome
@@ -176,11 +191,13 @@ async function outcomes(session: Session, { saga, step }: StepId): Promise<StepO
 }
 
 /**
- * A semantic lock: says that what `key` names is part of a saga that is not at its end, and may be taken back. It is set in
- * the work of a step, and taken away by the compensation of that step or by a step past the pivot. Who reads the row asks
- * for the lock in the same statement: `SELECT …, EXISTS (SELECT FROM saga_lock WHERE key = …) AS undecided`.
- * @throws SemanticallyLocked when another saga has it. Nobody waits for it inside the database: sagas that wait for one
- * another would wait for ever
+ * Acquires a semantic lock, which marks a record as part of an unfinished saga that may still be compensated.
+ *
+ * Acquire the lock inside a step, and release it in that step's compensation or in a step after the pivot. Readers
+ * should check the lock in the same statement that reads the record:
+ * `SELECT …, EXISTS (SELECT FROM saga_lock WHERE key = …) AS undecided`
+ * @throws SemanticallyLocked if another saga holds the lock. The function does not wait for that saga, because sagas
+ * that wait for each other would deadlock.
  */
 export async function lockFor(session: Session, saga: string, key: string): Promise<void> {
   const { rowCount } = await session.query(
@@ -191,7 +208,10 @@ export async function lockFor(session: Session, saga: string, key: string): Prom
   if (rowCount === 0) throw new SemanticallyLocked(key);
 }
 
-/** Takes a saga's lock away, if it has it. @throws the database's error */
+/**
+ * Releases a semantic lock if the given saga holds it.
+ * @throws the database's error if a query fails.
+ */
 export async function unlockFor(session: Session, saga: string, key: string): Promise<void> {
   await session.query('DELETE FROM saga_lock WHERE key = $1 AND saga = $2', [key, saga]);
 }

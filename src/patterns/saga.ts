@@ -1,31 +1,35 @@
 /**
- * A saga: one change over several services, each of which commits its own part at once. When a part is refused, those
- * before it are compensated, in reverse order. This is its orchestrator; what a service does for it is in `saga-step.ts`.
+ * A saga orchestrator, which runs a business transaction as a sequence of local transactions in different services.
+ * Each step commits immediately. If a step is refused, the earlier steps are compensated in reverse order. The
+ * participant side is in `saga-step.ts`.
  *
- * Sources: Hector Garcia-Molina and Kenneth Salem, "Sagas" (SIGMOD 1987), for backward and forward recovery; the pivot
- * between the two, Chris Richardson, "Microservices Patterns", chapter 4, https://microservices.io/patterns/data/saga.html;
- * compensation of what never ran, and steps that come after it, DTM's "sub-transaction barrier",
- * https://github.com/dtm-labs/dtm
+ * Sources:
+ * - Backward and forward recovery: Hector Garcia-Molina and Kenneth Salem, "Sagas" (SIGMOD 1987)
+ * - The pivot step, after which a saga can only go forward: Chris Richardson, "Microservices Patterns", chapter 4,
+ *   https://microservices.io/patterns/data/saga.html
+ * - Compensating a step that never ran, and blocking it if it arrives later: DTM's "sub-transaction barrier",
+ *   https://github.com/dtm-labs/dtm
  *
- * The log records that a saga began and that it started compensating, but not each step. Services remember their outcomes, so
- * a resumed saga repeats its requests from the first step. Once the pivot is done, its service prevents compensation; a saga
- * without a declared pivot logs that point itself.
+ * The log records that a saga began and that it started compensating, but not each step. Services store their own
+ * outcomes, so a resumed saga repeats its requests from the first step. Once the pivot is done, its service prevents
+ * compensation. If no pivot is declared, the orchestrator logs that point of no return itself.
  *
- * Guarantees: after any crash, either all steps are done or all completed steps are compensated. Two orchestrators can
- * safely work on one saga. Works behind PgBouncer in transaction mode.
+ * Guarantees: after recovery from any crash, either all steps are done or all completed steps are compensated. Two
+ * orchestrators can safely work on the same saga. Works behind PgBouncer in transaction mode.
  *
- * Requirements: each service remembers its outcomes (`saga-step.ts`), and every call has a timeout. Some process resumes
- * abandoned sagas, and an operator handles parked ones. One pass over the steps takes less than 64 leases; otherwise
- * orchestrators can keep taking the saga from each other.
+ * Requirements: each service stores its outcomes (`saga-step.ts`), and every call has a timeout. At least one process
+ * resumes abandoned sagas, and an operator handles sagas that are parked after repeated failures. One pass over the
+ * steps takes less than 64 lease periods, or else orchestrators can keep taking the saga over from each other.
  *
- * Limits: there is no isolation. Other transactions see each step before the saga is decided; `lockFor` in `saga-step.ts`
- * only mitigates that.
+ * Limits: there is no isolation. Other transactions see each step's changes before the saga is decided. `lockFor` in
+ * `saga-step.ts` only mitigates that.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 
+/** A JSON value. */
 export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
 
-/** The orchestrator's own database; each statement is a transaction of its own, in any session. */
+/** The database that stores the saga log. Each statement runs in autocommit mode and can use any session. */
 export interface Log {
   query<Row>(
     statement: string,
@@ -33,56 +37,72 @@ export interface Log {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
-/** Asks a service, and ends by itself one day. Rejects when there is no answer, or one that is no outcome. */
+/**
+ * A function that calls an operation on a service. It must have a timeout, and reject if the service does not respond
+ * with a step outcome.
+ */
 export type Call = (service: string, operation: string, request: Json) => Promise<unknown>;
 
 /**
- * One step: what a service is asked to do, and what undoes it. The last step with a compensation may be the pivot, which
- * decides: its compensation only keeps it from being done, and answers 'done' when it comes too late. Steps without a
- * compensation stand behind all others; they must not be refused, and are asked until they are done.
+ * A saga step, which consists of a service operation and an optional compensation.
+ *
+ * The last step that has a compensation can be the pivot, which decides the saga's outcome. The pivot's compensation
+ * can only block the step, and returns 'done' if the step has already run.
+ *
+ * Steps without a compensation must come last and must never be refused. They are retried until they succeed or the
+ * saga is parked.
  */
 export interface SagaStep {
   readonly service: string;
   readonly operation: string;
   readonly compensation?: string;
-  /** Declares the last step with a compensation to be the pivot, which saves a durable log write. It must never be undone. */
+  /**
+   * Whether this step is the pivot. Only the last step with a compensation can be, and its service must never undo it.
+   * Declaring the pivot saves a durable log write.
+   */
   readonly pivot?: boolean;
 }
 
-/** How a step stands at its service, as both the step and its compensation answer; none of them changes by itself. */
+/** The outcome that a service returns for a step or its compensation. It changes only in response to a request. */
 export type StepOutcome =
   | { readonly state: 'done' }
   | { readonly state: 'refused'; readonly reason: string }
   | { readonly state: 'compensated' };
 
+/** The log, transport and retry settings of a saga orchestrator. */
 export interface Orchestrator {
   readonly log: Log;
   readonly call: Call;
   /**
-   * How long other orchestrators leave a saga alone, ms (default: 10,000). It is renewed for each retry. From the second takeover
-   * on, it doubles each time, up to 64 times its length, so that a slow saga can finish.
+   * Lease duration in milliseconds, during which no other orchestrator takes over the saga (default: 10,000). The lease
+   * is renewed for each retry. From the second takeover on, it doubles each time, up to 64 times this value, so that a
+   * slow saga can finish.
    */
   readonly lease?: number;
-  /** How often a step is asked that can still be given up (default: 4). */
+  /** Maximum number of attempts for a compensable step before the saga starts compensating (default: 4). */
   readonly tries?: number;
-  /** After how many failures in a row something that has to succeed is parked (default: 10). */
+  /** Maximum number of attempts for a compensation or a non-compensable step before parking the saga (default: 10). */
   readonly parkAfter?: number;
-  /** The pause before the second try, ms; it doubles from try to try, and each is random between half of it and all (default: 100). */
+  /**
+   * Initial retry backoff in milliseconds (default: 100). It doubles after each attempt, and the actual delay is a
+   * random 50–100% of the backoff.
+   */
   readonly backoff?: number;
-  /** The longest of these pauses, ms (default: 30,000). */
+  /** Maximum retry backoff in milliseconds (default: 30,000). */
   readonly longestPause?: number;
 }
 
-/** What the log has of a saga. */
+/** A saga's state as recorded in the log. */
 export interface SagaState {
-  /** Both 'done' and 'compensated' are the end. */
+  /** The current phase. 'done' and 'compensated' are final. */
   readonly state: 'running' | 'compensating' | 'done' | 'compensated';
-  /** Why it turned back. */
+  /** The reason that the saga started compensating, or null. */
   readonly reason: string | null;
-  /** What keeps failing: nobody goes on with it before {@link unparkSaga}. */
+  /** The failure that parked the saga, or null. A parked saga is not resumed until {@link unparkSaga} is called. */
   readonly parked: string | null;
 }
 
+/** SQL that creates the orchestrator's saga log. */
 export const sagaSchema = `
 CREATE TABLE IF NOT EXISTS saga (
   id text PRIMARY KEY,
@@ -100,34 +120,35 @@ CREATE INDEX IF NOT EXISTS saga_open ON saga (claimed_until) WHERE state IN ('ru
 const defaults = { lease: 10_000, tries: 4, parkAfter: 10, backoff: 100, longestPause: 30_000 };
 type Driver = Required<Orchestrator>;
 
-/** A saga in the hands of one orchestrator, for as long as the log has its epoch. */
+/** A saga that this orchestrator owns for as long as `epoch` matches the log. */
 interface Claimed {
   readonly id: string;
   readonly steps: readonly SagaStep[];
   readonly request: Json;
   readonly epoch: number;
   readonly state: 'running' | 'compensating';
-  /** While compensating, the first step to undo. While running, -1 once no step may be undone any more. */
+  /** The first step to undo while compensating. While running, it is -1 once the saga can no longer be compensated. */
   readonly undo_from: number | null;
 }
 
-/** SQL for the multiple of the lease that an epoch gets: 1, 1, 2, 4, and so on up to 64. */
+/** Returns SQL that computes an epoch's lease multiplier: 1, 1, 2, 4, and so on up to 64. */
 function leaseFactor(epoch: string): string {
   return `2 ^ least(greatest(${epoch} - 2, 0), 6)`;
 }
 
 const renewal = `claimed_until = now() + ($3 * ${leaseFactor('epoch')} + $4) * interval '1 ms'`;
 
-/** Another orchestrator has claimed the saga since. */
+/** The error thrown when another orchestrator has taken over the saga. */
 class TakenOver extends Error {}
-/** Something that has to succeed failed too often. */
+/** The error thrown to park a saga when an operation that must succeed does not. */
 class Stuck extends Error {}
 
 /**
- * Runs a saga to its end. Each step gets `{ saga, step, request }`. An `id` that was started before is not started again:
- * the state of that one is returned, as it is also when another orchestrator has taken the saga over.
- * @throws TypeError when a step with a compensation follows one without; the log's error. If the saga is in the log then,
- * it goes on with {@link resumeSagas} after the lease
+ * Starts a saga and runs it until it finishes or is parked. Each step receives `{ saga, step, request }`. If `id` has
+ * already been started, or another orchestrator takes over, the function returns the saga's current state.
+ * @throws TypeError if a step with a compensation follows a step without one.
+ * @throws the database's error if a query on the log fails. If the saga was already logged, {@link resumeSagas} resumes
+ * it after its lease expires.
  */
 export async function runSaga(
   orchestrator: Orchestrator,
@@ -149,10 +170,10 @@ export async function runSaga(
 }
 
 /**
- * Goes on with all sagas that are not at their end and that nobody drives, one after another: at the start of a process, and
- * again when {@link nextLeaseEnd} says so. Any number of processes may do it at once.
- * @returns the ids of those that it went on with, whatever became of them
- * @throws the log's error
+ * Resumes unfinished sagas whose leases have expired, one at a time. Call it at startup, and again after the delay that
+ * {@link nextLeaseEnd} returns. Any number of processes can call it concurrently.
+ * @returns the IDs of the resumed sagas, regardless of their outcomes.
+ * @throws the database's error if a query on the log fails.
  */
 export async function resumeSagas(orchestrator: Orchestrator): Promise<string[]> {
   const by = { ...defaults, ...orchestrator };
@@ -173,8 +194,9 @@ export async function resumeSagas(orchestrator: Orchestrator): Promise<string[]>
 }
 
 /**
- * In how many ms the next saga may be gone on with, if nobody claims it anew; undefined when all are at their end or parked.
- * @throws the log's error
+ * Returns the milliseconds until the next saga lease expires, or undefined if all sagas are finished or parked. The
+ * lease may be renewed before then.
+ * @throws the database's error if a query on the log fails.
  */
 export async function nextLeaseEnd(log: Log): Promise<number | undefined> {
   const { rows } = await log.query<{ ms: number | null }>(
@@ -185,7 +207,10 @@ export async function nextLeaseEnd(log: Log): Promise<number | undefined> {
   return ms === null ? undefined : Math.max(0, ms);
 }
 
-/** All sagas that are parked, with what keeps failing. @throws the log's error */
+/**
+ * Returns all parked sagas, each with the failure that parked it.
+ * @throws the database's error if a query on the log fails.
+ */
 export async function parkedSagas(log: Log): Promise<{ readonly id: string; readonly parked: string }[]> {
   const { rows } = await log.query<{ id: string; parked: string }>(
     'SELECT id, parked FROM saga WHERE parked IS NOT NULL ORDER BY id',
@@ -194,9 +219,9 @@ export async function parkedSagas(log: Log): Promise<{ readonly id: string; read
 }
 
 /**
- * Gives a parked saga back to {@link resumeSagas}, once somebody has seen to what kept failing.
- * @returns false when it was not parked
- * @throws the log's error
+ * Makes a parked saga available to {@link resumeSagas} again. Call it after fixing the cause of the failure.
+ * @returns false if the saga was not parked.
+ * @throws the database's error if a query on the log fails.
  */
 export async function unparkSaga(log: Log, id: string): Promise<boolean> {
   const { rowCount } = await log.query(
@@ -222,18 +247,23 @@ async function drive(by: Driver, saga: Claimed): Promise<SagaState> {
   }
 }
 
-/** Runs all steps from `first` on. @returns the step from which to compensate, as the log has it; null when all are done */
+/**
+ * Runs the steps in order, starting at index `first`.
+ * @returns the logged index of the first step to compensate, or null if all steps are done.
+ */
 async function forward(by: Driver, saga: Claimed, first: number): Promise<number | null> {
   const last = lastCompensable(saga);
   for (const [i, { service, operation, compensation }] of saga.steps.entries()) {
     if (i < first) continue;
-    // Otherwise a successor that cannot reach an earlier service would compensate a saga whose irreversible steps have run.
+    // Log the point of no return. Otherwise, an orchestrator that takes over and cannot reach an earlier service would
+    // compensate a saga whose irreversible steps have already run.
     if (!compensation && isReversible(saga.steps[i - 1])) await note(by, saga, 'undo_from = -1');
     const outcome = await ask(by, saga, i, operation, compensation ? by.tries : by.parkAfter);
     if (outcome.state === 'done') continue;
     const reason = `${service} ${operation}: ${outcome.state === 'compensated' ? 'it was compensated' : outcome.reason}`;
     if (!compensation) throw new Stuck(reason);
-    // Nobody can have gone beyond a step that is refused. Beyond one of which we do not know, somebody may have.
+    // No orchestrator can have run past a refused step. In any other case, another orchestrator may have run later
+    // steps, so those must be compensated too.
     const undoFrom = outcome.state === 'refused' ? i - 1 : last;
     await note(by, saga, `state = 'compensating', undo_from = $3, reason = $4`, undoFrom, reason);
     return undoFrom;
@@ -241,7 +271,11 @@ async function forward(by: Driver, saga: Claimed, first: number): Promise<number
   return null;
 }
 
-/** Compensates all steps from `undoFrom` to the first. @returns null; the pivot's place when it is done, and nothing was compensated */
+/**
+ * Compensates the steps in reverse order, starting at index `undoFrom`.
+ * @returns null once compensation is complete, or the pivot's index if the pivot was already done. In that case,
+ * nothing was compensated.
+ */
 async function backward(by: Driver, saga: Claimed, undoFrom: number): Promise<number | null> {
   for (let i = undoFrom; i >= 0; i -= 1) {
     const { service, compensation = '' } = saga.steps[i] as SagaStep;
@@ -263,7 +297,10 @@ function isReversible(step: SagaStep | undefined): boolean {
   return Boolean(step?.compensation && !step.pivot);
 }
 
-/** Asks until there is an outcome. An error is none: the step may be done, or may be done later. */
+/**
+ * Calls a service until it returns an outcome, making at most `tries` attempts. An error is not an outcome, because the
+ * step may have run or may still run.
+ */
 async function ask(
   by: Driver,
   { id, steps, request, epoch }: Claimed,
@@ -292,7 +329,10 @@ function outcomeIn(reply: unknown): StepOutcome {
   return reply as StepOutcome;
 }
 
-/** Writes to the saga's row. @throws TakenOver when the saga is in another's hands */
+/**
+ * Updates the saga's row in the log.
+ * @throws TakenOver if another orchestrator has claimed the saga.
+ */
 async function note(
   { log }: Driver,
   { id, epoch }: Pick<Claimed, 'id' | 'epoch'>,
@@ -308,7 +348,10 @@ async function note(
   if (rowCount === 0) throw new TakenOver();
 }
 
-/** Records the end. It waits for the disk only if a saga that is resumed after losing this write could end differently. */
+/**
+ * Records the saga's final state. It waits for a disk flush only if losing this write could make the resumed saga end
+ * differently.
+ */
 async function end(by: Driver, { id, epoch, steps }: Claimed, state: 'done' | 'compensated'): Promise<SagaState> {
   const mustBeDurable = state === 'done' && isReversible(steps.at(-1));
   const skipFlush = mustBeDurable ? '' : " AND set_config('synchronous_commit', 'off', true) = 'off'";
@@ -329,7 +372,7 @@ function unlessTakenOver(error: unknown): void {
   if (!(error instanceof TakenOver)) throw error;
 }
 
-/** Text for any thrown value. `String` throws for some, such as an object without a prototype. */
+/** Converts any thrown value to text. `String` throws for some values, such as an object without a prototype. */
 function describe(error: unknown): string {
   try {
     return String(error instanceof Error ? error.message : error);

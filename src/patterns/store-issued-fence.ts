@@ -1,28 +1,32 @@
 /**
- * A lock on a Redis that may be failed over, with fencing tokens from the store that it protects.
+ * A Redis lock whose fencing tokens are issued by the protected store, so that they survive a Redis failover.
  *
- * Tokens that Redis counts go back when a replica is promoted that had not heard of them. Here the store counts: who wants
- * the lock reads the row's token first, takes the lock, and then moves the token on, if it is still the one that was read.
- * Who took the lock before and is late finds it moved, and so does everybody of whom Redis has forgotten: whatever Redis
- * loses, tokens are in the order in which the lock was won, since each was read before that and moved after it.
+ * A counter in Redis can go backward when a lagging replica is promoted, so this pattern keeps the counter in the
+ * store. A client acquires the lock in three steps:
+ * 1. Read the row's current fencing token.
+ * 2. Acquire the Redis lock, as in `redis-lock.ts`.
+ * 3. Increment the token with a compare-and-set, as in optimistic locking. If the token has changed, start over.
  *
- * Source: fencing tokens, Martin Kleppmann, "How to do distributed locking",
- * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html; the store's part is a compare-and-set, as in
- * optimistic locking. The lock itself is as in `redis-lock.ts`.
+ * The compare-and-set fails for a client that has been overtaken, whether the client was slow or Redis lost its lock.
+ * Because each token is read before the lock is acquired and incremented afterward, tokens always follow acquisition
+ * order.
  *
- * What it promises: of two that think they have the lock, the store takes writes only from the later one, whatever Redis has
- * lost and whichever answers were.
+ * Source: Martin Kleppmann, "How to do distributed locking",
+ * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
  *
- * Under which conditions: everybody who writes shows the token, by `writeFenced` in `fenced-write.ts`; the row is there; and the
- * store keeps what it commits.
+ * Guarantees: if two clients both believe that they hold the lock, the store accepts writes only from the later one,
+ * even if Redis has lost data or responses have been dropped.
  *
- * Where it is not enough: it does not promise that there is only one holder. Redis saves the store from contention; it is the
- * store that decides.
+ * Requirements: every writer passes its token to `writeFenced` (`fenced-write.ts`), the row exists, and the store is
+ * durable.
+ *
+ * Limits: mutual exclusion is not guaranteed. The Redis lock only reduces contention, and safety comes from the store's
+ * token check.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** The commands of Redis that the lock needs; a connection of ioredis has them, to one Redis or to a cluster. */
+/** The Redis commands that the lock needs. An ioredis `Redis` or `Cluster` client implements this interface. */
 export interface RedisCommands {
   get(key: string): Promise<string | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
@@ -30,7 +34,7 @@ export interface RedisCommands {
   set?: ((key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX') => Promise<'OK' | null>) | object;
 }
 
-/** A connection to Postgres. */
+/** A connection to the Postgres database that issues the fencing tokens. */
 export interface Sql {
   query<Row>(
     statement: string,
@@ -38,26 +42,29 @@ export interface Sql {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number | null }>;
 }
 
+/** Options for {@link acquireStoreFencedLock}. */
 export interface StoreFencedLockOptions {
-  /** Length of the lease, whole ms. */
+  /** Lease duration in whole milliseconds. */
   readonly ttl: number;
-  /** Longest pause between two tries, ms; each is random between half of it and all. */
+  /** Maximum delay between attempts in milliseconds (default: 50). Each delay is a random 50–100% of this value. */
   readonly retry?: number;
-  /** Gives up the wait, also for an answer of either server. */
+  /** A signal that cancels the acquisition, even while a request to Redis or Postgres is in flight. */
   readonly signal?: AbortSignal;
 }
 
+/** An acquired Redis lock with a fencing token issued by the store. */
 export interface StoreFencedLock {
   readonly key: string;
-  /** 20 random bytes in hex: the key's value while the lock is ours. */
+  /** The owner token (20 random bytes in hex), which is the key's value while this client holds the lock. */
   readonly token: string;
-  /** Higher than that of everybody who won the lock before. */
+  /** The fencing token, which is higher than that of every previous holder. */
   readonly fence: number;
-  /** Until when the lock is ours at the latest, on the clock of `performance.now()`, ms. */
+  /** The time after which the lock must be treated as lost, in milliseconds on the `performance.now()` clock. */
   readonly validUntil: number;
 }
 
-// For how long the lock is ours, ms; 0: it is another's. It may be ours already, by a request whose answer was lost.
+// Returns the remaining lease in milliseconds, or 0 if another client holds the lock. The caller may already hold the
+// lock if an earlier request succeeded but its response was lost.
 const acquireScript = `
 if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
   return tonumber(ARGV[2])
@@ -73,22 +80,26 @@ if redis.call('get', KEYS[1]) == ARGV[1] then
 end
 return 0`;
 
-/** What Redis answers while it starts, fails over or is too busy; its other errors do not pass. */
+/** Matches the transient errors that Redis returns while it is starting, failing over or overloaded. */
 const passing = /LOADING|READONLY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|BUSY|MISCONF|NOREPLICAS|OOM/;
 
 /** The longest delay that `setTimeout` supports, in ms. A longer one fires immediately. */
 const maxDelay = 2 ** 31 - 1;
 
-/** A lock that Redis has given, and the row's token as it was before that. */
+/** An acquired Redis lease, and the fencing token that was read from the row beforehand. */
 interface Taken {
   readonly read: number;
   readonly validUntil: number;
 }
 
 /**
- * Waits for the lock on the order `key`, which is its whole name in Redis, too. Connections to Redis that fail are outlived.
- * @throws the store's error; the signal's reason when the wait is given up; an error that Redis answers and will answer again.
- *   Nothing of the lock stays then in a Redis that can be reached
+ * Acquires the Redis lock for an order and gets a fencing token from the order's row. It waits until the lock is free,
+ * and retries Redis connection failures. Before throwing, the function sends a release, so no lock is left behind as
+ * long as Redis is reachable.
+ * @param key the order ID, which is also the lock's full key name in Redis.
+ * @throws the database's error if a query fails.
+ * @throws the signal's reason if it aborts.
+ * @throws the Redis error if a retry cannot fix it, for example when the key has the wrong type.
  */
 export async function acquireStoreFencedLock(
   redis: RedisCommands,
@@ -111,12 +122,12 @@ export async function acquireStoreFencedLock(
       redis.eval(releaseScript, 1, key, token).catch(() => {});
       throw signal?.aborted ? signal.reason : error;
     }
-    // Somebody has moved it on since: we are late, or Redis has given the lock to both of us.
+    // Either this client was too slow, or Redis granted the lock to two clients. Release the lock and start over.
     redis.eval(releaseScript, 1, key, token).catch(() => {});
   }
 }
 
-/** Waits until Redis gives the lock. */
+/** Reads the row's fencing token and then acquires the Redis lock, retrying until it succeeds. */
 async function take(
   redis: RedisCommands,
   sql: Sql,
@@ -124,7 +135,7 @@ async function take(
   token: string,
   { ttl, retry = 50, signal }: StoreFencedLockOptions,
 ): Promise<Taken> {
-  /** What was read before the first request whose outcome we do not know: it may have been granted. */
+  /** The token read before the first request with an unknown outcome. That request may have acquired the lock. */
   let unsure: number | undefined;
   for (;;) {
     const holder = await within(ttl, redis.get(key), signal).catch(unlessPassing);
@@ -132,7 +143,7 @@ async function take(
       const read = unsure ?? (await readFence(sql, key, signal));
       const sent = performance.now();
       const asked = redis.eval(acquireScript, 1, key, token, String(ttl));
-      // An answer that takes as long as the lease is worth nothing.
+      // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
       const left = await within(ttl, asked, signal).catch(unlessPassing);
       const validUntil = sent + Number(left ?? 0);
       if (performance.now() < validUntil) return { read, validUntil };
@@ -145,15 +156,16 @@ async function take(
 async function readFence(sql: Sql, key: string, signal: AbortSignal | undefined): Promise<number> {
   const asked = sql.query<{ fence: string }>('SELECT fence FROM orders WHERE id = $1', [key]);
   const { rows } = await within(undefined, asked, signal);
-  if (!rows[0]) throw new Error(`There is no order ${key}.`);
+  if (!rows[0]) throw new Error(`Order ${key} does not exist. Insert its row before acquiring the lock.`);
   return Number(rows[0].fence);
 }
 
 /**
- * Gives the lock up.
- * @param signal ends the wait for an answer
- * @returns false when it was not ours any more
- * @throws the error of the connection, or the signal's reason; the lock is then free at `validUntil` at the latest
+ * Releases a lock that was acquired with {@link acquireStoreFencedLock}.
+ * @param signal stops the wait for the response.
+ * @returns false if this client no longer held the lock, for example because the lease had expired.
+ * @throws the connection's error or the signal's reason if no response arrives. If the release did not reach Redis, the
+ * lock is freed when its lease expires.
  */
 export async function releaseStoreFencedLock(
   redis: RedisCommands,
@@ -164,17 +176,22 @@ export async function releaseStoreFencedLock(
   return Number(await within(undefined, redis.eval(releaseScript, 1, lock.key, lock.token), signal)) === 1;
 }
 
-/** What may be otherwise at the next try is let pass: no answer, or one of a Redis that will be well. @throws every other error */
+/**
+ * Ignores errors that a retry may fix (connection errors, timeouts and transient Redis errors) and rethrows the rest.
+ */
 function unlessPassing(error: unknown): void {
   if (error instanceof Error && error.name === 'ReplyError' && !passing.test(error.message)) throw error;
 }
 
-/** Waits for an answer, but not for longer than `limit` ms, and not when the signal ends the wait. @throws its reason */
+/**
+ * Waits for a response for at most `limit` milliseconds.
+ * @throws Error if the wait times out, or the signal's reason if it aborts.
+ */
 function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (limit === undefined && !signal) return answer;
   return new Promise((resolve, reject) => {
     const giveUp = (): void =>
-      end(() => reject(signal?.aborted ? signal.reason : new Error(`No answer within ${limit} ms.`)));
+      end(() => reject(signal?.aborted ? signal.reason : new Error(`No response within ${limit} ms.`)));
     const timer = limit === undefined ? undefined : setTimeout(giveUp, Math.min(limit, maxDelay));
     const end = (settle: () => void): void => {
       clearTimeout(timer);
@@ -190,7 +207,9 @@ function within<T>(limit: number | undefined, answer: Promise<T>, signal: AbortS
   });
 }
 
-/** node-redis has methods with the same names, but silently ignores positional arguments such as `NX`. */
+/**
+ * Rejects node-redis clients, which have the same method names but silently ignore positional arguments such as `NX`.
+ */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -1,26 +1,27 @@
 /**
- * A consumer of a Redis stream that keeps the order of each key: messages of one key are taken one after the other, those of
- * different keys side by side, and what a dead consumer of the group has left is taken over. What is done with a message is
- * the business of `take`, which must expect each more than once: `message-inbox.ts` has one that does.
+ * A Redis Streams consumer that preserves message order per key. It processes different keys in parallel, and takes
+ * over the pending messages of crashed consumers in its group. Messages are passed to a `take` callback, which must
+ * tolerate duplicates. `message-inbox.ts` provides such a callback.
  *
  * Source: consumer groups, https://redis.io/docs/latest/develop/data-types/streams/
  *
- * Guarantees: a message is acknowledged only after `take` has reported it done, and a key is in only one call of `take` at a
- * time. A blocked key cannot fill the consumer: after a second, its backlog is left pending in Redis and read again later.
+ * Guarantees: a message is acknowledged only after `take` has reported it as done, and concurrent calls to `take` never
+ * share a key. A blocked key cannot fill the consumer's buffer. After one second, its backlog is left pending in Redis
+ * and reread later.
  *
- * Requirements: Redis 6.2 or later keeps the stream until its messages are acknowledged. If a reply is lost, its messages are
- * delivered again after `idle` ms.
+ * Requirements: Redis is version 6.2 or later, and keeps each message until it is acknowledged. If the response to a
+ * read is lost, its messages are redelivered after `idle` milliseconds.
  *
- * Limits: another consumer may hold the next message of a key, or take over one that is in progress for longer than `idle`;
- * `take` must detect both. A slow call of `take` delays all keys in that call. Reading pauses while `most` different keys are
- * blocked, as they are during a database outage.
+ * Limits: another consumer may hold a key's next message, or take over a message that has been in progress for longer
+ * than `idle`. `take` must detect both cases. A slow call to `take` delays all keys in that call. Reading pauses while
+ * `most` different keys are blocked, for example during a database outage.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
 /**
- * The commands of Redis that a consumer needs; a connection of ioredis has them. It is the consumer's alone, since everything
- * else on it would wait whenever the consumer waits for messages.
+ * The Redis commands that a consumer needs. An ioredis client implements this interface. Give each consumer a dedicated
+ * connection, because its blocking reads would delay other commands.
  */
 export interface ConsumerStreams {
   xgroup(create: 'CREATE', stream: string, group: string, from: string, make: 'MKSTREAM'): Promise<unknown>;
@@ -58,87 +59,95 @@ export interface ConsumerStreams {
   xack(stream: string, group: string, ...ids: string[]): Promise<number>;
 }
 
+/** A message with an ordering key and a sequence number. */
 export interface Message {
   readonly key: string;
-  /** 1 is the key's first. */
+  /** The message's sequence number within its key, starting at 1. */
   readonly number: number;
   readonly payload: string;
 }
 
 /**
- * Whether a message was tried before: 'perhaps' by a consumer that did not come to tell of it, or by this one before it
- * began anew; 'here', and it failed.
+ * The retry status of a delivered message.
+ * - 'never': the message has not been attempted.
+ * - 'perhaps': another consumer, or this one before a restart, may have attempted it without reporting a result.
+ * - 'here': this consumer attempted it and failed.
  */
 export type Tried = 'never' | 'perhaps' | 'here';
 
-/** A message as it is handed over. */
+/** A delivered message and its retry status. */
 export interface Delivery {
   readonly message: Message;
   readonly tried: Tried;
 }
 
 /**
- * Does what messages ask for, those of a key one after the other. If it throws, the messages count as failed.
- * @returns for each of them 'done': whatever has become of it, it need not come again; 'failed': to be tried again; 'early':
- * one before it is not done yet
+ * A handler that processes a batch of messages, in order within each key. If it throws, the messages count as failed.
+ * @returns one result per message: 'done' to acknowledge it, 'failed' to retry it, or 'early' if an earlier message
+ * with the same key is not done yet.
  */
 export type Take = (deliveries: readonly Delivery[]) => Promise<readonly ('done' | 'failed' | 'early')[]>;
 
+/** Options for {@link StreamConsumer}. */
 export interface ConsumerOptions {
   readonly stream: string;
   readonly group: string;
-  /** The consumer's name in its group, which no other that is alive has. */
+  /** The consumer's name, which must be unique among the group's running consumers. */
   readonly name: string;
-  /** Pause after the first try that failed, ms (default: 100); it doubles with each, up to ten times as much. */
+  /** Initial retry delay in milliseconds (default: 100). It doubles after each failure, up to ten times this value. */
   readonly retry?: number;
-  /** A message that a consumer has had for so long without an end is taken from it, ms (default: 30,000). */
+  /** Time in milliseconds before another consumer's unacknowledged message is taken over (default: 30,000). */
   readonly idle?: number;
-  /** How many are taking messages at a time (default: 8). All messages of a key go to one of them. */
+  /** Maximum number of concurrent calls to `take` (default: 8). Messages with the same key go to the same call. */
   readonly parallel?: number;
-  /** Reading pauses while this many messages are in memory, not counting stuck calls of `take` (default: 100). */
+  /** The number of buffered messages at which reading pauses, not counting stuck calls to `take` (default: 100). */
   readonly most?: number;
-  /** Receives the errors of Redis and of `take`, except the one that `turn` throws. The consumer continues afterwards. */
+  /**
+   * A callback that receives errors from Redis and `take`, except any error that `turn` throws. The consumer continues
+   * after an error.
+   */
   readonly failed?: (error: unknown) => void;
 }
 
-/** So long an answer may be late once the consumer is to end, ms. */
+/** Grace period for work in progress after an abort, in milliseconds. */
 const patience = 1000;
-/** How often the consumer checks on running calls of `take`, ms. */
+/** Interval between checks on running calls to `take`, in milliseconds. */
 const pollInterval = 50;
-/** A key that makes no progress for this long must make room for others, ms. */
+/** Time in milliseconds without progress after which a key must make room for other keys. */
 const blockedAfter = 1000;
 
-/** A message in hand. */
+/** A buffered message. */
 interface Entry {
-  /** Of the stream. */
+  /** The stream entry ID. */
   readonly id: string;
   readonly message: Message;
   tried: Tried;
 }
 
-/** What is in hand of one key, by number. */
+/** The buffered messages of one key, sorted by sequence number. */
 interface Lane {
   readonly key: string;
   entries: Entry[];
-  /** When its first is tried next, on the clock of `performance.now()`, ms. */
+  /** Time of the next attempt, in milliseconds on the `performance.now()` clock. */
   due: number;
-  /** Tries of its first that came to nothing. */
+  /** The number of unsuccessful attempts for the lane's first message. */
   vain: number;
   /** The entries that `take` is working on. */
   active: readonly Entry[];
-  /** When the lane was created or last completed a message, on the clock of `performance.now()`, ms. */
+  /** Time when the lane was created or last completed a message, in milliseconds on the `performance.now()` clock. */
   progressed: number;
   /** Whether entries were dropped from memory. They are still pending in Redis. */
   evicted: boolean;
 }
 
+/** A consumer group member that processes each key's messages in order, and different keys in parallel. */
 export class StreamConsumer {
   readonly #streams: ConsumerStreams;
   readonly #take: Take;
   readonly #options: Required<ConsumerOptions>;
   readonly #lanes = new Map<string, Lane>();
   readonly #inHand = new Set<string>();
-  /** Where in the stream it reads next: first what this name was given before and did not acknowledge, then '>', what is new. */
+  /** The next read position. It moves through this consumer's pending messages, then becomes '>' for new messages. */
   #from = '0-0';
   /** Whether the next read must start again at this consumer's first pending message. */
   #rewind = false;
@@ -179,7 +188,7 @@ export class StreamConsumer {
     await this.#acknowledge(signal).catch(() => {});
   }
 
-  /** Makes the group where there is none, and begins with what was given to this name before. */
+  /** Creates the consumer group if it does not exist, and rewinds to this consumer's first pending message. */
   async open(): Promise<void> {
     const { stream, group } = this.#options;
     this.#from = '0-0';
@@ -189,10 +198,12 @@ export class StreamConsumer {
   }
 
   /**
-   * Receives what there is, or comes within `wait` ms, takes what is due, and acknowledges what is done.
-   * @param signal ends the wait for Redis and for `take` after one more second
-   * @returns how many messages it is done with
-   * @throws the error of Redis, the signal's reason, or the first error of `take` once the other messages are acknowledged
+   * Runs one processing cycle. It waits up to `wait` milliseconds for messages, processes those that are due, and
+   * acknowledges those that are done.
+   * @param signal stops the wait for Redis and for `take` after a one-second grace period.
+   * @returns the number of messages acknowledged.
+   * @throws a Redis error or the signal's reason.
+   * @throws the first error from `take`, after the other messages have been acknowledged.
    */
   async turn(wait: number, signal?: AbortSignal): Promise<number> {
     const errors: unknown[] = [];
@@ -207,7 +218,7 @@ export class StreamConsumer {
     }
   }
 
-  /** Reads messages, and distributes the keys that are due over the free calls of `take`. */
+  /** Reads messages and distributes the due keys across new calls to `take`, up to the concurrency limit. */
   async #startWork(wait: number, signal: AbortSignal | undefined, failed: (error: unknown) => void): Promise<void> {
     const { stream, group, parallel } = this.#options;
     const gone = performance.now() >= this.#claimDue ? await untilAfter(signal, patience, this.#claim()) : [];
@@ -229,7 +240,7 @@ export class StreamConsumer {
     }
   }
 
-  /** How many more messages fit. A key whose call of `take` is stuck counts as one message. */
+  /** Returns how many more messages fit in the buffer. A key whose call to `take` is stuck counts as one message. */
   #room(): number {
     const blockedSince = performance.now() - blockedAfter;
     let room = this.#options.most - this.#inHand.size;
@@ -240,7 +251,7 @@ export class StreamConsumer {
     return room;
   }
 
-  /** When there is work to do even if no message arrives. */
+  /** Returns the next time that work is due even if no message arrives. */
   #nextDue(): number {
     if (this.#done.length > 0 || this.#running.size > 0) return 0;
     let next = this.#claimDue;
@@ -248,7 +259,7 @@ export class StreamConsumer {
     return next;
   }
 
-  /** @returns how many messages it acknowledged */
+  /** Acknowledges the completed messages and returns their count. */
   async #acknowledge(signal: AbortSignal | undefined): Promise<number> {
     const { stream, group } = this.#options;
     const count = this.#done.length;
@@ -269,12 +280,15 @@ export class StreamConsumer {
     }
   }
 
-  /** What consumers have had for too long, which may be dead. What is in our own hand is among it, and known. */
+  /**
+   * Claims messages that have been pending for too long, because their consumer may have crashed. Messages that are
+   * already buffered here are skipped.
+   */
   async #claim(): Promise<string[]> {
     const { stream, group, name, idle, most } = this.#options;
     const answer = await this.#streams.xautoclaim(stream, group, name, idle, this.#claimFrom, 'COUNT', most);
     const [next, claimed] = answer as [string, (RawEntry | null)[]];
-    // Redis 6.2 has null for what is pending and was deleted.
+    // Redis 6.2 returns null for a pending entry that has been deleted.
     const entries = claimed.filter((entry) => entry !== null);
     this.#claimFrom = next;
     if (next === '0-0') this.#claimDue = performance.now() + idle / 2;
@@ -288,7 +302,7 @@ export class StreamConsumer {
     const from = this.#from;
     const asked = ['GROUP', group, name, 'COUNT', count] as const;
     const wanted = ['STREAMS', stream, from] as const;
-    // To Redis, BLOCK 0 means for ever.
+    // Omit BLOCK for a zero wait, because BLOCK 0 waits forever.
     const answer = await (ms > 0
       ? this.#streams.xreadgroup(...asked, 'BLOCK', ms, ...wanted)
       : this.#streams.xreadgroup(...asked, ...wanted));
@@ -298,7 +312,7 @@ export class StreamConsumer {
     return entries.length === 0 ? this.#read(ms, count) : this.#receive(entries, 'perhaps');
   }
 
-  /** Puts entries into the lanes of their keys. @returns ids of those that the stream has lost */
+  /** Adds entries to their keys' lanes, and returns the IDs of entries that have been deleted from the stream. */
   #receive(entries: readonly RawEntry[], tried: Tried): string[] {
     for (const [id, fields] of entries) {
       if (fields === null || this.#inHand.has(id)) continue;
@@ -349,7 +363,10 @@ export class StreamConsumer {
     for (const entry of entries) if (fateOf.get(entry) === 'done') this.#done.push(entry.id);
   }
 
-  /** The lane's first is tried again later. What is early waits for one that may be under way elsewhere: it looks sooner. */
+  /**
+   * Schedules a retry of the lane's first message. An 'early' message is retried sooner than a failed one, because
+   * another consumer may already be processing its predecessor.
+   */
   #wait(lane: Lane, first: Entry, failed: boolean): void {
     const { retry } = this.#options;
     if (failed) first.tried = 'here';
@@ -361,10 +378,10 @@ function newLane(key: string): Lane {
   return { key, entries: [], due: 0, vain: 0, active: [], progressed: performance.now(), evicted: false };
 }
 
-/** An entry of a stream as Redis tells it; without fields when it is pending and has been deleted. */
+/** A stream entry as Redis returns it. The fields are null for a pending entry that has been deleted. */
 type RawEntry = readonly [id: string, fields: readonly string[] | null];
 
-/** An entry without key and number is the only one of its own key. */
+/** Parses a stream entry. Without a valid key and sequence number, it uses the entry ID as the key. */
 function messageOf(id: string, list: readonly string[]): Message {
   const fields = new Map<string, string>();
   for (let i = 0; i + 1 < list.length; i += 2) fields.set(list[i] ?? '', list[i + 1] ?? '');
@@ -374,7 +391,10 @@ function messageOf(id: string, list: readonly string[]): Message {
   return { key: numbered ? key : id, number: numbered ? number : 1, payload: fields.get('payload') ?? '' };
 }
 
-/** Resolves as `work` does; but after the signal only for `ms` more, since a server may be silent. @throws the signal's reason */
+/**
+ * Waits for `work`, but for at most `ms` milliseconds after the signal aborts, because a server may never respond.
+ * @throws the signal's reason if that grace period ends first.
+ */
 function untilAfter<T>(signal: AbortSignal | undefined, ms: number, work: Promise<T>): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {
@@ -407,7 +427,7 @@ function report(failed: (error: unknown) => void, error: unknown): void {
   );
 }
 
-/** node-redis has methods with similar names, but different arguments and replies. */
+/** Rejects node-redis clients, whose methods have similar names but different arguments and responses. */
 function refuseNodeRedis(redis: object): void {
   if ('evalSha' in redis) throw new TypeError('This pattern does not support node-redis. Pass an ioredis client.');
 }

@@ -1,29 +1,34 @@
 /**
- * TCC, the coordinator: asks services to try their parts of a transaction, and when all have reserved theirs, to confirm
- * them; otherwise to cancel them. One row in its log is the decision to confirm, and what is not decided is cancelled.
+ * A TCC (Try-Confirm-Cancel) coordinator. It sends Try to every branch of a transaction. If all branches reserve their
+ * resources, it logs the decision in a single row and sends Confirm. Otherwise it sends Cancel. The participant side is
+ * in `tcc-participant.ts`.
  *
- * Sources: P. Helland, "Life beyond Distributed Transactions: an Apostate's Opinion", CIDR 2007; Seata's TCC mode,
- * https://seata.apache.org/docs/user/mode/tcc. Seata's coordinator writes down each transaction before it begins; here the
- * services say what is open with them, as Postgres does of what is prepared, and so cancelling is presumed, as aborting is in
- * `two-phase-commit.ts`. What the services promise is in `tcc-participant.ts`.
+ * Unlike Seata's coordinator, this one does not log a transaction before starting it. Recovery queries the services for
+ * their open branches, and cancels any transaction that has no logged decision. This is the same approach as presumed
+ * abort in `two-phase-commit.ts`.
  *
- * Guarantees: once a recovery has run, all branches are confirmed or all are cancelled, whenever the coordinator or a
- * service crashes. No transaction waits in the meantime, although reserved resources are unavailable. Works behind
- * PgBouncer in transaction mode.
+ * Sources:
+ * - P. Helland, "Life beyond Distributed Transactions: an Apostate's Opinion", CIDR 2007
+ * - Seata's TCC mode: https://seata.apache.org/docs/user/mode/tcc
  *
- * Requirements: the log is durable, the services behave like `tcc-participant.ts`, and every call has a timeout. Recovery
- * runs periodically, with an `olderThan` above the duration of a normal transaction; it cancels slower ones.
+ * Guarantees: after recovery, either all branches are confirmed or all are canceled, no matter when the coordinator or
+ * a service crashed. Other transactions are not blocked in the meantime, although reserved resources are unavailable.
+ * Works behind PgBouncer in transaction mode.
  *
- * Limits: there is no isolation. Between the first and the last confirmation, other transactions see only some of the
+ * Requirements: the log is durable, the services behave like `tcc-participant.ts`, and every call has a timeout.
+ * Recovery runs periodically. Its `olderThan` must exceed the duration of a normal transaction, because it cancels
+ * slower ones.
+ *
+ * Limits: there is no isolation. Between the first and the last Confirm, other transactions see only some of the
  * changes, but none that will be undone.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** What JSON can carry. */
+/** A JSON value. */
 export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
 
-/** The coordinator's own database. */
+/** The database that stores the coordinator's decision log. */
 export interface Log {
   query<Row>(
     statement: string,
@@ -32,50 +37,63 @@ export interface Log {
 }
 
 /**
- * Asks a service for `try`, `confirm`, `cancel` or `open`. It ends, with the reply or with an error that leaves open what
- * happened.
+ * A function that calls a service's `try`, `confirm`, `cancel` or `open` operation. It must have a timeout. If it
+ * rejects, the operation's outcome is unknown.
  */
 export type Call = (service: string, operation: string, request: Json) => Promise<unknown>;
 
-/** A part of a transaction: what a service is asked to reserve. One service may have several. */
+/**
+ * One branch of a TCC transaction, which is a reservation request for one service. A transaction can have several
+ * branches in the same service.
+ */
 export interface TccBranch {
   readonly service: string;
   readonly request: Json;
 }
 
+/** Options for {@link TccCoordinator}. */
 export interface TccOptions {
-  /** How often a service is asked to confirm or to cancel before it is left to the next recovery (default: 5). */
+  /** Maximum number of attempts for a Confirm or Cancel before it is left to the next recovery run (default: 5). */
   readonly attempts?: number;
-  /** Pause before the second attempt, ms; twice as long before each one after it (default: 20). */
+  /** Initial retry delay in milliseconds (default: 20). It doubles after each attempt. */
   readonly retry?: number;
 }
 
+/** The coordinator's decision for a TCC transaction. */
 export type TccOutcome = 'confirm' | 'cancel';
 
-/** A transaction that is decided. */
+/** The result of a TCC transaction that the coordinator decided to confirm. */
 export interface TccConfirmed {
   readonly id: string;
-  /** Services that have not said that they have confirmed. Those that could not be asked are by the next recovery. */
+  /** The services that have not acknowledged Confirm. The next recovery run retries those that were unreachable. */
   readonly untold: readonly string[];
 }
 
-/** What a recovery has found open, by the transactions' names. */
+/** The result of a recovery run, with the IDs of the transactions that it confirmed or canceled. */
 export interface TccRecovery {
   readonly confirmed: readonly string[];
   readonly cancelled: readonly string[];
-  /** Services that did not say what is open with them, or that it is closed now: something of it may be left there. */
+  /**
+   * The services that failed to list their open branches or to acknowledge a decision. Branches may remain open there.
+   */
   readonly untold: readonly string[];
 }
 
-/** No service does its part, or will. The message says why. */
+/**
+ * The error thrown when a TCC transaction is canceled, so that none of its branches will be confirmed. The message
+ * gives the reason.
+ */
 export class TccCancelled extends Error {}
 
-/** The log did not answer: nobody knows whether it is decided. What is reserved stays so until a recovery has asked again. */
+/**
+ * The error thrown when a TCC transaction's outcome is unknown because the decision log is unavailable. Resources stay
+ * reserved until recovery resolves the transaction.
+ */
 export class TccInDoubt extends Error {}
 
 /**
- * The log of decisions, in any database that keeps what it commits. A transaction that is not in it is not decided; the
- * first who writes it there decides.
+ * SQL that creates the coordinator's decision log, which can be in any durable database. A transaction is undecided
+ * until it has a row, and the first process to insert that row decides the outcome.
  */
 export const tccLog = `
 CREATE TABLE IF NOT EXISTS tcc_decisions (
@@ -84,12 +102,13 @@ CREATE TABLE IF NOT EXISTS tcc_decisions (
   decided timestamptz NOT NULL DEFAULT clock_timestamp()
 )`;
 
-/** A branch at its service. */
+/** A branch ID and the service that owns the branch. */
 interface Asked {
   readonly service: string;
   readonly branch: string;
 }
 
+/** A coordinator that runs TCC transactions and recovers unfinished ones. */
 export class TccCoordinator {
   readonly #name: string;
   readonly #services: readonly string[];
@@ -99,10 +118,10 @@ export class TccCoordinator {
   readonly #retry: number;
 
   /**
-   * @param name of all coordinators that share their transactions: any of them recovers what another has left, and none
-   * touches those of another name. Without a colon
-   * @param services all that its transactions may reach
-   * @param log where the table `tcc_decisions` is
+   * @param name the coordinator group's name, which must not contain a colon. Coordinators with the same name recover
+   * each other's transactions and ignore all others.
+   * @param services all services that can take part in a transaction.
+   * @param log the database that contains the `tcc_decisions` table.
    */
   constructor(name: string, services: readonly string[], log: Log, call: Call, options: TccOptions = {}) {
     const { attempts = 5, retry = 20 } = options;
@@ -115,34 +134,38 @@ export class TccCoordinator {
   }
 
   /**
-   * Does all branches, or none. Resolves when the decision to confirm is in the log and all services that could be reached
-   * have carried it out.
-   * @throws TccCancelled, TccInDoubt; Error when a recovery would not look for one of the services
+   * Runs a TCC transaction, confirming either all of its branches or none. Resolves once the decision to confirm is
+   * logged and every reachable service has applied it.
+   * @throws TccCancelled if a Try fails, or the transaction is canceled before the decision to confirm is logged.
+   * @throws TccInDoubt if the decision log is unavailable.
+   * @throws Error if a branch uses a service that was not passed to the constructor, because recovery would miss it.
    */
   async run(branches: readonly TccBranch[]): Promise<TccConfirmed> {
     const stranger = branches.find(({ service }) => !this.#services.includes(service));
-    if (stranger) throw new Error(`${this.#name} does not know a service ${stranger.service}.`);
+    if (stranger) throw new Error(`${this.#name} has no service named ${stranger.service}. Add it to 'services'.`);
     const id = `${this.#name}:${uniqueName()}`;
     const asked = branches.map(({ service }, i) => ({ service, branch: `${id}:${i}` }));
     const refusals = await Promise.all(asked.map((one, i) => this.#try(one, branches[i]?.request ?? null)));
     const refusal = refusals.find((reason) => reason !== undefined);
     if (refusal !== undefined) {
-      // Nothing is written down: it is what everybody presumes. Also told to those that have refused or not answered: a try
-      // that is still on its way has to find that it comes too late.
+      // No log write is needed, because an undecided transaction is presumed canceled. Send Cancel even to branches
+      // that refused or did not respond, so that a Try that is still in flight is rejected when it arrives.
       await this.#tell(asked, 'cancel');
-      throw new TccCancelled(`${id} was cancelled: ${refusal}`);
+      throw new TccCancelled(`${id} was canceled: ${refusal}`);
     }
     const outcome = await this.#decided(id);
     const untold = await this.#tell(asked, outcome);
     if (outcome === 'confirm') return { id, untold };
-    throw new TccCancelled(`${id} was given up by a recovery before it was decided.`);
+    throw new TccCancelled(`${id} was canceled by recovery before the decision to confirm was logged.`);
   }
 
   /**
-   * Ends what is open: as the log says, and what is not in the log is cancelled. It may run at any time, beside other
-   * recoveries and beside coordinators at work; those lose what they have not decided yet.
-   * @param olderThan ms since it was tried, on the service's clock: younger ones are left to their coordinator
-   * @throws the log's error; services that fail are left to the next recovery
+   * Completes open transactions according to the log, and cancels those that have no logged decision. It is safe to run
+   * at any time, even concurrently with other recovery runs and active coordinators, although it may cancel their
+   * undecided transactions. Unreachable services are left to the next run.
+   * @param olderThan the minimum time since a branch's Try, in milliseconds on the service's clock. Newer branches are
+   * left to their coordinator.
+   * @throws the database's error if a query on the log fails.
    */
   async recover(olderThan = 0): Promise<TccRecovery> {
     const untold = new Set<string>();
@@ -156,7 +179,8 @@ export class TccCoordinator {
     await Promise.all(this.#services.map((service) => look(service).catch(() => untold.add(service))));
     const ended: Record<TccOutcome, string[]> = { confirm: [], cancel: [] };
     const end = async (id: string, asked: readonly Asked[]): Promise<void> => {
-      // Written down before it is done, or its coordinator, which may be alive, could still decide to confirm the rest.
+      // Log the decision first. The original coordinator may still be running and could otherwise confirm other
+      // branches.
       const outcome = await this.#decide(id, 'cancel');
       for (const service of await this.#tell(asked, outcome)) untold.add(service);
       ended[outcome].push(id);
@@ -166,11 +190,13 @@ export class TccCoordinator {
   }
 
   /**
-   * Removes decisions to confirm that have been carried out everywhere. Those to cancel stay: they are few, and a coordinator
-   * that comes late, however late, has to find them.
-   * @param olderThan ms since the decision; longer than a recovery takes, and than a service can lose: some seconds
-   * @returns how many
-   * @throws the error of the log or of a call: a service that is not heard may still need them
+   * Deletes confirm decisions that every service has applied. Cancel decisions are kept, because they are rare and a
+   * delayed coordinator must still find them.
+   * @param olderThan the minimum age of a decision in milliseconds. It must exceed both the duration of a recovery run
+   * and the few seconds of commits that a service can lose in a crash.
+   * @returns the number of decisions deleted.
+   * @throws the error from the log or from a service. Nothing is deleted if a service is unreachable, because it may
+   * still need the decisions.
    */
   async forget(olderThan: number): Promise<number> {
     const { rows } = await this.#log.query<{ id: string }>(
@@ -178,7 +204,7 @@ export class TccCoordinator {
        WHERE outcome = 'confirm' AND starts_with(id, $1) AND decided < clock_timestamp() - $2 * interval '1 ms'`,
       [`${this.#name}:`, olderThan],
     );
-    // After the decisions: a transaction that has one and is open nowhere has ended.
+    // List open branches after reading the decisions. A decided transaction with no open branch has finished.
     const open = await Promise.all(this.#services.map((service) => this.#open(service, 0)));
     const needed = new Set(open.flat().map(transactionOf));
     const ended = rows.map(({ id }) => id).filter((id) => !needed.has(id));
@@ -186,7 +212,7 @@ export class TccCoordinator {
     return rowCount;
   }
 
-  /** Resolves with why it is not reserved; undefined: it is. */
+  /** Sends Try to a branch. Returns the reason for its failure, or undefined if the reservation succeeded. */
   async #try({ service, branch }: Asked, request: Json): Promise<string | undefined> {
     try {
       const { state, reason } = (await this.#call(service, 'try', { branch, request })) as Reply;
@@ -196,13 +222,16 @@ export class TccCoordinator {
     }
   }
 
-  /** Branches of ours that a service has reserved something for. @throws what the call does */
+  /**
+   * Returns this coordinator group's open branches in a service.
+   * @throws the call's error if the request fails.
+   */
   async #open(service: string, olderThan: number): Promise<readonly string[]> {
     const reply = await this.#call(service, 'open', { coordinator: this.#name, olderThan });
     return (reply as { readonly branches: readonly string[] }).branches;
   }
 
-  /** Decides, unless it has been decided before; resolves with what stands, for good. */
+  /** Logs `outcome` unless the transaction is already decided, and returns the final decision. */
   async #decide(id: string, outcome: TccOutcome): Promise<TccOutcome> {
     const { rows } = await this.#log.query<{ outcome: TccOutcome }>(
       `INSERT INTO tcc_decisions AS made (id, outcome) VALUES ($1, $2)
@@ -212,23 +241,30 @@ export class TccCoordinator {
     return (rows[0] as { outcome: TccOutcome }).outcome;
   }
 
-  /** Decides to confirm what all have reserved. @throws TccInDoubt */
+  /**
+   * Tries to log the decision to confirm, and returns the final decision.
+   * @throws TccInDoubt if the log is unavailable.
+   */
   async #decided(id: string): Promise<TccOutcome> {
     try {
-      // When the reply is lost, the second question is a recovery's: it finds the decision, or there will be none.
+      // If the response is lost, do what recovery would do. Proposing 'cancel' either returns the logged 'confirm' or
+      // prevents it from being logged later.
       return await this.#decide(id, 'confirm').catch(() => this.#decide(id, 'cancel'));
     } catch (cause) {
-      throw new TccInDoubt(`${id} is reserved everywhere, and the log does not say what was decided.`, { cause });
+      throw new TccInDoubt(`${id} is in doubt because the decision log is unavailable. Run recover().`, { cause });
     }
   }
 
-  /** Asks all for what was decided. Resolves with the services that have not said that it is so. */
+  /** Sends the decision to all branches, and returns the services that did not acknowledge it. */
   async #tell(asked: readonly Asked[], outcome: TccOutcome): Promise<string[]> {
     const told = await Promise.all(asked.map((one) => this.#end(one, outcome)));
     return asked.filter((_, i) => !told[i]).map(({ service }) => service);
   }
 
-  /** An answer that it has done the opposite will not change; if there is none, nobody knows, and it may be asked again. */
+  /**
+   * Sends Confirm or Cancel to one branch, and returns whether the branch reached that state. Only failed calls are
+   * retried, because a response that reports the opposite state is final.
+   */
   async #end({ service, branch }: Asked, outcome: TccOutcome): Promise<boolean> {
     for (let attempt = 0; attempt < this.#attempts; attempt += 1) {
       if (attempt > 0) await pause(this.#retry * 2 ** (attempt - 1));
@@ -241,23 +277,23 @@ export class TccCoordinator {
   }
 }
 
-/** What a participant answers. */
+/** A participant's response. */
 interface Reply {
   readonly state: string;
   readonly reason?: string;
 }
 
-/** A branch is named by its transaction and a number. */
+/** Returns the transaction ID from a branch ID, which has the form `<transaction ID>:<index>`. */
 function transactionOf(branch: string): string {
   return branch.slice(0, branch.lastIndexOf(':'));
 }
 
-/** Begins with the time, for that keeps what is written at one time together in indexes; nothing else depends on it. */
+/** Returns a unique ID. The timestamp prefix only improves index locality; correctness does not depend on it. */
 function uniqueName(): string {
   return `${Date.now().toString(16)}-${randomBytes(8).toString('hex')}`;
 }
 
-/** Text for any thrown value. `String` throws for some, such as an object without a prototype. */
+/** Converts any thrown value to text. `String` throws for some values, such as an object without a prototype. */
 function describe(error: unknown): string {
   try {
     return String(error);

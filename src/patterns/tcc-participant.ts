@@ -1,24 +1,28 @@
 /**
- * TCC, the participant: a service that can reserve something, and later confirm or cancel that, each asked for by a message
- * that may come twice, late, out of turn or never. A row for each branch, the fence, says what has been done about it, and
- * is written in the same transaction as the change.
+ * A TCC (Try-Confirm-Cancel) participant, which reserves resources and later confirms or cancels the reservation.
+ * Requests can be duplicated, delayed, reordered or lost. To handle this, a fence table records each branch's state in
+ * the same transaction as the business change.
  *
- * Sources: P. Helland, "Life beyond Distributed Transactions: an Apostate's Opinion", CIDR 2007, for tentative operations
- * that are confirmed or cancelled; Seata's fence against repeated, empty and hanging operations,
- * https://seata.apache.org/blog/seata-tcc-fence.
+ * Sources:
+ * - Tentative operations: P. Helland, "Life beyond Distributed Transactions: an Apostate's Opinion", CIDR 2007
+ * - Seata's TCC fence, which handles duplicates, empty rollbacks and suspension (a late Try):
+ *   https://seata.apache.org/blog/seata-tcc-fence
  *
- * Guarantees: a branch is reserved at most once and ends once, in one way, whatever messages arrive. A cancel that arrives
- * before its try leaves a tombstone, so the late try is refused. Works behind PgBouncer in transaction mode.
+ * Guarantees: whatever requests arrive, a branch is reserved at most once, and is then either confirmed once or
+ * canceled once. A Cancel that arrives before its Try (an empty rollback) leaves a tombstone, so the late Try is
+ * rejected. Works behind PgBouncer in transaction mode.
  *
- * Requirements: transactions are READ COMMITTED, the default. The fence's rows are kept as long as a message can arrive.
+ * Requirements: transactions use READ COMMITTED, the default. Fence rows are kept for as long as a request can still
+ * arrive.
  *
- * Limits: ending a branch is the coordinator's job (`tcc-coordinator.ts`). Until then the reserved resources are
- * unavailable, but no transaction waits for them as it would for a lock.
+ * Limits: only the coordinator can complete a branch (`tcc-coordinator.ts`). Until then, the reserved resources are
+ * unavailable, but other transactions do not block on them as they would on a lock.
  *
- * A confirm does not wait for the disk. If a server crash loses it, the branch is open again, and the next recovery
- * confirms it from the coordinator's log.
+ * Confirm does not wait for a disk flush. If a server crash loses the commit, the branch is open again, and the next
+ * recovery run confirms it from the coordinator's log.
  */
 
+/** A Postgres session, which runs one query at a time. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -26,44 +30,56 @@ export interface Session {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
-/** The service's own Postgres, with transactions that are READ COMMITTED, as they are by default. */
+/** The service's own Postgres database. Transactions must use READ COMMITTED, the default isolation level. */
 export interface Database extends Session {
-  /** BEGIN, `work`, COMMIT; ROLLBACK when it throws. Resolves only when it is committed. */
+  /**
+   * Runs `work` in a transaction, committing if it resolves and rolling back if it throws. Resolves only if the commit
+   * succeeded.
+   */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** What a service makes of the three operations, in the transaction that it is handed. `request` is that of the try. */
+/**
+ * A service's business logic for Try, Confirm and Cancel. Each operation runs in the given session's transaction and
+ * receives the original Try request.
+ */
 export interface Resource<Request> {
   /**
-   * Checks whether it can be done, and sets aside what it takes, so that nothing can get in the way of `confirm`. Left out
-   * where nothing can: money that comes in needs no place.
-   * @throws TccRefused when it cannot be done
+   * Validates the request and reserves everything needed for `confirm` to succeed. Omit it if there is nothing to
+   * reserve, as when crediting an account.
+   * @throws TccRefused if the request cannot be fulfilled.
    */
   reserve?(session: Session, request: Request): Promise<unknown>;
   /**
-   * Does it with what is set aside. Nothing is left to check, and so nothing to refuse. What one statement can do may be given
-   * as that: it finds the request in `tried` (`UPDATE account SET … FROM tried WHERE id = request->>'account'`), and is asked
-   * for in one round trip instead of four.
+   * Applies the change using the reserved resources. It must not refuse, because `reserve` has done all the validation.
+   *
+   * If one SQL statement is enough, pass it as a string, which takes one round trip instead of four. The statement
+   * reads the request from `tried`:
+   * `UPDATE account SET … FROM tried WHERE id = request->>'account'`
    */
   readonly confirm: string | ((session: Session, request: Request) => Promise<unknown>);
-  /** Gives back what is set aside, where something is. */
+  /** Releases the reserved resources. Omit it if nothing is reserved. */
   cancel?(session: Session, request: Request): Promise<unknown>;
 }
 
-/** The service cannot do it; the message is for whoever asked for the transaction. */
+/** The error that `reserve` throws to reject a Try. Its message is passed on to the transaction's caller. */
 export class TccRefused extends Error {}
 
 /**
- * What is so after an operation, whoever has brought it about. Who wanted something else has been refused: 'cancelled' after
- * a try or a confirm, 'confirmed' after a cancel, 'absent' after a confirm of what was never tried.
+ * A participant's response, which reports the branch's state after an operation. An earlier request may have produced
+ * that state. The operation was rejected if a Try or Confirm returns 'cancelled', a Cancel returns 'confirmed', or a
+ * Confirm returns 'absent' because there was no Try.
  */
 export interface TccReply {
   readonly state: 'tried' | 'confirmed' | 'cancelled' | 'refused' | 'absent';
-  /** Why it is refused. */
+  /** The reason that the Try was refused. */
   readonly reason?: string;
 }
 
-/** The fence: a row for each branch that was heard of. A tombstone has no request. An index holds the ones that are open. */
+/**
+ * SQL that creates the `tcc_fence` table, which has one row per branch. A row without a request is the tombstone of an
+ * empty rollback. A partial index covers the open branches.
+ */
 export const tccFence = `
 CREATE TABLE IF NOT EXISTS tcc_fence (
   branch text PRIMARY KEY,
@@ -73,27 +89,30 @@ CREATE TABLE IF NOT EXISTS tcc_fence (
 );
 CREATE INDEX IF NOT EXISTS tcc_fence_open ON tcc_fence (changed) WHERE state = 'tried'`;
 
-// The setting is this transaction's alone, and costs no statement of its own.
+// Calling `set_config` here turns off synchronous commit for this transaction only, without an extra statement.
 const confirmTried = `UPDATE tcc_fence SET state = 'confirmed', changed = clock_timestamp()
   WHERE branch = $1 AND state = 'tried' RETURNING request, set_config('synchronous_commit', 'off', true)`;
 
+/**
+ * A TCC participant that protects a {@link Resource} from duplicate requests, empty rollbacks and late Try requests.
+ */
 export class TccParticipant<Request> {
   readonly #database: Database;
   readonly #resource: Resource<Request>;
 
-  /** @param database where the table `tcc_fence` is, beside what `resource` changes */
+  /** @param database the database that contains both the `tcc_fence` table and the data that `resource` changes. */
   constructor(database: Database, resource: Resource<Request>) {
     this.#database = database;
     this.#resource = resource;
   }
 
   /**
-   * Reserves what `branch` needs. A try that has been made is not made again.
-   * @throws the database's error; whether it is reserved is then unknown, and it may be asked for again, or cancelled
+   * Reserves the resources for a branch. A duplicate Try returns the branch's state without reserving again.
+   * @throws the database's error if a query fails. The outcome is then unknown, so retry or cancel the branch.
    */
   async try({ branch, request }: { readonly branch: string; readonly request: Request }): Promise<TccReply> {
     const set = async (session: Session): Promise<TccReply> => {
-      // Beside another operation on the same branch this waits until that one is committed or rolled back.
+      // If another operation on this branch is in progress, the INSERT waits for it to commit or roll back.
       const { rowCount } = await session.query(
         `INSERT INTO tcc_fence (branch, state, request) VALUES ($1, 'tried', $2) ON CONFLICT (branch) DO NOTHING`,
         [branch, JSON.stringify(request ?? null)],
@@ -103,7 +122,7 @@ export class TccParticipant<Request> {
       return { state: 'tried' };
     };
     try {
-      // A row alone needs no transaction around it.
+      // With nothing to reserve, the single INSERT needs no explicit transaction.
       return await (this.#resource.reserve ? this.#database.transaction(set) : set(this.#database));
     } catch (error) {
       if (error instanceof TccRefused) return { state: 'refused', reason: error.message };
@@ -112,8 +131,8 @@ export class TccParticipant<Request> {
   }
 
   /**
-   * Does what was reserved.
-   * @throws the database's error; whether it is done is then unknown, and it has to be asked for again
+   * Confirms a branch by applying its reserved change.
+   * @throws the database's error if a query fails. The outcome is then unknown, and the caller must retry.
    */
   async confirm({ branch }: { readonly branch: string }): Promise<TccReply> {
     const { confirm } = this.#resource;
@@ -131,8 +150,8 @@ export class TccParticipant<Request> {
   }
 
   /**
-   * Gives back what was reserved, if anything was; from now on nothing will be.
-   * @throws the database's error; whether it is done is then unknown, and it has to be asked for again
+   * Cancels a branch by releasing any reservation and blocking any later Try.
+   * @throws the database's error if a query fails. The outcome is then unknown, and the caller must retry.
    */
   cancel({ branch }: { readonly branch: string }): Promise<TccReply> {
     return this.#database.transaction(async (session) => {
@@ -151,9 +170,9 @@ export class TccParticipant<Request> {
   }
 
   /**
-   * What has been tried and neither confirmed nor cancelled.
-   * @param coordinator whose branches; their names begin with its name and a colon
-   * @param olderThan ms since the try
+   * Lists the open branches, which have completed Try but have not been confirmed or canceled.
+   * @param coordinator the coordinator's name. Only branch IDs that start with this name and a colon are listed.
+   * @param olderThan the minimum time since the Try, in milliseconds.
    */
   async open({ coordinator, olderThan }: { readonly coordinator: string; readonly olderThan: number }): Promise<{
     readonly branches: readonly string[];
@@ -171,10 +190,11 @@ export class TccParticipant<Request> {
   }
 
   /**
-   * Removes the rows of branches that have ended. A try that comes after that is taken for a new one, and cancelled by a
-   * recovery.
-   * @param olderThan ms since the end; longer than anybody asks again, or a message can be on its way
-   * @returns how many
+   * Deletes the fence rows of completed branches. A Try that arrives afterward is treated as new, and is later canceled
+   * by recovery.
+   * @param olderThan the minimum time since completion, in milliseconds. It must exceed both the retry window and the
+   * longest possible request delay.
+   * @returns the number of rows deleted.
    */
   async forget(olderThan: number): Promise<number> {
     const { rowCount } = await this.#database.query(
@@ -185,7 +205,7 @@ export class TccParticipant<Request> {
   }
 }
 
-/** What another operation has made of the branch. */
+/** Returns the branch's recorded state, or 'absent' if it has no row. */
 async function stateOf(session: Session, branch: string): Promise<TccReply> {
   const { rows } = await session.query<TccReply>('SELECT state FROM tcc_fence WHERE branch = $1', [branch]);
   return rows[0] ?? { state: 'absent' };

@@ -1,25 +1,29 @@
 /**
- * Two-phase commit over several Postgres, with presumed abort: each prepares its part and promises to commit it whatever
- * happens; then one row in a log, committed, is the decision for all of them.
+ * Two-phase commit with presumed abort across several Postgres databases. In the first phase, each database prepares
+ * its branch, which guarantees that the branch can commit even after a crash. The coordinator then decides for all
+ * branches by committing one row to its log. In the second phase, it sends that decision to each database.
  *
- * Sources: J. Gray, L. Lamport, "Consensus on Transaction Commit", ACM TODS 31(1), 2006, section 3, for the protocol;
- * C. Mohan, B. Lindsay, R. Obermarck, "Transaction Management in the R* Distributed Database Management System", ACM TODS
- * 11(4), 1986, for presumed abort; https://www.postgresql.org/docs/current/sql-prepare-transaction.html for the branches.
+ * Sources:
+ * - The protocol: J. Gray, L. Lamport, "Consensus on Transaction Commit", ACM TODS 31(1), 2006, section 3
+ * - Presumed abort: C. Mohan, B. Lindsay, R. Obermarck, "Transaction Management in the R* Distributed Database
+ *   Management System", ACM TODS 11(4), 1986
+ * - Prepared transactions: https://www.postgresql.org/docs/current/sql-prepare-transaction.html
  *
- * Guarantees: once a recovery has run, all branches are committed or none is, whenever the coordinator or a database
- * crashes. Works behind PgBouncer in transaction mode.
+ * Guarantees: after recovery, either all branches are committed or none is, no matter when the coordinator or a
+ * database crashed. Works behind PgBouncer in transaction mode.
  *
  * Requirements: `max_prepared_transactions` is above its default of 0. Sessions have a `lock_timeout`, because Postgres
  * cannot detect a deadlock across servers. The log is durable. Recovery runs periodically, because a PREPARE whose
  * connection was lost can finish after its transaction was aborted.
  *
- * Limits: a prepared branch keeps its locks until it receives the decision, which after a coordinator crash means until the
- * next recovery. Branches do not commit at the same instant, so a reader of two databases may see only one change.
+ * Limits: a prepared branch holds its locks until it receives the decision. If the coordinator crashes, the locks stay
+ * held until the next recovery run. Branches do not commit at the same instant, so a client that reads two databases
+ * may see only one of the changes.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** A session at a Postgres; what fails rejects with the server's error, or the connection's. */
+/** A Postgres session. A failed query rejects with the server's error or a connection error. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -27,40 +31,54 @@ export interface Session {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
-/** A Postgres: `query` takes any session that is free, `session` gives one for as long as `use` takes. */
+/**
+ * A Postgres database that takes part in two-phase commit. `query` uses any idle session, and `session` provides a
+ * dedicated one until `use` settles.
+ */
 export interface Database extends Session {
   session<T>(use: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** What is to be done in one database: statements, without `BEGIN` and `COMMIT`. Whatever it throws is a vote against. */
+/**
+ * A function that runs a transaction's statements in one database. It must not send `BEGIN`, `COMMIT` or `ROLLBACK`.
+ * Throwing an error counts as a vote to abort.
+ */
 export type Branch = (session: Session) => Promise<unknown>;
 
+/** The coordinator's decision for a distributed transaction. */
 export type Outcome = 'commit' | 'abort';
 
-/** A transaction that is decided, with the databases that have not been told yet. The next recovery tells them. */
+/** The result of a transaction that the coordinator decided to commit. */
 export interface Committed {
-  /** Its name in the log and, followed by that of the database, in `pg_prepared_xacts`. */
+  /** The transaction's ID in the log. Its branches appear in `pg_prepared_xacts` as `<id>:<database name>`. */
   readonly id: string;
+  /** The databases that have not acknowledged the commit. The next recovery run retries them. */
   readonly untold: readonly string[];
 }
 
-/** What a recovery has found, by the transactions' names. */
+/** The result of a recovery run, with the IDs of the transactions that it committed or aborted. */
 export interface Recovery {
   readonly committed: readonly string[];
   readonly aborted: readonly string[];
-  /** Databases that could not be asked or told: something of it may be left there. */
+  /** The databases that failed to list their branches or to apply a decision. Branches may remain prepared there. */
   readonly untold: readonly string[];
 }
 
-/** It was not committed anywhere, and never will be. The cause is the vote against it, if there was one. */
+/**
+ * The error thrown when a transaction is aborted, so that none of its branches will ever commit. If a branch voted to
+ * abort, `cause` is that branch's error.
+ */
 export class TransactionAborted extends Error {}
 
-/** The log did not answer: nobody knows whether it is decided. Its branches keep their locks until a recovery has asked again. */
+/**
+ * The error thrown when a transaction's outcome is unknown because the decision log is unavailable. The prepared
+ * branches hold their locks until recovery resolves the transaction.
+ */
 export class TransactionInDoubt extends Error {}
 
 /**
- * The log of decisions, in any database that keeps what it commits. A transaction that is not in it is not decided; the
- * first who writes it there decides.
+ * SQL that creates the coordinator's decision log, which can be in any durable database. A transaction is undecided
+ * until it has a row, and the first process to insert that row decides the outcome.
  */
 export const decisionLog = `
 CREATE TABLE IF NOT EXISTS decisions (
@@ -69,19 +87,20 @@ CREATE TABLE IF NOT EXISTS decisions (
   decided timestamptz NOT NULL DEFAULT clock_timestamp()
 )`;
 
-/** What Postgres says of a prepared transaction that is not there, and of one that somebody else is ending at the moment. */
+/** The SQLSTATEs for a prepared transaction that does not exist, and for one that another session is completing. */
 const [notThere, busy] = ['42704', '55000'];
 
+/** A coordinator that runs two-phase commit across Postgres databases and recovers in-doubt transactions. */
 export class TwoPhaseCommit {
   readonly #name: string;
   readonly #databases: Readonly<Record<string, Database>>;
   readonly #log: Session;
 
   /**
-   * @param name of all coordinators that share their transactions: any of them recovers what another has left, and none
-   * touches those of another name. Without a colon
-   * @param databases all that its transactions may reach, by names without a colon
-   * @param log where the table `decisions` is
+   * @param name the coordinator group's name, which must not contain a colon. Coordinators with the same name recover
+   * each other's transactions and ignore all others.
+   * @param databases all databases that can take part in a transaction, by name. Names must not contain a colon.
+   * @param log the database that contains the `decisions` table.
    */
   constructor(name: string, databases: Readonly<Record<string, Database>>, log: Session) {
     this.#name = name;
@@ -90,33 +109,37 @@ export class TwoPhaseCommit {
   }
 
   /**
-   * Does the work in all its databases, or in none. Resolves when the decision to commit is in the log and all databases
-   * that could be reached have carried it out.
-   * @throws TransactionAborted, TransactionInDoubt
+   * Runs a distributed transaction, committing either all of its branches or none. Resolves once the decision to commit
+   * is logged and every reachable database has applied it.
+   * @throws TransactionAborted if a branch fails, or the transaction is aborted before the decision to commit is
+   * logged.
+   * @throws TransactionInDoubt if the decision log is unavailable.
    */
   async transact(work: Readonly<Record<string, Branch>>): Promise<Committed> {
     const id = `${this.#name}:${uniqueName()}`;
     const branches = Object.keys(work);
-    // All votes are waited for, also after one against: a branch that is still being prepared cannot be rolled back yet.
+    // Wait for all votes, even after a vote to abort, because a branch cannot be rolled back while it is preparing.
     const votes = await Promise.allSettled(Object.entries(work).map(([branch, act]) => this.#prepare(id, branch, act)));
     const against = votes.find((vote) => vote.status === 'rejected');
     if (against) {
-      // Nothing is written down: abort is what everybody presumes. A vote that was not heard may have been one in favour; if
-      // its PREPARE is carried out only after this, a recovery finds it.
+      // With presumed abort, no log write is needed. Roll back every branch, because one that did not respond may still
+      // have prepared. If its PREPARE completes after this rollback, recovery cleans it up.
       await this.#tell(id, branches, 'abort');
       throw new TransactionAborted(`${id} was aborted: ${describe(against.reason)}`, { cause: against.reason });
     }
     const outcome = await this.#decided(id);
     const untold = await this.#tell(id, branches, outcome);
     if (outcome === 'commit') return { id, untold };
-    throw new TransactionAborted(`${id} was given up by a recovery before it was decided.`);
+    throw new TransactionAborted(`${id} was aborted by recovery before the decision to commit was logged.`);
   }
 
   /**
-   * Ends what is prepared: as the log says, and what is not in the log is aborted. It may run at any time, beside other
-   * recoveries and beside coordinators at work; those lose what they have not decided yet.
-   * @param olderThan ms since it was prepared, on the database's clock: younger ones are left to their coordinator
-   * @throws the log's error; databases that fail are left to the next recovery
+   * Completes prepared transactions according to the log, and aborts those that have no logged decision. It is safe to
+   * run at any time, even concurrently with other recovery runs and active coordinators, although it may abort their
+   * undecided transactions. Unreachable databases are left to the next run.
+   * @param olderThan the minimum time since a branch was prepared, in milliseconds on the database's clock. Newer
+   * branches are left to their coordinator.
+   * @throws the database's error if a query on the log fails.
    */
   async recover(olderThan = 0): Promise<Recovery> {
     const untold = new Set<string>();
@@ -127,7 +150,8 @@ export class TwoPhaseCommit {
     await Promise.all(Object.keys(this.#databases).map((branch) => look(branch).catch(() => untold.add(branch))));
     const ended: Record<Outcome, string[]> = { commit: [], abort: [] };
     for (const [id, branches] of found) {
-      // Written down before it is done, or its coordinator, which may be alive, could still decide to commit the rest.
+      // Log the decision first. The original coordinator may still be running and could otherwise commit other
+      // branches.
       const outcome = await this.#decide(id, 'abort');
       for (const branch of await this.#tell(id, branches, outcome)) untold.add(branch);
       ended[outcome].push(id);
@@ -136,11 +160,12 @@ export class TwoPhaseCommit {
   }
 
   /**
-   * Removes decisions to commit that have been carried out everywhere. Those to abort stay: they are few, and a coordinator
-   * that comes late, however late, has to find them.
-   * @param olderThan ms since the decision; longer than a recovery takes
-   * @returns how many
-   * @throws the error of the log or of a database: one that is not heard may still need them
+   * Deletes commit decisions that every database has applied. Abort decisions are kept, because they are rare and a
+   * delayed coordinator must still find them.
+   * @param olderThan the minimum age of a decision in milliseconds. It must exceed the duration of a recovery run.
+   * @returns the number of decisions deleted.
+   * @throws the error from the log or from a database. Nothing is deleted if a database is unreachable, because it may
+   * still need the decisions.
    */
   async forget(olderThan: number): Promise<number> {
     const { rows } = await this.#log.query<{ id: string }>(
@@ -148,7 +173,7 @@ export class TwoPhaseCommit {
        WHERE outcome = 'commit' AND starts_with(id, $1) AND decided < clock_timestamp() - $2 * interval '1 ms'`,
       [`${this.#name}:`, olderThan],
     );
-    // After the decisions: a transaction that has one and is prepared nowhere has ended.
+    // List prepared branches after reading the decisions. A decided transaction with no prepared branch has finished.
     const prepared = await Promise.all(Object.keys(this.#databases).map((branch) => this.#prepared(branch, 0)));
     const open = new Set(prepared.flat());
     const ended = rows.map(({ id }) => id).filter((id) => !open.has(id));
@@ -156,7 +181,7 @@ export class TwoPhaseCommit {
     return rowCount;
   }
 
-  /** The first phase, in one database: resolves when it has promised to commit. */
+  /** Runs the first phase in one database, and resolves once the branch is prepared. */
   async #prepare(id: string, branch: string, act: Branch): Promise<void> {
     await this.#database(branch).session(async (session) => {
       try {
@@ -176,7 +201,7 @@ export class TwoPhaseCommit {
     });
   }
 
-  /** Our transactions that are prepared in a database. */
+  /** Returns the IDs of this coordinator group's prepared transactions in a database. */
   async #prepared(branch: string, olderThan: number): Promise<string[]> {
     const { rows } = await this.#database(branch).query<{ gid: string }>(
       `SELECT gid FROM pg_prepared_xacts
@@ -184,12 +209,12 @@ export class TwoPhaseCommit {
          AND prepared <= clock_timestamp() - $2 * interval '1 ms'`,
       [`${this.#name}:`, olderThan],
     );
-    // A server may have several of the databases.
+    // Several participants may share a server, so filter by branch name.
     const end = `:${branch}`;
     return rows.flatMap(({ gid }) => (gid.endsWith(end) ? [gid.slice(0, -end.length)] : []));
   }
 
-  /** Decides, unless it has been decided before; resolves with what stands, for good. */
+  /** Logs `outcome` unless the transaction is already decided, and returns the final decision. */
   async #decide(id: string, outcome: Outcome): Promise<Outcome> {
     const { rows } = await this.#log.query<{ outcome: Outcome }>(
       `INSERT INTO decisions AS made (id, outcome) VALUES ($1, $2)
@@ -199,19 +224,23 @@ export class TwoPhaseCommit {
     return (rows[0] as { outcome: Outcome }).outcome;
   }
 
-  /** Decides to commit what all have voted for. @throws TransactionInDoubt */
+  /**
+   * Tries to log the decision to commit, and returns the final decision.
+   * @throws TransactionInDoubt if the log is unavailable.
+   */
   async #decided(id: string): Promise<Outcome> {
     try {
-      // When the reply is lost, the second question is a recovery's: it finds the decision, or there will be none.
+      // If the response is lost, do what recovery would do. Proposing 'abort' either returns the logged 'commit' or
+      // prevents it from being logged later.
       return await this.#decide(id, 'commit').catch(() => this.#decide(id, 'abort'));
     } catch (cause) {
-      throw new TransactionInDoubt(`${id} is prepared everywhere, and the log does not say what was decided.`, {
+      throw new TransactionInDoubt(`${id} is in doubt because the decision log is unavailable. Run recover().`, {
         cause,
       });
     }
   }
 
-  /** The second phase. Resolves with the databases that could not be told. */
+  /** Runs the second phase, and returns the databases that did not acknowledge the decision. */
   async #tell(id: string, branches: readonly string[], outcome: Outcome): Promise<string[]> {
     const told = await Promise.allSettled(branches.map((branch) => this.#end(id, branch, outcome)));
     return branches.filter((_, i) => told[i]?.status === 'rejected');
@@ -225,7 +254,8 @@ export class TwoPhaseCommit {
         return;
       } catch (error) {
         const { code } = error as { code?: unknown };
-        // It was there before there was a decision to commit; so it has been ended already.
+        // Every branch is prepared before a decision to commit, so a missing branch has already committed. For an
+        // abort, there is nothing to roll back.
         if (code === notThere) return;
         if (code !== busy || left <= 0) throw error;
         await pause(10);
@@ -235,14 +265,17 @@ export class TwoPhaseCommit {
 
   #database(name: string): Database {
     const database = this.#databases[name];
-    if (!database) throw new Error(`${this.#name} does not know a database ${name}.`);
+    if (!database) throw new Error(`${this.#name} has no database named ${name}. Add it to 'databases'.`);
     return database;
   }
 }
 
 /**
- * Does the work of a branch. A statement that fails dooms its transaction in Postgres, whatever the work makes of the error;
- * `PREPARE TRANSACTION` then rolls back and reports no error. Only a return to a savepoint lets another statement succeed.
+ * Runs a branch, and throws if it leaves its transaction in a failed state.
+ *
+ * In Postgres, a failed statement aborts the transaction even if the branch catches the error. `PREPARE TRANSACTION`
+ * then rolls back without reporting an error. A later statement can succeed only after a rollback to a savepoint, so a
+ * success clears the failure.
  */
 async function withoutFailure(session: Session, act: Branch): Promise<void> {
   let failure: { readonly error: unknown } | undefined;
@@ -260,7 +293,7 @@ async function withoutFailure(session: Session, act: Branch): Promise<void> {
   let over = false;
   const query: Session['query'] = <Row>(statement: string, values?: readonly unknown[]) => {
     // After PREPARE or ROLLBACK, a statement would commit on its own.
-    if (over) return Promise.reject(new Error('This branch is over. Await every query before it returns or throws.'));
+    if (over) return Promise.reject(new Error('This branch has ended. Await every query before it returns or throws.'));
     const reply = send<Row>(statement, values);
     replies.push(reply);
     return reply;
@@ -275,17 +308,17 @@ async function withoutFailure(session: Session, act: Branch): Promise<void> {
   if (failure) throw (failure as { readonly error: unknown }).error;
 }
 
-/** As a string in a statement: that of a prepared transaction takes no parameters. */
+/** Quotes text as a SQL string literal, because the two-phase commit statements do not accept parameters. */
 function literal(words: string): string {
   return `'${words.replaceAll("'", "''")}'`;
 }
 
-/** Begins with the time, for that keeps what is written at one time together in indexes; nothing else depends on it. */
+/** Returns a unique ID. The timestamp prefix only improves index locality; correctness does not depend on it. */
 function uniqueName(): string {
   return `${Date.now().toString(16)}-${randomBytes(8).toString('hex')}`;
 }
 
-/** Text for any thrown value. `String` throws for some, such as an object without a prototype. */
+/** Converts any thrown value to text. `String` throws for some values, such as an object without a prototype. */
 function describe(error: unknown): string {
   try {
     return String(error);

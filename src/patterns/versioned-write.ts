@@ -1,23 +1,25 @@
 /**
- * Writes that carry a version: the sender counts the changes of each key, 1, 2, 3…, and the store takes a write only if it
- * is newer than what it has. So it does not matter in which order, how often and by which instance writes arrive. A delete
- * leaves a tombstone, a row without a value that keeps the version: without it a late insert would find nothing that is
- * newer, and bring back what is gone.
+ * Versioned writes, which tolerate duplicated and reordered requests. The sender numbers each key's changes from 1, and
+ * the store accepts a write only if its version is higher than the stored one, whichever instance delivers it.
  *
- * Sources: last writer wins, Martin Kleppmann, "Designing Data-Intensive Applications", chapter 5; tombstones,
- * https://cassandra.apache.org/doc/latest/cassandra/managing/operating/compaction/tombstones.html
+ * A delete leaves a tombstone, which is a row with a version but no value. Without the tombstone, a delayed insert
+ * would find no newer version and would resurrect the deleted data.
  *
- * Guarantees: once all writes of a key have arrived, the key has the value of the highest version. Works behind PgBouncer
- * in transaction mode.
+ * Sources:
+ * - Last writer wins: Martin Kleppmann, "Designing Data-Intensive Applications", chapter 5
+ * - Tombstones: https://cassandra.apache.org/doc/latest/cassandra/managing/operating/compaction/tombstones.html
  *
- * Requirements: one owner assigns the versions of each key. Two senders that count separately produce duplicate versions,
- * and clocks can go backwards.
+ * Guarantees: once all writes to a key have arrived, the key has the value of the highest version. Works behind
+ * PgBouncer in transaction mode.
  *
- * Limits: `writeNewer` skips late writes, which suits writes that carry the whole value. Relative changes need `writeNext`,
- * where a missing version blocks its key.
+ * Requirements: a single owner assigns each key's versions. Two senders with separate counters would produce duplicate
+ * versions, and timestamps are unsafe because clocks can go backward.
+ *
+ * Limits: `writeNewer` skips late writes, so each write must carry the whole value. For relative changes, use
+ * `writeNext`, where a missing version blocks its key.
  */
 
-/** One session at a Postgres: one query at a time. */
+/** A Postgres session, which runs one query at a time. */
 export interface Session {
   query<Row>(
     statement: string,
@@ -25,23 +27,27 @@ export interface Session {
   ): Promise<{ readonly rows: Row[]; readonly rowCount: number }>;
 }
 
+/** The Postgres database that contains the `entry` table. */
 export interface Database extends Session {
-  /** BEGIN, `work`, COMMIT; ROLLBACK when it throws. */
+  /** Runs `work` in a transaction, committing if it resolves and rolling back if it throws. */
   transaction<T>(work: (session: Session) => Promise<T>): Promise<T>;
 }
 
-/** What a key has become. */
+/** A key's new value and version. */
 export interface Write {
   readonly key: string;
-  /** 1 is the key's first. */
+  /** The version of this write within its key, starting at 1. */
   readonly version: number;
-  /** What JSON can carry; null: it is deleted. */
+  /** The new JSON-serializable value, or null to delete the key. */
   readonly value: unknown;
 }
 
 /**
- * A row without a value is a tombstone, or a key that nothing was written to yet. That of a key which is changed in sequence
- * is from the year 'infinity': the next change has to find the version, however late it comes.
+ * SQL that creates the `entry` table, which stores each key's value and version. A row without a value is either a
+ * tombstone or a key that has not been written yet.
+ *
+ * Tombstones from {@link writeNext} have `written_at = 'infinity'` and are never purged, because the next change needs
+ * the previous version no matter how late it arrives.
  */
 export const entryTable = `
 CREATE TABLE entry (
@@ -51,15 +57,15 @@ CREATE TABLE entry (
   written_at timestamptz NOT NULL DEFAULT now()
 );`;
 
-// One statement: who looked first and wrote then would let another in between.
+// Compare and write in one statement. With a separate read, a concurrent write could commit in between.
 const newer = `
 INSERT INTO entry AS e (key, version, value) VALUES ($1, $2, $3)
 ON CONFLICT (key) DO UPDATE SET version = EXCLUDED.version, value = EXCLUDED.value, written_at = now()
 WHERE e.version < EXCLUDED.version`;
 
 /**
- * Writes what a key has become, or deletes it, unless a newer version is known.
- * @returns false when this version or a newer one was known: there is nothing left to do
+ * Writes or deletes a key, unless the store already has the same or a newer version.
+ * @returns false if the write was skipped as a duplicate or out of date. There is no need to retry it.
  */
 export async function writeNewer(session: Session, { key, version, value }: Write): Promise<boolean> {
   const { rowCount } = await session.query(newer, [key, version, json(value)]);
@@ -67,9 +73,10 @@ export async function writeNewer(session: Session, { key, version, value }: Writ
 }
 
 /**
- * Changes a key if it is this version's turn, in a transaction of its own.
- * @param change computes the new value from the old one, and may be async; null means no value
- * @returns 'known' when it was done before; 'early' when an earlier version is still to come: to be tried again after it
+ * Applies a change only if its version directly follows the key's stored version. It runs in its own transaction.
+ * @param change computes the new value from the old one, and may be async. null means no value.
+ * @returns 'written' on success, 'known' if this version was already applied, or 'early' if an earlier version is still
+ * missing. Retry an early change after the missing version arrives.
  */
 export function writeNext(
   database: Database,
@@ -77,7 +84,7 @@ export function writeNext(
   change: (value: unknown) => unknown,
 ): Promise<'written' | 'known' | 'early'> {
   return database.transaction(async (session) => {
-    // So that there is a row to lock, also for the first.
+    // Make sure that there is a row to lock, even for the first version.
     await session.query('INSERT INTO entry (key) VALUES ($1) ON CONFLICT DO NOTHING', [key]);
     const { rows } = await session.query<{ version: string; value: unknown }>(
       'SELECT version, value FROM entry WHERE key = $1 FOR UPDATE',
@@ -95,20 +102,21 @@ export function writeNext(
   });
 }
 
-/** What a key is by now; undefined: there is no such thing, or not any more. */
+/** Returns a key's current value, or undefined if the key was never written or has been deleted. */
 export async function readEntry(session: Session, key: string): Promise<unknown> {
   const { rows } = await session.query<{ value: unknown }>('SELECT value FROM entry WHERE key = $1', [key]);
   return rows[0]?.value ?? undefined;
 }
 
 /**
- * Takes tombstones away, but not those of {@link writeNext}. A write that is older than one, and arrives after that, brings
- * back what was deleted.
+ * Deletes old tombstones, except those written by {@link writeNext}. If an older write arrives after its key's
+ * tombstone is purged, it resurrects the deleted data.
  *
- * Early versions of `writeNext` did not mark their tombstones. Before purging such a table, run this for the keys they wrote:
+ * Early versions of `writeNext` did not mark their tombstones. Before purging such a table, run this statement for the
+ * keys that they wrote:
  * `UPDATE entry SET written_at = 'infinity' WHERE value IS NULL AND key = ANY($1)`
- * @param age of the youngest that may go, ms: longer than any write can be under way, retries included
- * @returns how many have gone
+ * @param age the minimum age in milliseconds. It must exceed the longest possible write delay, including retries.
+ * @returns the number of tombstones deleted.
  */
 export async function purgeTombstones(session: Session, age: number): Promise<number> {
   const { rowCount } = await session.query(
@@ -118,7 +126,7 @@ export async function purgeTombstones(session: Session, age: number): Promise<nu
   return rowCount;
 }
 
-/** As a parameter of type jsonb; no value at all is not JSON's null. */
+/** Serializes a value as a jsonb parameter. A missing value becomes SQL NULL, not JSON null. */
 function json(value: unknown): string | null {
   return value === null || value === undefined ? null : JSON.stringify(value);
 }

@@ -1,66 +1,84 @@
 /**
- * A lock on ZooKeeper: a queue of ephemeral sequential nodes, in which each waits only for the one before it.
+ * A fair ZooKeeper lock, built as a queue of ephemeral sequential nodes in which each client watches only its
+ * predecessor. Each node's name contains a unique ID, so a client can find its node if the response to `create` is
+ * lost.
  *
- * Sources: "ZooKeeper Recipes and Solutions", Locks, https://zookeeper.apache.org/doc/current/recipes.html; the guid in the
- * name, by which a node is found again whose making was not answered, is the protection mode of Apache Curator,
- * https://curator.apache.org/apidocs/org/apache/curator/framework/api/CreateBuilder.html ("withProtection").
+ * Sources:
+ * - "ZooKeeper Recipes and Solutions", Locks, https://zookeeper.apache.org/doc/current/recipes.html
+ * - The unique ID: Apache Curator's protection mode (`withProtection`),
+ *   https://curator.apache.org/apidocs/org/apache/curator/framework/api/CreateBuilder.html
  *
- * What it promises: first come, first served; one client is woken a release; the lock of a holder that dies is free when
- * its session ends. Whatever answers were lost, no node of ours stays behind that nobody gives back.
+ * Guarantees: clients acquire the lock in FIFO order, and each release wakes only one waiter. If the holder crashes,
+ * the lock is released when its session expires. Lost responses do not leave orphaned nodes behind.
  *
- * Under which conditions: `LockClient.state` is true. Of a single server it can be; in an ensemble a follower that is cut off
- * from its leader still answers reads for a while, and a client that goes by its answers is 'connected' when the leader has
- * ended the session.
+ * Requirements: `LockClient.state` is accurate, which is possible with a standalone server. In an ensemble, a follower
+ * that is partitioned from the leader keeps serving reads for a while, so a client can still appear 'connected' after
+ * the leader has expired its session.
  *
- * Where it is not enough: a holder that is frozen, or that no server hears, learns of its loss when it looks at its clock, and
- * until then may write beside the next holder; only a fence that the store checks keeps it out (`fenced-write.ts`).
+ * Limits: a frozen or partitioned holder detects that it has lost the lock only when it next checks its clock. Until
+ * then, it can write while another client holds the lock. Only a fencing token check in the store prevents that
+ * (`fenced-write.ts`).
  */
 import { randomBytes } from 'node:crypto';
 
-/** What the lock needs of a client of ZooKeeper. Requests are sent in order, and never twice by the client; each ends. */
+/**
+ * The ZooKeeper client operations that the lock needs. The client must send requests in order, never resend them, and
+ * eventually resolve or reject each one.
+ */
 export interface LockClient {
   /**
-   * By a monotonic clock: 'suspended' while the connection is broken or silent, 'lost' when the server says so or none was
-   * heard for the session timeout. A client that believes in a silent connection for ever will not do.
+   * The session state, tracked with a monotonic clock. It is 'suspended' while the connection is down or unresponsive.
+   * It is 'lost' once a server reports that the session expired, or no server has responded for the session timeout. A
+   * client that stays 'connected' indefinitely on an unresponsive connection is unsafe.
    */
   readonly state: 'connected' | 'suspended' | 'lost';
-  /** Another after each loss. */
+  /** The session ID, which changes whenever a lost session is replaced. */
   readonly session: string;
   onState(listener: (state: 'connected' | 'suspended' | 'lost') => void): () => void;
   create(path: string, data: string, mode: 'persistent' | 'ephemeral-sequential'): Promise<string>;
   delete(path: string): Promise<void>;
   exists(path: string, watch?: () => void): Promise<{ readonly czxid: bigint } | undefined>;
   children(path: string): Promise<string[]>;
-  /** Reads a node; where it is missing, rejects with 'NoNode' and watches nothing. Without it `exists` has to do, which does. */
+  /**
+   * Reads a node, or rejects with 'NoNode' and sets no watch if the node is missing. Without this method, the lock
+   * falls back to `exists`, which leaves a watch on a missing node.
+   */
   get?(path: string, watch?: () => void): Promise<unknown>;
-  /** Has the server catch up with its leader. Without it a server that lags may hide a node of ours until the lock's release. */
+  /**
+   * Waits for the server to catch up with its leader. Without this method, a lagging server may omit a node that this
+   * client created, and the resulting extra node remains until the lock is released.
+   */
   sync?(path: string): Promise<void>;
 }
 
+/** Options for {@link acquireZooKeeperLock}. */
 export interface ZooKeeperLockOptions {
-  /** What our node holds, for those who look at the queue: who waits. */
+  /** Data to store in this client's node, such as a name that identifies the client when you inspect the queue. */
   readonly data?: string;
-  /** Gives up the wait, also for an answer. */
+  /** A signal that cancels the acquisition, even while a request is in flight. */
   readonly signal?: AbortSignal;
 }
 
-/** Our session is over, and our node goes with it; named as a client names it. */
+/** The error thrown when the session has ended or its node is gone. It has the same code as the client's own error. */
 class SessionOver extends Error {
   readonly code = 'SessionExpired';
 }
 
-/** Names of our nodes begin with it: random, so that nobody else's do. */
+/** A random prefix that distinguishes this process's nodes from those of other processes. */
 const us = randomBytes(8).toString('hex');
 let places = 0;
 
-/** A place in the queue, for as long as the session that it was taken in. */
+/** A position in the lock's queue, valid only in the session that created it. */
 class Place {
   readonly client: LockClient;
   readonly path: string;
   readonly #session: string;
-  /** Tells our node from all others. Another in each session: the node of the one before may still be there, and goes. */
+  /**
+   * The unique prefix of this position's node name. It differs for each session, because the previous session's node
+   * may not have been deleted yet.
+   */
   readonly #name = `${us}-${places++}-lock-`;
-  /** The answer to the making of a node was lost: there may be more of ours than one. */
+  /** Whether a response to `create` was lost, in which case this client may own more than one node. */
   #unsure = false;
 
   constructor(client: LockClient, path: string) {
@@ -73,7 +91,10 @@ class Place {
     return this.client.state !== 'lost' && this.client.session === this.#session;
   }
 
-  /** Makes a request that does no harm twice, until it is answered. @throws SessionOver */
+  /**
+   * Sends an idempotent request, retrying after connection loss until a response arrives.
+   * @throws SessionOver if the session ends first.
+   */
   async ask<T>(request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     for (;;) {
       await connected(this.client, signal, () => this.alive);
@@ -86,7 +107,7 @@ class Place {
     }
   }
 
-  /** Waits in the queue. @returns the path of our node, once it is the first */
+  /** Joins the queue, waits until this client's node is first, and returns the node's path. */
   async reachFront(data: string, signal?: AbortSignal): Promise<string> {
     let names = await this.#enter(data, signal);
     for (;;) {
@@ -96,19 +117,19 @@ class Place {
       if (ours === undefined) throw new SessionOver();
       if (before === undefined) return this.#at(ours);
       await this.#change(this.#at(before), signal);
-      // Whoever was before us may have given up while another still holds the lock: the list decides, not the event.
+      // List the queue again. The predecessor may have stopped waiting while another client still holds the lock.
       names = await this.#list(signal);
     }
   }
 
-  /** Removes our node, and each other of ours that was made because we did not hear of it. @returns whether it was there */
+  /** Deletes `node` and any duplicates caused by lost responses. Returns whether `node` still existed. */
   async giveBack(node: string): Promise<boolean> {
     const wasThere = await this.#leave(node);
     if (this.#unsure) await this.abandon();
     return wasThere;
   }
 
-  /** Removes a node. @returns whether it was there until then */
+  /** Deletes a node and returns whether it still existed. */
   async #leave(node: string): Promise<boolean> {
     let tries = 0;
     try {
@@ -119,34 +140,34 @@ class Place {
       return true;
     } catch (error) {
       if (codeOf(error) === 'SessionExpired') return false;
-      // After a try without an answer it was us who removed it.
+      // On a retry, 'NoNode' means that the earlier delete succeeded but its response was lost.
       if (codeOf(error) === 'NoNode') return tries > 1;
       throw error;
     }
   }
 
-  /** Removes our nodes wherever they are in the queue, also those whose making was not answered. */
+  /** Deletes all of this position's nodes from the queue, including any whose `create` response was lost. */
   async abandon(): Promise<void> {
     const names = await this.#listAll().catch((error) => {
-      // No queue, or no session: nothing of ours is left.
+      // If the parent node or the session is gone, there is nothing to clean up.
       if (codeOf(error) !== 'NoNode' && codeOf(error) !== 'SessionExpired') throw error;
       return [];
     });
     for (const name of names) if (this.#isOurs(name)) await this.#leave(this.#at(name));
   }
 
-  /** Makes our node, just once. @returns the queue with it */
+  /** Creates this client's node unless an earlier attempt already did, and returns the names of all queued nodes. */
   async #enter(data: string, signal?: AbortSignal): Promise<string[]> {
     for (;;) {
       if (this.#unsure) {
         const names = await this.#listAll(signal).catch((error) => {
-          // No queue yet: what was lost is the request, not the answer.
+          // The parent node does not exist, so the earlier `create` cannot have succeeded.
           if (codeOf(error) !== 'NoNode') throw error;
           return [];
         });
         if (names.some((name) => this.#isOurs(name))) return names;
       }
-      // A server carries out the requests of a session in order, so both can be sent at once: the list has our node.
+      // Pipeline both requests. ZooKeeper runs a session's requests in order, so the list includes the new node.
       const both = (): Promise<[PromiseSettledResult<string>, PromiseSettledResult<string[]>]> =>
         Promise.allSettled([
           this.client.create(this.#at(this.#name), data, 'ephemeral-sequential'),
@@ -160,7 +181,7 @@ class Place {
     }
   }
 
-  /** Waits until a node goes, or may have gone unseen. */
+  /** Waits until a node is deleted, or until a session state change means that the event may have been missed. */
   async #change(node: string, signal?: AbortSignal): Promise<void> {
     const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
     const deaf = onChange(this.client, signal, wake);
@@ -171,7 +192,10 @@ class Place {
     }
   }
 
-  /** @returns whether it is there, and watched; what has just gone must not leave a watch behind, for it never comes back */
+  /**
+   * Watches a node and returns whether it exists. Prefers `get`, because `exists` would leak a watch on a deleted
+   * sequential node, which is never recreated.
+   */
   async #watch(node: string, wake: () => void): Promise<boolean> {
     if (!this.client.get) return (await this.client.exists(node, wake)) !== undefined;
     try {
@@ -197,7 +221,7 @@ class Place {
     return this.ask(() => this.client.children(this.path), signal);
   }
 
-  /** With all that was done when it is asked for: the server that we have come to may not know of it yet. */
+  /** Lists the queue after a `sync`, because the client may have reconnected to a server that lags behind. */
   async #listAll(signal?: AbortSignal): Promise<string[]> {
     await this.ask(async () => this.client.sync?.(this.path), signal);
     return this.#list(signal);
@@ -212,14 +236,14 @@ class Place {
   }
 }
 
-/** A lock that was won. */
+/** An acquired ZooKeeper lock. */
 export class ZooKeeperLock {
-  /** Path of our node. */
+  /** The path of the holder's ephemeral node. */
   readonly node: string;
   readonly #place: Place;
   readonly #lost = new AbortController();
   readonly #deaf: () => void;
-  /** Our node was seen since the connection was last broken. */
+  /** Whether the node has been confirmed to exist since the last disconnection. */
   #sure = true;
 
   constructor(place: Place, node: string) {
@@ -232,21 +256,26 @@ export class ZooKeeperLock {
     });
   }
 
-  /** Whether the work may go on at this moment: not while the session is suspended, and never again once it was lost. */
+  /**
+   * Whether the holder may currently continue its work. It is false while the session is suspended, and permanently
+   * false once the lock is lost.
+   */
   get held(): boolean {
     return this.#place.client.state === 'connected' && this.#place.alive && this.#sure && !this.lost.aborted;
   }
 
-  /** Aborted when the lock is lost: stop the work. It may come late; writes are kept out by the fence alone. */
+  /**
+   * A signal that aborts when the lock is lost, at which point the work should stop. It can fire late, so only a
+   * fencing token check in the store reliably prevents stale writes.
+   */
   get lost(): AbortSignal {
     return this.#lost.signal;
   }
 
   /**
-   * Waits while the session is suspended.
-   * @param signal ends the wait
-   * @returns whether the lock is still ours: same session, our node still there
-   * @throws the signal's reason
+   * Checks with the server that this client still holds the lock, waiting first if the session is suspended.
+   * @returns true if the session is unchanged and the node still exists.
+   * @throws the signal's reason if it aborts.
    */
   async confirm(signal?: AbortSignal): Promise<boolean> {
     this.#sure = (await this.#stat(signal)) !== undefined;
@@ -255,20 +284,21 @@ export class ZooKeeperLock {
   }
 
   /**
-   * The fencing token, which costs a request: the transaction that made our node, higher than that of every holder before.
-   * @param signal ends the wait for it
-   * @throws Error when the lock is lost; the signal's reason
+   * Fetches the lock's fencing token, which takes one request. The token is the ID of the transaction that created the
+   * node (`czxid`), so it is higher than that of every previous holder.
+   * @throws Error if the lock has been lost.
+   * @throws the signal's reason if it aborts.
    */
   async fence(signal?: AbortSignal): Promise<bigint> {
     const stat = await this.#stat(signal);
-    if (!stat) throw new Error(`The lock ${this.#place.path} is lost.`);
+    if (!stat) throw new Error(`The lock ${this.#place.path} was lost.`);
     return stat.czxid;
   }
 
   /**
-   * Gives the lock up; harmless when it was lost.
-   * @param signal ends only the wait for the reply; the release continues in the background
-   * @returns false when it was not ours any more
+   * Releases the lock. It is safe to call this method after the lock has been lost.
+   * @param signal stops the wait for the response. The release continues in the background.
+   * @returns false if this client no longer held the lock.
    */
   async release(signal?: AbortSignal): Promise<boolean> {
     this.#deaf();
@@ -287,14 +317,16 @@ export class ZooKeeperLock {
 
   #lose(): void {
     this.#deaf();
-    this.#lost.abort(new Error(`The lock ${this.#place.path} is lost.`));
+    this.#lost.abort(new Error(`The lock ${this.#place.path} was lost.`));
   }
 }
 
 /**
- * Waits for the lock `path`, a node that is made where it is missing. When the session is lost meanwhile, it begins anew at
- * the end of the queue in the next one.
- * @throws the signal's reason when the wait is given up; our node goes as soon as a server hears of that, or with its session
+ * Acquires a fair ZooKeeper lock, waiting in its queue if necessary. If the session is lost during the wait, the client
+ * rejoins at the back of the queue in its next session.
+ * @param path the lock's parent node, which is created if it does not exist.
+ * @throws the signal's reason if it aborts. The client's node is then deleted as soon as a server is reachable, or when
+ * the session expires.
  */
 export async function acquireZooKeeperLock(
   client: LockClient,
@@ -314,7 +346,10 @@ export async function acquireZooKeeperLock(
   }
 }
 
-/** Waits until the session is connected, for as long as it is worth it. @throws the signal's reason */
+/**
+ * Waits until the session is connected or `worthIt` returns false.
+ * @throws the signal's reason if it aborts.
+ */
 async function connected(client: LockClient, signal?: AbortSignal, worthIt = (): boolean => true): Promise<void> {
   for (;;) {
     signal?.throwIfAborted();
@@ -326,7 +361,10 @@ async function connected(client: LockClient, signal?: AbortSignal, worthIt = ():
   }
 }
 
-/** Resolves as `work` does, unless the signal comes before that. @throws its reason */
+/**
+ * Waits for `work`, unless the signal aborts first.
+ * @throws the signal's reason if it aborts.
+ */
 function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {
@@ -337,7 +375,7 @@ function unlessAborted<T>(signal: AbortSignal | undefined, work: Promise<T>): Pr
   });
 }
 
-/** Calls `wake` when the session changes its state or the wait is given up, until the answer is called. */
+/** Calls `wake` when the session state changes or the signal aborts. Returns a function that removes the listeners. */
 function onChange(client: LockClient, signal: AbortSignal | undefined, wake: () => void): () => void {
   const deaf = client.onState(wake);
   signal?.addEventListener('abort', wake);
@@ -347,12 +385,12 @@ function onChange(client: LockClient, signal: AbortSignal | undefined, wake: () 
   };
 }
 
-/** The ten digits that ZooKeeper puts after the name: they alone say who came first. */
+/** Returns the ten-digit sequence number that ZooKeeper appends to a name. Only this number determines queue order. */
 function numberOf(name: string): number {
   return Number(name.slice(-10));
 }
 
-/** ZooKeeper's name of an error. */
+/** Returns an error's ZooKeeper code. */
 function codeOf(error: unknown): unknown {
   return (error as { readonly code?: unknown } | null | undefined)?.code;
 }

@@ -1,4 +1,7 @@
-/** Writes what is known of the labs without running one, and lists them wherever they are listed: `node scripts/generate/catalogue.ts <file>`. */
+/**
+ * Writes the labs' static metadata to a file and updates every generated list of labs.
+ * Usage: `node scripts/generate/catalogue.ts <file>`
+ */
 
 import { writeFile } from 'node:fs/promises';
 import { catalogueOf } from '../../src/course/catalogue.ts';

@@ -1,4 +1,7 @@
-/** What lists labs and servers outside their folders: commands, settings, their titles, the tables of the docs. Each build brings them up to date. */
+/**
+ * Generates the commands, settings, titles and documentation tables that list labs and servers. Every build updates
+ * them.
+ */
 
 import { section, settingKeys, startPrefix } from '../../src/host/manifest-ids.ts';
 import { byTrack, type LabInfo, trackTitles } from '../../src/protocol/catalogue.ts';
@@ -6,7 +9,7 @@ import { allKinds, serverKindInfo } from '../../src/protocol/server-kinds.ts';
 import { type Language, text } from '../../src/protocol/text.ts';
 import { replaceSection } from './generated-sections.ts';
 
-/** A file's text with these labs listed, and no others. */
+/** Returns a file's content, updated to list exactly the given labs. */
 type Listing = (content: string, catalogue: readonly LabInfo[]) => string;
 
 export const listings: Readonly<Record<string, Listing>> = {
@@ -68,15 +71,15 @@ function titles(content: string, labs: readonly LabInfo[], language: Language): 
   return json(Object.fromEntries([...Object.entries(JSON.parse(content)).filter(isWritten), ...images, ...starts]));
 }
 
-/** As VS Code writes its commands. */
+/** Converts to title case, the convention for VS Code commands. */
 function titleCase(title: string): string {
-  return title.replace(/(?<=[ -])(?!(?:an?|the|and|or|in|on|of|to)\b)[a-z]/g, (letter) => letter.toUpperCase());
+  return title.replace(/(?<=[ -])(?!(?:an?|the|and|or|in|on|of|to|vs|with)\b)[a-z]/g, (letter) => letter.toUpperCase());
 }
 
 export const guideOf = ({ id }: LabInfo, language: Language): string =>
   `src/labs/${id}/${language === 'en' ? 'guide' : 'guide.zh-cn'}.md`;
 
-/** A line for each track. */
+/** Lists the labs on one line per track. */
 function short(catalogue: readonly LabInfo[], language: Language): string {
   const [colon, comma] = language === 'en' ? [': ', ' · '] : ['：', ' · '];
   return byTrack(catalogue)
@@ -87,9 +90,9 @@ function short(catalogue: readonly LabInfo[], language: Language): string {
     .join('');
 }
 
-/** A table for each track: what the lab answers, and its scenes. */
+/** Lists the labs in one table per track, with each lab's interview question and scenes. */
 function long(catalogue: readonly LabInfo[], language: Language): string {
-  const head = language === 'en' ? '| lab | the question | scenes |' : '| 实验 | 回答什么问题 | 场景 |';
+  const head = language === 'en' ? '| Lab | Interview question | Scenes |' : '| 实验 | 面试题 | 场景 |';
   return byTrack(catalogue)
     .map(({ track, labs: own }) => {
       const rows = own.map((lab) => {

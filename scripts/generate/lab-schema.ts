@@ -1,4 +1,7 @@
-/** Writes what editors complete and check a lab's file by, a file a language: `node scripts/generate/lab-schema.ts <folder>`. */
+/**
+ * Writes the JSON Schema that editors use to complete and validate lab.json, one file per language.
+ * Usage: `node scripts/generate/lab-schema.ts <folder>`
+ */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { labJsonSchema } from '../../src/workspace-labs/json-schema.ts';

@@ -1,10 +1,10 @@
-/** The types that come with an exercise: what the lab hands in, ioredis and Node, without any code. */
+/** Generates the type declarations that accompany an exercise: the learner API, ioredis and Node. */
 import { createHash } from 'node:crypto';
 import { cp, glob, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { root } from '../setup/project-paths.ts';
 
-/** Packages whose types are needed, with the files that are. What @types/node has for older compilers is left out. */
+/** The declaration files to copy from each package. Excludes the @types/node variants for older compilers. */
 const packages: Readonly<Record<string, string>> = {
   ioredis: 'built/**/*.d.ts',
   '@ioredis/commands': '**/*.d.ts',
@@ -22,7 +22,7 @@ interface Manifest {
   readonly version: string;
 }
 
-/** Makes the package `distributed-lab` of types in a folder, from what is installed here. */
+/** Builds the types-only `distributed-lab` package in `folder` from the installed dependencies. */
 export async function writeTypes(folder: string): Promise<void> {
   await rm(folder, { recursive: true, force: true });
   const api = await readFile(join(root, 'src/learner-api/api.ts'), 'utf8');

@@ -64,7 +64,7 @@ async function readMatching(folder: string, pattern: RegExp): Promise<string> {
   return texts.join('\n\n').replaceAll('\r\n', '\n').trim();
 }
 
-/** The license section of a README, if it contains the terms and not only the license's name. */
+/** Returns the license section of a README, if it contains the terms and not just the license's name. */
 function licenseSection(readme: string): string | undefined {
   const section = readme.split(/^#+ */m).find((part) => /^licen[cs]e\b/i.test(part) && /warrant/i.test(part));
   return section?.slice(section.indexOf('\n')).trim();

@@ -1,11 +1,11 @@
-/** What each lab asks of a program, as the table of docs/programs.md. */
+/** Generates the table in docs/programs.md that lists the operations a program must implement for each lab. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import { type Language, text } from '../../src/protocol/text.ts';
 import { root } from '../setup/project-paths.ts';
 
-const head = text('| lab | part and operations | servers |', '| 实验 | 角色和操作 | 服务器 |');
+const head = text('| Lab | Parts and operations | Servers |', '| 实验 | 角色和操作 | 服务器 |');
 
 export function operationsTable(labs: readonly Lab[], language: Language): string {
   return `${head[language]}\n|---|---|---|\n${labs.filter(takesPrograms).map(rowOf).join('')}`;
@@ -16,7 +16,7 @@ const ownOf = ({ scenes }: Lab): Scene['processes'] =>
 const reachedIn = (lab: Lab): Lab['services'] =>
   lab.services.filter(({ id }) => ownOf(lab).some(({ reaches }) => reaches?.includes(id) ?? true));
 
-/** Whether the protocol is read of each server that the learner's code reaches. */
+/** Returns whether there is a wire decoder for every server that the learner's code connects to. */
 export function takesPrograms(lab: Lab): boolean {
   return reachedIn(lab).every(({ kind }) => existsSync(join(root, 'src', 'servers', kind, 'connector', 'wire.ts')));
 }

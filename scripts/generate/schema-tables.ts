@@ -10,7 +10,7 @@ import { sceneOnlyMistakes } from '../../test/fixtures/scene-only-mistakes.ts';
 import { root } from '../setup/project-paths.ts';
 import { table } from './generated-sections.ts';
 
-/** What is read here of any of valibot's schemas. */
+/** The properties of a valibot schema that this module reads. */
 interface Schema extends v.GenericSchema {
   readonly entries?: Readonly<Record<string, Schema>>;
   readonly wrapped?: Schema;
@@ -25,7 +25,7 @@ function typeOf(schema: Schema): string {
   const { type, expects, wrapped, item, value, entries } = schema;
   if (wrapped) return `${typeOf(wrapped)}${type === 'optional' ? ', optional' : ' or null'}`;
   if (item) return `list of ${typeOf(item)}`;
-  if (value) return `${typeOf(value)} by name`;
+  if (value) return `map of name to ${typeOf(value)}`;
   if (entries) return code(`{${Object.keys(entries).join(', ')}}`);
   if (type === 'picklist' || type === 'literal') return (expects.match(/[^()| ]+/g) ?? []).map(code).join(', ');
   return { custom: 'any', lazy: 'object', variant: 'object' }[type] ?? type;
@@ -33,54 +33,57 @@ function typeOf(schema: Schema): string {
 
 const source = readFileSync(join(root, 'src/protocol/history.ts'), 'utf8');
 
-/** The fields that a constant of `history.ts` declares, each with the comment above it; but for those that all events have. */
+/**
+ * Builds a table of the fields declared by a constant in `history.ts`, using their doc comments as descriptions. Omits
+ * the fields common to all events.
+ */
 function declared(name: string, schema: Schema): string {
   const [body = ''] = new RegExp(`const ${name} = .*?^}`, 'ms').exec(source) ?? [];
   const rows = fieldsOf(schema).flatMap(([field, type]) => {
     const found = new RegExp(`^(?:  /\\*\\*((?:[^*]|\\*(?!/))*)\\*/\n)?  ${field}:`, 'm').exec(body);
     return found ? [[code(field), typeOf(type), (found[1] ?? '').replace(/\s*\n \s*\*? ?/g, ' ').trim()]] : [];
   });
-  return table(['field', 'type', ''], rows);
+  return table(['Field', 'Type', 'Description'], rows);
 }
 
 const aboutOf = (schema: Schema): string => (v.getMetadata(schema) as { about?: Text }).about?.en ?? '';
 
-/** The fields of a part of `lab.json`, with what an editor shows of them. */
+/** Builds a table of the fields of a `lab.json` object, with the descriptions that the editor shows. */
 function described(schema: Schema): string {
   const own = fieldsOf(schema).filter(([field]) => field !== '$schema');
   return table(
-    ['field', 'type', ''],
+    ['Field', 'Type', 'Description'],
     own.map(([field, type]) => [code(field), typeOf(type), aboutOf(type)]),
   );
 }
 
-/** Objects of which one is to be chosen. */
+/** Builds a table of the variants of a union. */
 function oneOf(options: readonly Schema[]): string {
   const named = ([field, { type, expects }]: [string, Schema]): string =>
     type === 'literal' ? code(`"${field}": ${expects}`) : type === 'optional' ? `[${code(field)}]` : code(field);
   return table(
-    ['fields, [optional]', ''],
+    ['Fields (optional ones in brackets)', 'Description'],
     options.map((one) => [fieldsOf(one).map(named).join(', '), aboutOf(one)]),
   );
 }
 
-const courses = { heals: 'until it is undone', instant: 'an instant', stays: 'for good' };
+const durations = { heals: 'until healed', instant: 'instantaneous', stays: 'permanent' };
 const behaviors = targetKinds.flatMap((targetKind) =>
   faultKinds.flatMap((kind) => {
     const behavior = faults[kind][targetKind];
-    return behavior ? [{ behavior, row: [targetKind, code(kind), behavior.about, courses[behavior.duration]] }] : [];
+    return behavior ? [{ behavior, row: [targetKind, code(kind), behavior.about, durations[behavior.duration]] }] : [];
   }),
 );
 const faultTable = (some: typeof behaviors): string =>
   table(
-    ['strikes a', 'fault', '', 'lasts'],
+    ['Target', 'Fault', 'Effect', 'Duration'],
     some.map(({ row }) => row),
   );
 
 const { runHeader, runService, completion, watch, fault, passed, serverState, life, logLine, verdict } = history;
 const events = { runHeader, runService, completion, watch, fault, passed, serverState, life, logLine, verdict };
 
-/** By page, and by the name of their place in it. */
+/** Tables keyed by page, then by section name. */
 export const schemaTables: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'docs/history.md': {
     ...Object.fromEntries(Object.entries(events).map(([name, schema]) => [name, declared(name, schema)])),
@@ -89,7 +92,7 @@ export const schemaTables: Readonly<Record<string, Readonly<Record<string, strin
   },
   'docs/search.md': {
     'scene-only mistakes': table(
-      ['lab', 'mistake', 'scene', 'answers'],
+      ['Lab', 'Mistake', 'Scene', 'Sample solutions'],
       sceneOnlyMistakes.map((row) => [code(row.lab), row.mistake, code(row.scene), row.answers.map(code).join(' ')]),
     ),
   },

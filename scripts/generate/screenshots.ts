@@ -1,7 +1,7 @@
 /**
- * `npm run pictures`: takes the pictures of READMEs, walkthrough and gallery anew, and writes the pages of the gallery.
- * The gallery shows runs that are kept in the labs' folders; the READMEs show VS Code, which needs `npm run package` before.
- * The argument `gallery` or `inspector` limits it to those pictures.
+ * `npm run pictures` regenerates the screenshots for the READMEs, walkthrough and gallery, and writes the gallery
+ * pages. The gallery uses recorded runs. The README screenshots show VS Code, so run `npm run package` first.
+ * Pass `gallery` or `inspector` to regenerate only those screenshots.
  */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -37,28 +37,30 @@ interface Shown {
   readonly verdict: Verdict;
 }
 
-/** A recorded run, with what the judges of today say of it. */
+/** Loads a recorded run and recomputes its verdict with the current checkers. */
 async function shownOf(lab: Lab, client: string, scene: Scene): Promise<Shown> {
   const { header, events } = recorded(`${lab.id}/${client}/${scene.id}`);
-  const told = events.findLast((event) => event.type === 'verdict');
-  if (!told) throw new Error(`The run of ${client} in ${lab.id}, ${scene.id}, has no verdict.`);
-  const before = events.filter((event) => event !== told);
-  const verdict = { ...told, ...scene.check(before) };
+  const recordedVerdict = events.findLast((event) => event.type === 'verdict');
+  if (!recordedVerdict) throw new Error(`The recording ${lab.id}/${client}/${scene.id} has no verdict.`);
+  const before = events.filter((event) => event !== recordedVerdict);
+  const verdict = { ...recordedVerdict, ...scene.check(before) };
   return { lab: await describeLab(lab), run: { header, events: [...before, verdict] }, verdict };
 }
 
-/** What a lab is for: its first client in the first scene that breaks it, or in the last where none does. */
+/**
+ * Picks a representative run: the first scene that the lab's first client fails, or the last scene if it fails none.
+ */
 function example(lab: Lab): Promise<Shown> {
   const client = lab.clients[0]?.id ?? '';
   const scene = lab.scenes.find(({ expect }) => expect[client] === 'violated') ?? lab.scenes.at(-1);
-  if (!scene) throw new Error(`${lab.id} has no scene.`);
+  if (!scene) throw new Error(`${lab.id} has no scenes.`);
   return shownOf(lab, client, scene);
 }
 
-/** Around a picture, px. */
+/** Margin around a screenshot, in pixels. */
 const gap = 12;
 
-/** Runs in a page. */
+/** Source of a PNG-to-WebP converter that runs in the browser. */
 const convert = `async (png) => {
   const image = new Image();
   image.src = 'data:image/png;base64,' + png;
@@ -73,16 +75,16 @@ const convert = `async (png) => {
   });
 }`;
 
-/** Without loss, and smaller than a PNG. */
+/** Converts a PNG to lossless WebP, which is smaller. */
 async function asWebp(browser: Browser, png: Buffer): Promise<Buffer> {
-  // Any other has a policy of its own for images.
+  // Use a blank page, because the other pages restrict images through their content security policy.
   const page = await browser.newPage();
   const url = await page.evaluate<string>(`(${convert})('${png.toString('base64')}')`);
   await page.close();
   return Buffer.from(url.slice(url.indexOf(',') + 1), 'base64');
 }
 
-/** Takes pictures of runs as the page shows them that a colleague gets. */
+/** Takes screenshots of runs exported as HTML pages. */
 class Photographer {
   readonly #browser: Browser;
   readonly #folder: string;
@@ -99,7 +101,10 @@ class Photographer {
     return new Photographer(await startBrowser(), folder);
   }
 
-  /** Takes the verdict, the story at the moment that it went wrong, and the picture of the run. @param width px */
+  /**
+   * Captures the verdict, the steps and the timeline, with the step that caused the failure selected.
+   * @param width viewport width in pixels
+   */
   async take({ run, lab }: Shown, language: Language, picture: string, width = 760): Promise<void> {
     const file = join(this.#folder, 'run.html');
     const sharing = { lab, language, isOwn: () => false, package: join(labsFolder, '..'), assets: this.#folder };
@@ -113,7 +118,7 @@ class Photographer {
       await page.locator('.story .cause.now').waitFor();
     }
     const [title, end] = await Promise.all(['h2', '.timeline'].map((part) => page.locator(part).boundingBox()));
-    if (!title || !end) throw new Error(`${lab.id} has no picture.`);
+    if (!title || !end) throw new Error(`The page for ${lab.id} has no title or no timeline.`);
     const top = title.y - gap / 2;
     const clip = { x: 0, y: top, width, height: end.y + end.height + gap - top };
     await writeFile(picture, await asWebp(this.#browser, await page.screenshot({ fullPage: true, clip })));
@@ -126,15 +131,15 @@ class Photographer {
   }
 }
 
-const words = {
+const galleryText = {
   en: {
-    title: 'What you will see',
+    title: 'Gallery',
     other: '[简体中文](gallery.zh-cn.md)',
     intro:
-      'One run of each lab, on the client that many of us would write. Each was recorded on real servers; the page it is shown on is what **Share This Run…** gives you, and what the command below each picture writes.',
+      'This page shows one run from each lab, using a typical first implementation. Every run was recorded against real servers. The screenshots show the page that **Share This Run…** exports. To run a scene on your machine and export the same page, use the command below its screenshot.',
   },
   'zh-cn': {
-    title: '你会看到什么',
+    title: '运行示例',
     other: '[English](gallery.md)',
     intro:
       '每个实验一次运行，用的都是大家常见的写法，在真实的服务器上录制。图中的网页就是**分享这次运行…**导出的网页；图下的命令会在你的机器上再跑一次，并写出同样的网页。',
@@ -142,7 +147,7 @@ const words = {
 } as const;
 
 function galleryOf(shown: readonly Shown[], language: Language): string {
-  const { title, other, intro } = words[language];
+  const { title, other, intro } = galleryText[language];
   const tracks = byTrack(shown.map(({ lab }) => lab)).map(({ track, labs: own }) => {
     const entries = shown.filter(({ lab }) => own.includes(lab)).map((one) => entryOf(one, language));
     return `## ${trackTitles[track][language]}\n\n${entries.join('\n\n')}`;
@@ -152,11 +157,11 @@ function galleryOf(shown: readonly Shown[], language: Language): string {
 
 function entryOf({ lab, run, verdict }: Shown, language: Language): string {
   const { scene, client } = run.header;
-  const said = verdict.sentence[language];
+  const sentence = verdict.sentence[language];
   return [
     `### ${lab.card?.question[language] ?? lab.title[language]}`,
-    `**${said}** ${verdict.cause?.[language] ?? ''}`.trim(),
-    `![${said}](gallery/${lab.id}${suffix(language)}.webp)`,
+    `**${sentence}** ${verdict.cause?.[language] ?? ''}`.trim(),
+    `![${sentence}](gallery/${lab.id}${suffix(language)}.webp)`,
     `\`dlab run ${lab.id} --scene ${scene} --client ${client} --html run.html\``,
   ].join('\n\n');
 }
@@ -173,7 +178,7 @@ async function takeGallery(photographer: Photographer, shown: readonly Shown[]):
   }
 }
 
-/** The wrong release and how it holds, as the walkthrough has room for it. */
+/** Captures a failing and a passing run of the `wrong-release` scene, sized for the walkthrough. */
 async function takeWalkthrough(photographer: Photographer): Promise<void> {
   const scene = findScene(redisLock, 'wrong-release');
   for (const [step, client] of [
@@ -188,7 +193,7 @@ async function takeWalkthrough(photographer: Photographer): Promise<void> {
   }
 }
 
-/** VS Code with the wrong release in it, beside the code that did it. */
+/** Captures VS Code showing a failed `wrong-release` run next to the code that caused the failure. */
 async function takeEditor(): Promise<void> {
   await installChinese();
   const server = await CodeServer.start({ settings: { 'editor.minimap.enabled': false } });
@@ -206,9 +211,9 @@ async function takeEditor(): Promise<void> {
       await window.command(start, title);
       await panel.scene(2);
       await panel.run();
-      await panel.verdict(language === 'en' ? 'It broke' : '没守住');
-      // The verdict comes before the run has ended.
-      await window.status(language === 'en' ? / · broken$/ : / · 没守住$/).waitFor();
+      await panel.verdict(language === 'en' ? 'Failed' : '没守住');
+      // The verdict appears before the run ends.
+      await window.status(language === 'en' ? / · failed$/ : / · 没守住$/).waitFor();
       await (await panel.button(language === 'en' ? 'Stop' : '停止')).waitFor({ state: 'hidden' });
       await window.page.keyboard.press('Control+b');
       const picture = join(root, 'docs', `wrong-release${suffix(language)}.webp`);
@@ -221,7 +226,7 @@ async function takeEditor(): Promise<void> {
   }
 }
 
-/** The sample program beside the Inspector, while one worker holds the lock and the other waits for it. */
+/** Captures the sample program beside the Inspector while one worker holds the lock and the other is waiting. */
 async function takeInspector(): Promise<void> {
   await installChinese();
   const server = await CodeServer.start({
@@ -245,7 +250,7 @@ async function takeInspector(): Promise<void> {
       await window.page.locator('.editor-group-container').nth(1).waitFor();
       await window.page.keyboard.press('Control+b');
       await window.page.mouse.move(0, 0);
-      // A few handovers fill the timeline.
+      // Wait for a few lock handoffs to fill the timeline.
       await window.page.waitForTimeout(15_000);
       await editor.note('', /2[78] s.* · /);
       const picture = join(root, 'docs', `inspector${suffix(language)}.webp`);

@@ -38,7 +38,7 @@ describe('an ensemble in the panel', () => {
 
   it('says the same in Chinese, in a narrow panel', async () => {
     const { page } = await open({ width: 420, language: 'zh-cn' });
-    assert.match(await page.locator('.answers h4').innerText(), /^谁回答了/);
+    assert.match(await page.locator('.answers h4').innerText(), /^查询结果/);
     assert.match((await page.locator('.answers td.bad-words').innerText()) ?? '', /^已过期/);
   });
 });

@@ -264,7 +264,7 @@ export const en = {
     offset: (bytes: number) => `offset ${bytes}`,
   },
   answers: {
-    title: 'Who answered',
+    title: 'Lookup results',
     /** Column headings. The last column, which shows whether the response was correct, has none. */
     columns: ['time', 'client', 'server', 'response', ''],
     /** Labels for the role that each server reports. */

@@ -233,7 +233,7 @@ export const zhCn: typeof en = {
     offset: (bytes) => `偏移 ${bytes}`,
   },
   answers: {
-    title: '谁回答了',
+    title: '查询结果',
     columns: ['时间', '客户端', '服务器', '响应', ''],
     roles: { leader: 'Leader', follower: 'Follower', undecided: '没有 Leader' },
     right: '正确',

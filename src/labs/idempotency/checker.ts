@@ -227,7 +227,10 @@ function holds(requests: readonly CompletedRequest[], charges: readonly Charge[]
   const paid = formatList(charges.map(({ order, amount }) => `${order} (${formatMoney(amount)})`));
   const refused = requests.some(({ answer }) => answer.status === 422);
   const rest = refused
-    ? text(' The request with a different amount was rejected.', '金额变了的那个请求被拒绝了。')
+    ? text(
+        ' A request that reused a key with different parameters was rejected.',
+        '复用幂等键但参数不同的请求被拒绝了。',
+      )
     : text('', '');
   const sentence = text(
     `Charged exactly once: ${paid.en}. Identical requests got the same response.${rest.en}`,

@@ -34,7 +34,7 @@ export const orderService = ({ database }: ServiceTools) => ({
     return runStep(database, last(order), async ({ query }) => {
       const approve = `UPDATE orders SET status = 'approved' WHERE id = $1 AND status = 'pending'`;
       const { rowCount } = await query(approve, [order.id]);
-      if (rowCount === 0) throw new StepRefused('it is not pending');
+      if (rowCount === 0) throw new StepRefused('the order is not pending');
     });
   },
 });
@@ -61,7 +61,7 @@ async function move({ query }: Session, from: string, to: string, amount: number
   for (const owner of Object.keys(change).sort()) {
     const pay = 'UPDATE account SET balance = balance + $2 WHERE owner = $1 AND balance + $2 >= 0';
     const { rowCount } = await query(pay, [owner, change[owner]]);
-    if (rowCount === 0) throw new StepRefused(`${owner} has not enough money`);
+    if (rowCount === 0) throw new StepRefused(`${owner} has insufficient funds`);
   }
 }
 

@@ -232,5 +232,5 @@ function refusalSentence(lookups: readonly Lookup[]): Text {
   const clients = new Set(lookups.flatMap(({ address, client }) => (address === undefined ? [client] : [])));
   if (clients.size === 0) return text('', '');
   const { en, 'zh-cn': zh } = formatList([...clients].sort());
-  return text(`${en} could not reach a quorum and returned 'unknown'. `, `${zh} 连不上多数派，返回了“未知”。`);
+  return text(`${en} could not confirm the address and returned 'unknown'. `, `${zh} 无法确认地址，返回了“未知”。`);
 }

@@ -16,7 +16,10 @@ export function checkFailFast(events: readonly HistoryEvent[], key: string, limi
   const longest = times.reduce((a, b) => Math.max(a, b), 0);
   const wrong = acquires.find(({ completion }) => completion?.type === 'ok');
   if (acquires.length === 0 || Number.isNaN(longest) || wrong) {
-    const sentence = text(`No attempt to acquire ${key} was rejected.`, `没有人在抢 ${key} 时被拒绝。`);
+    const sentence = text(
+      `The history does not show that every attempt to acquire ${key} was rejected.`,
+      `历史记录无法表明对 ${key} 的加锁请求都被拒绝了。`,
+    );
     return inconclusive('nobody-refused', sentence, operations);
   }
   if (longest > limit * 1e6) {

@@ -28,16 +28,16 @@ export function checkThunderingHerd(
   const count = handovers.length;
   if (!largest?.woken.length || !handovers.some(({ waiters }) => waiters > 1)) {
     const sentence = text(
-      `There was never more than one client waiting for ${key}.`,
-      `从未有两个客户端同时在等 ${key}。`,
+      `No release of ${key} woke a client while several clients were waiting.`,
+      `没有出现多个客户端同时等待 ${key}、并由释放操作唤醒的情况。`,
     );
     return inconclusive('no-two-waiters', sentence);
   }
   const cost = `In total, ${formatCount(count, 'handover')} caused ${formatCount(wakeUps, 'wakeup')}, with ${requests} requests per handover.`;
   if (largest.woken.length <= mostWoken) {
     const sentence = text(
-      `No release woke more than ${largest.woken.length === 1 ? 'one waiter' : 'two waiters'}. ${cost}`,
-      `没有一次释放叫醒超过${largest.woken.length === 1 ? '一' : '两'}个等待者：${count} 次交接共叫醒 ${wakeUps} 次，每次 ${requests} 个请求。`,
+      `No release woke more than ${formatCount(largest.woken.length, 'waiter')}. ${cost}`,
+      `每次释放最多唤醒 ${largest.woken.length} 个等待者：${count} 次交接共唤醒 ${wakeUps} 次，每次 ${requests} 个请求。`,
     );
     return passed('no-herd', sentence);
   }
@@ -49,11 +49,11 @@ export function checkThunderingHerd(
     name: 'thundering-herd',
     sentence: text(
       `${release.process}'s release woke ${woken.length} of ${waiters} waiters, but only one could acquire the lock.`,
-      `${release.process} 的一次释放叫醒了 ${waiters} 个等待者中的 ${woken.length} 个，而能进来的只有一个。`,
+      `${release.process} 的一次释放唤醒了 ${waiters} 个等待者中的 ${woken.length} 个，而能进来的只有一个。`,
     ),
     cause: text(
       `All clients wait on the same node. ${cost}`,
-      `一共交接 ${count} 次，叫醒 ${wakeUps} 次，每次交接 ${requests} 个请求：所有人等的是同一个节点。`,
+      `一共交接 ${count} 次，唤醒 ${wakeUps} 次，每次交接 ${requests} 个请求：所有人等的是同一个节点。`,
     ),
     operations: [release.op, ...(next ? [next.op] : []), ...(wasted ? [wasted.op] : [])],
     ...(wasted ? blame(operations, wasted.request) : {}),

@@ -6,19 +6,19 @@ import { fileURLToPath } from 'node:url';
 const built = new URL('../dist/dlab.mjs', import.meta.url);
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 
-/** @param {string} why */
-function refuse(why) {
-  console.error(why);
+/** @param {string} message */
+function fail(message) {
+  console.error(message);
   process.exitCode = 1;
 }
 
 if (major < 20 || (major === 20 && minor < 16)) {
-  refuse(`dlab needs Node 20.16 or later, and this is Node ${process.versions.node}: install a newer one from https://nodejs.org.
+  fail(`dlab requires Node 20.16 or later, but you are running Node ${process.versions.node}. Install a newer version from https://nodejs.org.
 dlab 需要 Node 20.16 或更新版本，当前是 Node ${process.versions.node}：请从 https://nodejs.org 安装新版本。`);
 } else if (!existsSync(built)) {
   const folder = fileURLToPath(new URL('..', import.meta.url));
-  refuse(`dlab has not been built: there is no ${fileURLToPath(built)}.
-In a checkout, run 'npm run build' in ${folder}. Where it was installed from Git, install it again without --ignore-scripts.
+  fail(`dlab has not been built: ${fileURLToPath(built)} is missing.
+In a checkout, run 'npm run build' in ${folder}. If you installed dlab from Git, reinstall it without --ignore-scripts.
 dlab 尚未构建。在源码目录里请运行 npm run build；若是从 Git 安装的，请去掉 --ignore-scripts 重新安装。`);
 } else {
   await import(built.href);

@@ -1,9 +1,9 @@
-/** All labs that a call can name: ours, and those of the workspace that it is made in. */
+/** Finds the built-in and workspace labs that are available to a command. */
 
 import { catalogueOf } from '../course/catalogue.ts';
 import type { Lab } from '../course/lab.ts';
 import { idOf, unknownId } from '../course/lookup.ts';
-import { labs as ours } from '../labs/index.ts';
+import { labs as builtInLabs } from '../labs/index.ts';
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { errorOf, HumanError } from '../protocol/errors.ts';
 import type { InvalidLab } from '../protocol/lab-process-messages.ts';
@@ -16,28 +16,31 @@ export interface AllLabs {
   readonly broken: readonly InvalidLab[];
 }
 
-/** Ours, and those of the nearest workspace from the current folder upward. */
+/** Loads the built-in labs and the labs of the nearest workspace at or above the current folder. */
 export async function allLabs(): Promise<AllLabs> {
   const workspace = await findWorkspaceRoot(process.cwd());
-  const nothing: FoundLabs = { labs: [], broken: [] };
-  const taken = ours.map(({ id }) => id);
-  const found = workspace === undefined ? nothing : await findLabs([workspace], taken);
+  const noLabs: FoundLabs = { labs: [], broken: [] };
+  const taken = builtInLabs.map(({ id }) => id);
+  const found = workspace === undefined ? noLabs : await findLabs([workspace], taken);
   return {
-    labs: [...ours, ...found.labs.map(({ lab }) => lab)],
-    catalogue: [...(await catalogueOf(ours)), ...infosOf(found)],
+    labs: [...builtInLabs, ...found.labs.map(({ lab }) => lab)],
+    catalogue: [...(await catalogueOf(builtInLabs)), ...infosOf(found)],
     broken: found.broken,
   };
 }
 
-/** The lab of this name; undefined: there is none. @throws HumanError the reason, when it is there and cannot be read */
+/**
+ * Returns the lab with this ID, or undefined if there is none.
+ * @throws HumanError if the lab exists but cannot be loaded.
+ */
 export function labNamed({ labs, broken }: AllLabs, id: string): Lab | undefined {
   const lab = labs.find((known) => known.id === id);
-  const unread = broken.find((known) => known.id === id);
-  if (!lab && unread) throw errorOf(unread.error);
+  const invalid = broken.find((known) => known.id === id);
+  if (!lab && invalid) throw errorOf(invalid.error);
   return lab;
 }
 
-/** @throws HumanError 'unknown-lab', or the reason why the lab cannot be read */
+/** @throws HumanError 'unknown-lab' if the lab does not exist, or its load error if it is invalid. */
 export function knownLab(all: AllLabs, id: string): { lab: Lab; info: LabInfo } {
   const lab = labNamed(all, id);
   const info = all.catalogue.find((known) => known.id === id);
@@ -45,7 +48,7 @@ export function knownLab(all: AllLabs, id: string): { lab: Lab; info: LabInfo } 
   throw unknownName('lab', id, all.labs.map(idOf));
 }
 
-/** The error for an unknown name, with a suggestion. */
+/** Creates the error for an unknown name, with a suggestion. */
 export function unknownName(kind: 'lab' | 'scene' | 'client', typed: string, known: readonly string[]): HumanError {
   const { code, text } = unknownId(kind, typed, known);
   return new HumanError(code, text, suggestion(typed, known));

@@ -23,19 +23,22 @@ import { interruptible } from './signals.ts';
 
 type ClientValues = ValuesOf<typeof clientOptions>;
 
-/** The name of the code in results. Empty if neither option was given. */
+/** Returns the label for the code under test, or an empty string if neither option was specified. */
 export function clientLabel({ client, command = '' }: ClientValues): string {
   return client ?? maskByPosition(command);
 }
 
-/** Builds the code if necessary. @throws HumanError 'unknown-client', 'no-file', 'unfit-library', or a build error */
+/**
+ * Resolves the code under test and builds it if necessary.
+ * @throws HumanError 'unknown-client', 'no-file' or 'unfit-library' if the client is invalid, or a build error.
+ */
 export async function resolveClient(
   lab: Lab,
   { client = '', command }: ClientValues,
   settings: Settings,
 ): Promise<CodeChoice> {
   if (command !== undefined) {
-    return { client: mine, program: await interruptible((signal) => programOfCommand(wordsOf(command), signal)) };
+    return { client: mine, program: await interruptible((signal) => programOfCommand(splitCommand(command), signal)) };
   }
   const python = { setting: settings.pythonPath };
   if (client === mine || /[/\\]|\.\w+$/.test(client)) {
@@ -51,7 +54,7 @@ export async function resolveClient(
   };
 }
 
-/** Looks in `folder`, and then in its parents. */
+/** Finds the exercise file in `folder` or one of its parents. */
 function findExercise(lab: string, folder: string = process.cwd()): string {
   const file = exerciseFile(folder, lab);
   if (existsSync(file)) return file;
@@ -72,7 +75,7 @@ async function existingFile(path: string): Promise<string> {
     '请检查路径，或用 --client mine 运行你的练习。',
   );
   const file = await realpath(path).catch(() => {
-    throw new HumanError('no-file', text(`There is no file ${path}.`, `没有文件 ${path}。`), next);
+    throw new HumanError('no-file', text(`The file ${path} does not exist.`, `文件 ${path} 不存在。`), next);
   });
   if ((await stat(file)).isDirectory()) {
     throw new HumanError('not-a-file', text(`${path} is a folder, not a file.`, `${path} 是文件夹，不是文件。`), next);
@@ -80,15 +83,18 @@ async function existingFile(path: string): Promise<string> {
   return file;
 }
 
-/** Spaces part words, but for those in quotes. No shell reads it: all else is taken as it stands. @throws HumanError 'wrong-use' */
-function wordsOf(command: string): string[] {
+/**
+ * Splits a command line at unquoted whitespace. No shell is involved, so there is no escaping or expansion.
+ * @throws HumanError 'wrong-use' if the command is empty or has an unmatched quote.
+ */
+function splitCommand(command: string): string[] {
   const word = /(?:[^\s"']|"[^"]*"|'[^']*')+/g;
   const words = command.match(word);
   if (words && command.replace(word, '').trim() === '')
     return words.map((one) => one.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'));
   throw usageError(
     text(
-      '--command takes a program and its arguments, with each quote closed.',
+      '--command requires a program and its arguments, with no unmatched quotes.',
       '--command 后面是程序及其参数，引号必须成对。',
     ),
   );
@@ -103,7 +109,7 @@ function libraryNamed(lab: Lab, id: string): (typeof libraries)[number] {
   if (!library.labs.includes(lab.id)) {
     throw new HumanError(
       'unfit-library',
-      text(`${id} cannot be a client of ${lab.id}.`, `${id} 不能用作 ${lab.id} 的客户端。`),
+      text(`The library ${id} cannot be used in the ${lab.id} lab.`, `${id} 不能用作 ${lab.id} 的客户端。`),
       text(`Run it in ${library.labs.join(' or ')}.`, `请在 ${library.labs.join(' 或 ')} 里运行它。`),
     );
   }

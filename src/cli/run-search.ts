@@ -1,4 +1,4 @@
-/** The fault search of `break` and `run --places`. */
+/** Runs the fault search for `break` and `run --places`. */
 
 import type { SearchLimits } from '../course/session/break-my-code.ts';
 import type { CodeChoice } from '../course/session/lab-session.ts';
@@ -18,7 +18,7 @@ interface SearchRequest extends Pick<SearchLimits, 'seconds' | 'extent'> {
   readonly values: Arguments<'break'>['values'];
 }
 
-/** Searches in the open lab. After an interruption, it reports the results so far and then throws. */
+/** Runs a fault search in the open lab. If interrupted, reports the partial results and then throws. */
 export async function search(
   { session, signal, runtime }: SessionContext,
   { lab, code, values, ...limits }: SearchRequest,

@@ -20,9 +20,10 @@ const backslashAdvice = text(
 );
 
 /**
- * Reads them from a file, with `--runtime` over it. The file may be VS Code's own settings.json, with its comments: what is not ours
- * in it is left out, and names with dots are taken apart.
- * @throws HumanError 'no-file', 'not-unicode', 'file-too-large', 'file-too-deep', 'bad-setting'
+ * Reads settings from a file and applies the `--runtime` override. The file may be VS Code's settings.json, so comments
+ * are allowed, unrelated settings are ignored, and dotted names are expanded into nested objects.
+ * @throws HumanError 'no-file', 'not-unicode', 'file-too-large' or 'file-too-deep' if the file cannot be read, or
+ * 'bad-setting' if a value is invalid.
  */
 export async function readSettings(file: string | undefined, runtime: string | undefined): Promise<Settings> {
   const raw = file === undefined ? {} : await readOwnSettings(file);
@@ -31,10 +32,10 @@ export async function readSettings(file: string | undefined, runtime: string | u
   return settings;
 }
 
-/** Ours, nested at the dots: those with the extension's prefix, or all where none has it. */
+/** Expands dotted names and returns the `distributedLab` settings, or all settings if none has that prefix. */
 export function ownSettings(all: Tree, file = 'settings.json'): Tree {
   const put = (into: Tree, [head = '', ...rest]: string[], value: unknown, depth: number): void => {
-    // Each dot in a name is a level too.
+    // Each dot in a name counts as a nesting level.
     if (depth + rest.length > maxNesting) throw fileTooDeep(file);
     if (head === '__proto__') return;
     if (rest.length > 0 || isTree(value)) {
@@ -50,7 +51,7 @@ export function ownSettings(all: Tree, file = 'settings.json'): Tree {
   return isTree(own) ? own : nested;
 }
 
-/** @param settings complete, so that any other name is unknown */
+/** @param settings the parsed settings, which contain every valid name */
 function warnAboutUnknown(raw: Tree, settings: Tree, above = ''): void {
   for (const [name, value] of Object.entries(raw)) {
     const known = settings[name];
@@ -62,7 +63,7 @@ function warnAboutUnknown(raw: Tree, settings: Tree, above = ''): void {
       : text('', '');
     warn(
       text(
-        `There is no setting '${above}${name}': it is left out.${hint.en}`,
+        `Ignoring unknown setting '${above}${name}'.${hint.en}`,
         `没有名为 '${above}${name}' 的设置项，已忽略。${hint['zh-cn']}`,
       ),
     );
@@ -84,7 +85,7 @@ async function readOwnSettings(file: string): Promise<Tree> {
   const parse = (json: string): Tree => {
     const tree: unknown = JSON5.parse(json);
     if (isTree(tree)) return ownSettings(tree, file);
-    throw unreadable(text('it is not an object in braces', '内容不是用花括号括起来的对象'));
+    throw unreadable(text('it must contain a JSON object', '内容必须是 JSON 对象'));
   };
   let advice: Text | undefined;
   try {
@@ -92,7 +93,8 @@ async function readOwnSettings(file: string): Promise<Tree> {
     // VS Code accepts an empty settings.json.
     if (json.trim() === '') return {};
     checkNesting(json, file);
-    // JSON5 silently drops a backslash that starts no escape sequence, so "data\history" would name another folder.
+    // JSON5 silently drops a backslash that is not part of an escape sequence, so "data\history" would refer to the
+    // wrong folder.
     const literal = json.replace(backslashes, (found) => (found === '\\' ? '\\\\' : found));
     if (literal === json) return parse(json);
     const intended = parse(literal);

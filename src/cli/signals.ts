@@ -1,4 +1,4 @@
-/** Turns Ctrl+C and other termination signals into an orderly stop. */
+/** Turns Ctrl+C and other termination signals into a graceful shutdown. */
 import { constants } from 'node:os';
 import { HumanError } from '../protocol/errors.ts';
 import { text } from '../protocol/text.ts';
@@ -21,8 +21,9 @@ export function exitCodeOf(signal: NodeJS.Signals): number {
 }
 
 /**
- * Runs `work` with a signal that aborts on interruption, and waits for its cleanup. A second Ctrl+C ends the process at once.
- * @throws Interrupted after an interruption, whatever the outcome of `work`
+ * Runs `work` with a signal that aborts on interruption, and waits for its cleanup. A second Ctrl+C terminates the
+ * process immediately.
+ * @throws Interrupted if a signal was received, regardless of the outcome of `work`.
  */
 export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const controller = new AbortController();

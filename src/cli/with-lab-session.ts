@@ -1,4 +1,4 @@
-/** The laboratory of a call: made for it, ended with it, also when it is interrupted. */
+/** Creates a lab session for one CLI command, and closes it when the command finishes or is interrupted. */
 import { LabSession } from '../course/session/lab-session.ts';
 import { withInterpreter } from '../libraries/user-program.ts';
 import { bypassProxyForLoopback } from '../platform/downloads/http-proxy.ts';
@@ -12,17 +12,17 @@ import { interruptible } from './signals.ts';
 
 export interface SessionContext {
   readonly session: LabSession;
-  /** Aborts when the call is interrupted. */
+  /** Aborts when the command is interrupted. */
   readonly signal: AbortSignal;
-  /** What the servers run on; empty before the first lab is open. */
+  /** Returns the server runtime, or an empty string if no lab has been opened yet. */
   runtime(): string;
 }
 
-/** Has `work` done in a laboratory; whatever becomes of it, nothing is left behind. */
+/** Runs `work` in a new lab session and always releases the session's resources afterward. */
 export function withLabSession<T>(
   all: Pick<AllLabs, 'labs' | 'catalogue'>,
   settings: Settings,
-  work: (bench: SessionContext) => Promise<T>,
+  work: (context: SessionContext) => Promise<T>,
 ): Promise<T> {
   return interruptible((signal) => withLabSessionUntil(signal, all, settings, work));
 }
@@ -31,7 +31,7 @@ async function withLabSessionUntil<T>(
   signal: AbortSignal,
   { labs, catalogue }: Pick<AllLabs, 'labs' | 'catalogue'>,
   settings: Settings,
-  work: (bench: SessionContext) => Promise<T>,
+  work: (context: SessionContext) => Promise<T>,
 ): Promise<T> {
   const resolved = withResolvedPaths(settings, process.cwd());
   registerPasswordsIn(settings);
@@ -47,7 +47,7 @@ async function withLabSessionUntil<T>(
       runtime = found.kind;
       return found;
     },
-    withInterpreter: (file, ends) => withInterpreter(file, ends, { setting: settings.pythonPath }),
+    withInterpreter: (file, runSignal) => withInterpreter(file, runSignal, { setting: settings.pythonPath }),
   });
   session.configure(resolved);
   try {

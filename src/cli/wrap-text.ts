@@ -1,6 +1,6 @@
 /** Measures and wraps text for a terminal. */
 
-/** Characters from the CJK blocks onward count as two columns. */
+/** Returns the display width. Characters from the CJK blocks onward count as two columns. */
 export function widthOf(part: string): number {
   return part.length + (part.match(/[\u2e80-\ud7ff\uf900-\uffef]/g)?.length ?? 0);
 }

@@ -17,12 +17,12 @@ export interface Command {
   readonly summary: Text;
   readonly details?: Text;
   readonly argument?: { readonly name: string; readonly optional?: true; readonly repeatable?: true };
-  /** The arguments after `--` are a program to run. */
+  /** Whether the arguments after `--` are a program to run. */
   readonly takesProgram?: true;
   readonly options: Options;
   /** At least one of these options must be given. */
   readonly requires?: readonly string[];
-  /** The arguments after the command's name. */
+  /** Example arguments, without the command name. */
   readonly examples: readonly string[];
 }
 
@@ -33,21 +33,27 @@ export const commands = {
   list: {
     summary: text('List the labs and their scenes.', '列出实验及其场景。'),
     details: text(
-      'Includes the workspace labs in .distributed-lab/ of the current folder or its nearest parent that has any.',
+      'Includes workspace labs from .distributed-lab/ in the current folder, or in the nearest parent folder that contains labs.',
       '也会列出当前目录或最近的上级目录中 .distributed-lab/ 下的工作区实验。',
     ),
     options: {},
     examples: ['', '--json'],
   },
   exercise: {
-    summary: text("Create a lab's exercise in the current folder.", '在当前文件夹中创建实验的练习。'),
-    details: text('An existing file is never overwritten.', '不会覆盖已有的文件。'),
+    summary: text("Create a lab's exercise file.", '创建实验的练习文件。'),
+    details: text(
+      'Writes the starter code to .distributed-lab/ in the current folder and prints the task. An existing exercise file is never overwritten.',
+      '把初始代码写入当前文件夹的 .distributed-lab/，并输出练习要求。不会覆盖已有的练习文件。',
+    ),
     argument: { name: 'lab' },
     options: {
       language: {
         value: '<language>',
         choices: Object.keys(exerciseExtensions),
-        help: text('The programming language.', '练习使用的编程语言。'),
+        help: text(
+          'Programming language (default: the language of the existing exercise, otherwise typescript).',
+          '练习使用的编程语言（默认沿用已有练习的语言，否则为 typescript）。',
+        ),
       },
     },
     examples: ['redis-lock', 'redis-lock --language java'],
@@ -55,33 +61,39 @@ export const commands = {
   run: {
     summary: text("Run a lab's scenes and check the results.", '运行实验的场景并检查结果。'),
     details: text(
-      'Runs every built-in client unless you choose one. Exits with 1 if a verdict differs from the expected one. The naive client is expected to fail some scenes.',
-      '未指定客户端时运行所有内置客户端。结论与预期不符时退出码为 1。naive 客户端在部分场景中出错属于预期结果。',
+      'Runs every built-in client unless you specify --client or --command. Exits with code 1 if any verdict is unexpected or the fault search finds a failure. The naive client is expected to fail some scenes.',
+      '未指定 --client 或 --command 时运行所有内置客户端。结论与预期不符或故障搜索发现错误时，退出码为 1。naive 客户端在部分场景中出错属于预期结果。',
     ),
     argument: { name: 'lab' },
     options: {
-      scene: { value: '<scene>', help: text('Run one scene (default: all).', '只运行一个场景（默认全部）。') },
+      scene: {
+        value: '<scene>',
+        help: text('ID of the scene to run (default: all scenes).', '要运行的场景 ID（默认运行全部场景）。'),
+      },
       ...clientOptions,
       places: {
         requires: ['client', 'command'],
         help: text(
-          'If the scenes pass, search for faults at every injection point.',
-          '场景全部通过后，在每个注入点搜索故障。',
+          'If the scenes pass, also run a fault search that tests every injection point.',
+          '场景全部通过后，再运行故障搜索，测试每个注入点。',
         ),
       },
       seconds: {
         ...searchOptions.seconds,
         requires: ['places'],
         help: text(
-          'Time limit for the search (default: extended until every injection point is tested).',
-          '搜索的时间上限（默认自动延长，直到测完所有注入点）。',
+          'Time limit for the search, in seconds. By default, the search runs past the configured limit if necessary to test every injection point and, with --require-complete, every interleaving.',
+          '搜索的时间上限（秒）。默认会在必要时超出设置的时长，直到测完所有注入点；指定 --require-complete 时还会测完所有交错顺序。',
         ),
       },
       seed: { ...searchOptions.seed, requires: ['places'] },
       'require-complete': { ...searchOptions['require-complete'], requires: ['places'] },
       html: {
         value: '<file>',
-        help: text('Save a single run as an offline page.', '把单次运行保存为可离线打开的网页。'),
+        help: text(
+          'Save the run as a self-contained HTML page. Select exactly one scene and one client.',
+          '把本次运行保存为可离线打开的 HTML 网页。只能选择一个场景和一个客户端。',
+        ),
       },
       junit,
       ...serverOptions,
@@ -95,8 +107,8 @@ export const commands = {
   break: {
     summary: text('Search for faults that break your code.', '搜索能攻破代码的故障。'),
     details: text(
-      'Reports the smallest set of faults found, and exits with 1 if the code fails.',
-      '代码被攻破时，报告找到的最小故障组合，退出码为 1。',
+      'Injects faults between the commands your code sends, runs scripted scenarios, explores interleavings of concurrent clients, and then tries random fault schedules. Accepts code in any supported language. If the code fails, reports the smallest failing set of faults found and exits with code 1. An incomplete search exits with code 0 unless you specify --require-complete.',
+      '在代码发出的命令之间注入故障，运行预设场景，探索并发客户端的交错顺序，再尝试随机故障组合。代码可以使用任何受支持的语言。代码被攻破时，报告找到的最小故障组合，退出码为 1。搜索未完成时退出码为 0，除非指定了 --require-complete。',
     ),
     argument: { name: 'lab' },
     options: { ...clientOptions, ...searchOptions, junit, ...serverOptions },
@@ -104,20 +116,20 @@ export const commands = {
     examples: ['redis-lock --client mine', 'redis-lock --client lock.py --seed 7 --require-complete'],
   },
   check: {
-    summary: text('Check a saved history or shared page again.', '重新检查已保存的历史或分享的网页。'),
+    summary: text('Recheck a saved history or shared page.', '重新检查已保存的历史或分享的网页。'),
     details: text(
-      'Needs no servers. Exits with 1 if the verdict differs from the expected one.',
-      '不需要服务器。结论与预期不符时退出码为 1。',
+      'Reruns the checkers on a .jsonl history or a run saved as HTML, without starting any servers. Exits with code 1 if the verdict is unexpected.',
+      '重新检查 .jsonl 历史文件或保存为 HTML 的运行记录，无需启动服务器。结论与预期不符时退出码为 1。',
     ),
     argument: { name: 'file' },
     options: { junit },
     examples: ['run.html', 'history.jsonl --junit report.xml'],
   },
   verify: {
-    summary: text('Verify that a lab behaves as it declares.', '验证实验的行为是否与其声明一致。'),
+    summary: text('Verify that a lab produces its expected results.', '验证实验的结果是否符合预期。'),
     details: text(
-      'Verifies all labs unless you name one. Exits with 1 if a check fails.',
-      '未指定实验时验证全部实验。任何一项检查失败时退出码为 1。',
+      'Checks that the English and Chinese guides have the same structure, the starter code fails, the solution passes, each client and sample solution gets its expected verdict, and a reset restores the servers. Also runs the fault search if the lab supports it. Verifies all labs unless you specify one. Exits with code 1 if any check fails.',
+      '检查中英文指南结构一致、初始代码无法通过、参考答案能够通过、各客户端和示例答案的结论符合预期，以及重置能还原服务器。实验支持故障搜索时也会运行搜索。未指定实验时验证全部实验。任何一项检查失败时退出码为 1。',
     ),
     argument: { name: 'lab', optional: true },
     options: {
@@ -126,13 +138,16 @@ export const commands = {
         ...searchOptions.seconds,
         range: [0, searchSeconds.most],
         help: text(
-          `Time limit for each search (default: ${searchSeconds.usual}; 0 runs only the scenes).`,
-          `每次搜索的时间上限（默认 ${searchSeconds.usual} 秒；0 表示只运行场景）。`,
+          `Time limit for each search, in seconds (default: ${searchSeconds.usual}, or search.seconds from --settings). Use 0 to skip the searches.`,
+          `每次搜索的时间上限（默认 ${searchSeconds.usual} 秒，或 --settings 中的 search.seconds）。0 表示跳过搜索。`,
         ),
       },
       seed: {
         ...searchOptions.seed,
-        help: text(`The seed of each search (default: ${verifySeed}).`, `每次搜索的种子（默认 ${verifySeed}）。`),
+        help: text(
+          `Random seed for each search (default: ${verifySeed}).`,
+          `每次搜索的随机种子（默认 ${verifySeed}）。`,
+        ),
       },
       junit,
       ...serverOptions,
@@ -142,8 +157,8 @@ export const commands = {
   up: {
     summary: text('Start a sandbox and show its locks and transactions.', '启动沙箱，显示其中的锁和事务。'),
     details: text(
-      'Servers: redis, zookeeper, postgres (these three by default) and mariadb. Stopping discards their data. A command after -- runs with REDIS_URL, DATABASE_URL, ZOOKEEPER_HOSTS and more set, and determines the exit code.',
-      '服务器：redis、zookeeper、postgres（默认启动这三个）和 mariadb，停止后数据会被丢弃。-- 之后的命令会获得 REDIS_URL、DATABASE_URL、ZOOKEEPER_HOSTS 等环境变量，dlab 返回该命令的退出码。',
+      'The available servers are redis, zookeeper, postgres and mariadb. The first three start by default. Without a command, dlab prints the connection variables and runs until you press Ctrl+C. With a command after --, dlab runs it with REDIS_URL, DATABASE_URL, ZOOKEEPER_HOSTS and related variables set, then stops the sandbox and returns the exit code of the command. Stopping the sandbox discards its data.',
+      '可用的服务器有 redis、zookeeper、postgres 和 mariadb，默认启动前三个。未指定命令时，dlab 输出连接所需的环境变量，并一直运行到按下 Ctrl+C。在 -- 之后指定命令时，dlab 设置 REDIS_URL、DATABASE_URL、ZOOKEEPER_HOSTS 等环境变量并运行该命令，随后停止沙箱，返回该命令的退出码。停止沙箱会丢弃其中的数据。',
     ),
     argument: { name: 'server', optional: true, repeatable: true },
     takesProgram: true,
@@ -151,10 +166,10 @@ export const commands = {
     examples: ['', 'redis postgres -- node app.js'],
   },
   inspect: {
-    summary: text('Show the locks and transactions of existing servers.', '显示现有服务器上的锁和事务。'),
+    summary: text('Show the locks and transactions on existing servers.', '显示现有服务器上的锁和事务。'),
     details: text(
-      'Read-only. Accepts redis://, rediss://, postgresql://, mariadb:// and zookeeper:// URLs. Warnings do not affect the exit code.',
-      '只读。支持 redis://、rediss://、postgresql://、mariadb:// 和 zookeeper:// 形式的 URL。警告不影响退出码。',
+      'Monitors the servers in read-only mode until you press Ctrl+C. Accepts redis://, rediss://, postgres://, postgresql://, mysql://, mariadb://, zookeeper:// and zk:// URLs, as well as JDBC URLs. Warnings do not affect the exit code.',
+      '以只读模式监视服务器，按 Ctrl+C 停止。支持 redis://、rediss://、postgres://、postgresql://、mysql://、mariadb://、zookeeper:// 和 zk:// 形式的 URL，以及 JDBC URL。警告不影响退出码。',
     ),
     argument: { name: 'url', repeatable: true },
     options: {
@@ -166,13 +181,17 @@ export const commands = {
   },
   questions: {
     summary: text('Print interview questions and answers as Markdown.', '以 Markdown 格式输出面试题和答案。'),
+    details: text('Includes all labs unless you specify one.', '未指定实验时输出全部实验的面试题。'),
     argument: { name: 'lab', optional: true },
     options: {},
     examples: ['', 'redis-lock --locale zh-cn'],
   },
   doctor: {
     summary: text('Check this machine and suggest fixes.', '运行环境诊断并给出修复建议。'),
-    details: text('Exits with 1 if labs cannot run here.', '本机无法运行实验时退出码为 1。'),
+    details: text(
+      'Reports which runtimes and servers are available. Exits with code 1 if labs cannot run on this machine.',
+      '列出可用的运行方式和服务器。本机无法运行实验时退出码为 1。',
+    ),
     options: serverOptions,
     examples: ['', '--runtime containers'],
   },

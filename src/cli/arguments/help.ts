@@ -27,7 +27,7 @@ export function synopsis(name?: CommandName): Text {
   return text(`Usage: ${call}`, `用法：${call}`);
 }
 
-/** The help of one command, or the overview. */
+/** Returns the help for one command, or the overview if `name` is undefined. */
 export function helpLines(name: CommandName | undefined, language: Language): string[] {
   const section = (title: Text, lines: readonly string[]): string[] =>
     lines.length > 0 ? ['', title[language], ...lines] : [];
@@ -70,7 +70,7 @@ export function helpLines(name: CommandName | undefined, language: Language): st
   ];
 }
 
-/** A command's definition for `--help --json`. */
+/** Returns a command's definition for `--help --json`. */
 export function helpJson(name: CommandName, language: Language): object {
   const { summary, argument, options }: Command = commands[name];
   const all = Object.entries({ ...options, ...globalOptions });
@@ -123,7 +123,7 @@ function table(rows: readonly Row[]): string[] {
   );
 }
 
-/** Chinese punctuation must not start a line, so it may extend into a margin of two columns. */
+/** Wraps a paragraph. Chinese punctuation must not start a line, so it may extend into a two-column margin. */
 function fill(paragraph: string, width: number): string[] {
   const rows = wrap(paragraph, width - 2).map((row) => row.trim());
   return rows

@@ -3,12 +3,12 @@ import { text } from '../../protocol/text.ts';
 import { splitAtSeparator } from './separator.ts';
 
 /**
- * Takes `--locale <name>` or `--locale=<name>` out of the arguments before `--`. Without a name it stays, so that the
- * command reports it.
+ * Extracts `--locale <name>` or `--locale=<name>` from the arguments before `--`. If the value is missing, the option
+ * is left in place for the parser to report.
  */
-export function takeLocale(words: readonly string[]): { locale: string | undefined; rest: string[] } {
-  const rest = [...words];
-  const at = splitAtSeparator(rest).own.findIndex((word) => /^--locale(=|$)/.test(word));
+export function takeLocale(args: readonly string[]): { locale: string | undefined; rest: string[] } {
+  const rest = [...args];
+  const at = splitAtSeparator(rest).own.findIndex((arg) => /^--locale(=|$)/.test(arg));
   const [, joined] = rest[at]?.split('=', 2) ?? [];
   const locale = joined ?? (at < 0 ? undefined : rest[at + 1]);
   if (!locale || locale.startsWith('-')) return { locale: undefined, rest };
@@ -16,14 +16,14 @@ export function takeLocale(words: readonly string[]): { locale: string | undefin
   return { locale, rest };
 }
 
-/** Whether a POSIX or BCP 47 name stands for a real language. Languages without a translation get English. */
+/** Returns whether a POSIX or BCP 47 locale identifies a real language. Untranslated languages fall back to English. */
 export function isLocale(name: string): boolean {
   if (/^(zh|(en|c|posix)([-_.@]|$))/i.test(name)) return true;
   const code = /^([a-z]{2,3})(?:[-_.@]|$)/i.exec(name)?.[1];
   return code !== undefined && Intl.DateTimeFormat.supportedLocalesOf(code).length > 0;
 }
 
-/** @throws HumanError 'wrong-use' */
+/** @throws HumanError 'wrong-use' if the locale is unknown. */
 export function checkLocale(name: string | undefined): void {
   if (name === undefined || isLocale(name)) return;
   throw new HumanError(

@@ -22,7 +22,10 @@ export function hasFlag(args: readonly string[], name: keyof typeof globalOption
   return splitAtSeparator(args).own.some((arg) => arg === `--${name}` || (short !== undefined && arg === `-${short}`));
 }
 
-/** Determines the command. Global options may precede its name. @throws HumanError 'wrong-use' */
+/**
+ * Determines the command. Global options may precede its name.
+ * @throws HumanError 'wrong-use' if the command is missing or unknown, or a global option is invalid.
+ */
 export function requestOf(argv: readonly string[]): Request {
   const { locale, rest } = takeLocale(argv);
   checkLocale(locale);
@@ -36,7 +39,9 @@ export function requestOf(argv: readonly string[]): Request {
   const at = first === undefined ? own.length : own.indexOf(first);
   readOptions(own.slice(0, at), globalOptions);
   if (first === undefined)
-    throw usageError(text(`Missing command: ${commandNames.join(', ')}.`, `缺少命令：${commandNames.join('、')}。`));
+    throw usageError(
+      text(`Missing command. Choose from: ${commandNames.join(', ')}.`, `缺少命令：${commandNames.join('、')}。`),
+    );
   return { action: 'command', name: commandNamed(first), args: rest.toSpliced(at, 1) };
 }
 
@@ -49,7 +54,10 @@ function commandNamed(typed: string): CommandName {
   );
 }
 
-/** Parses the arguments after a command's name. @throws HumanError 'wrong-use' */
+/**
+ * Parses the arguments after a command's name.
+ * @throws HumanError 'wrong-use' if they are invalid.
+ */
 export function parse<Name extends CommandName>(name: Name, args: readonly string[]): Arguments<Name> {
   const { options, takesProgram, argument, requires }: Command = commands[name];
   const { own, command: program } = takesProgram ? splitAtSeparator(args) : { own: [...args], command: undefined };
@@ -66,7 +74,7 @@ export function parse<Name extends CommandName>(name: Name, args: readonly strin
     requireOne(`--${given}`, options[given]?.requires, values);
     const other = options[given]?.conflicts;
     if (other !== undefined && other in values) {
-      throw usageError(text(`Give --${other} or --${given}, not both.`, `--${other} 和 --${given} 不能同时使用。`));
+      throw usageError(text(`Specify --${other} or --${given}, not both.`, `--${other} 和 --${given} 不能同时使用。`));
     }
   }
   return { values: values as Arguments<Name>['values'], positionals, program };

@@ -1,4 +1,4 @@
-/** The form of an option's definition, and the options that several commands share. */
+/** Option definition types, and the options that several commands share. */
 import { searchSeconds } from '../../protocol/search-result.ts';
 import { runtimeChoice } from '../../protocol/settings.ts';
 import { type Text, text } from '../../protocol/text.ts';
@@ -10,7 +10,7 @@ export interface Option {
   readonly short?: string;
   /** The permitted values, in lower case. */
   readonly choices?: readonly string[];
-  /** The value is an integer in this inclusive range. */
+  /** The inclusive range of an integer option. */
   readonly range?: readonly [number, number];
   readonly repeatable?: true;
   /** At least one of these options must also be given. */
@@ -31,12 +31,15 @@ type ValueOf<O> = O extends { range: unknown }
 export type ValuesOf<O> = { readonly [Name in keyof O]?: ValueOf<O[Name]> };
 
 export const globalOptions = {
-  json: { help: text('Print JSON Lines, including errors.', '以 JSON Lines 格式输出，错误也不例外。') },
+  json: { help: text('Print results and errors as JSON Lines.', '以 JSON Lines 格式输出结果和错误。') },
   quiet: { short: 'q', help: text('Do not print progress.', '不显示进度。') },
-  progress: { help: text('Print progress even with --json.', '使用 --json 时也显示进度。') },
+  progress: { help: text('Print progress to stderr even with --json.', '使用 --json 时也向 stderr 输出进度。') },
   locale: {
     value: '<locale>',
-    help: text("en or zh-cn (default: the terminal's language).", 'en 或 zh-cn（默认使用终端的语言）。'),
+    help: text(
+      'Output language, en or zh-cn (default: from LC_ALL, LC_MESSAGES or LANG).',
+      '输出语言，en 或 zh-cn（默认取自 LC_ALL、LC_MESSAGES 或 LANG）。',
+    ),
   },
   help: { short: 'h', help: text('Show help.', '显示帮助。') },
   version: { short: 'v', help: text('Show the version.', '显示版本号。') },
@@ -46,7 +49,10 @@ export const serverOptions = {
   runtime: {
     value: '<runtime>',
     choices: runtimeChoice.options,
-    help: text('How to run the servers.', '服务器的运行方式。'),
+    help: text(
+      'How to run the servers (default: auto). Overrides the settings file.',
+      '服务器的运行方式（默认 auto），优先于设置文件。',
+    ),
   },
   settings: {
     value: '<file>',
@@ -61,14 +67,17 @@ export const clientOptions = {
   client: {
     value: '<client>',
     help: text(
-      'The code to test: naive, reference, mine (your exercise), a file in any language, or a library.',
-      '要测试的代码：naive、reference、mine（你的练习）、任意语言的文件或开源库。',
+      'The code to test: a built-in client such as naive or reference, mine (your exercise), a file in any supported language, or a library ID.',
+      '要测试的代码：naive、reference 等内置客户端，mine（你的练习），任何受支持语言的文件，或开源库的 ID。',
     ),
   },
   command: {
     value: '<command>',
     conflicts: 'client',
-    help: text('Test the program that this command starts.', '测试由这条命令启动的程序。'),
+    help: text(
+      'Command line that starts the program to test. It runs without a shell. Cannot be combined with --client.',
+      '启动待测程序的命令行，不经过 shell 运行。不能与 --client 同时使用。',
+    ),
   },
 } as const satisfies Options;
 
@@ -77,19 +86,24 @@ export const searchOptions = {
     value: '<n>',
     range: [1, searchSeconds.most],
     help: text(
-      `Time limit for the search (default: ${searchSeconds.usual}).`,
-      `搜索的时间上限（默认 ${searchSeconds.usual} 秒）。`,
+      `Time limit for the search, in seconds (default: ${searchSeconds.usual}, or search.seconds from --settings).`,
+      `搜索的时间上限（默认 ${searchSeconds.usual} 秒，或 --settings 中的 search.seconds）。`,
     ),
   },
   seed: {
     value: '<n>',
     range: [0, 2 ** 32 - 1],
     help: text(
-      'The same seed injects the same faults in the same order (default: random).',
-      '种子相同，注入的故障及其顺序就相同（默认随机）。',
+      'Seed for the search (default: random). The same seed produces the same faults in the same order.',
+      '搜索的种子（默认随机）。种子相同，注入的故障及其顺序就相同。',
     ),
   },
-  'require-complete': { help: text('Exit with 1 if a search is incomplete.', '搜索未完成时以退出码 1 结束。') },
+  'require-complete': {
+    help: text(
+      'Exit with code 1 if a search leaves any injection point, scenario or interleaving untested.',
+      '搜索结束时仍有注入点、预设场景或交错顺序未测试，则以退出码 1 结束。',
+    ),
+  },
 } as const satisfies Options;
 
 export const junit = {
@@ -101,17 +115,26 @@ export const inspectorOptions = {
   'lock-key': {
     value: '<pattern>',
     repeatable: true,
-    help: text("Treat matching keys as locks, as in 'job:*'.", "将匹配的键视为锁，例如 'job:*'。"),
+    help: text(
+      "Treat Redis keys and ZooKeeper paths that match a pattern, such as 'job:*', as locks.",
+      "将匹配的 Redis 键和 ZooKeeper 路径视为锁，例如 'job:*'。",
+    ),
   },
   'ignore-key': {
     value: '<pattern>',
     repeatable: true,
-    help: text('Never treat matching keys as locks.', '不将匹配的键视为锁。'),
+    help: text(
+      'Never treat matching keys or paths as locks. Takes precedence over --lock-key.',
+      '不将匹配的键或路径视为锁，优先于 --lock-key。',
+    ),
   },
-  html: { value: '<file>', help: text('Save the timeline as a page on exit.', '退出时把时间线保存为网页。') },
+  html: { value: '<file>', help: text('Save the timeline as an HTML page on exit.', '退出时把时间线保存为网页。') },
   'include-values': {
     requires: ['html'],
-    help: text("Include the application's values in the page.", '在网页中包含应用的数据值。'),
+    help: text(
+      'Include lock tokens, command arguments, responses and SQL literals in the HTML page.',
+      '在网页中包含锁令牌、命令参数、响应和 SQL 字面量。',
+    ),
   },
   ...serverOptions,
 } as const satisfies Options;

@@ -4,7 +4,7 @@ import { type Text, text } from '../../protocol/text.ts';
 
 const maxNameLength = 100;
 
-/** The known name that `typed` most likely stands for: a near miss or an abbreviation. */
+/** Returns the known name that best matches `typed`, allowing for typos and abbreviations. */
 export function nearest(typed: string, known: readonly string[]): string | undefined {
   const bare = (name: string): string => name.toLowerCase().replace(/^-+/, '');
   const word = bare(typed);
@@ -16,7 +16,7 @@ export function nearest(typed: string, known: readonly string[]): string | undef
   return ranked.find((name) => bare(name).includes(word)) ?? ranked.find((name) => distance(name) <= tolerance);
 }
 
-/** The next step after an unknown name: the nearest known one, else `otherwise`, else the list of all. */
+/** Suggests the closest known name. If none is close, returns `otherwise` or lists all known names. */
 export function suggestion(typed: string, known: readonly string[], otherwise?: Text): Text {
   const name = nearest(typed, known);
   if (name !== undefined) return text(`Did you mean '${name}'?`, `你是不是想输入 '${name}'？`);

@@ -16,9 +16,9 @@ export function breakCommand({ values, positionals: [id = ''] }: Arguments<'brea
     const { lab } = knownLab(all, id);
     if (!lab.search) throw noSearch(id);
     const code = await resolveClient(lab, values, settings);
-    await withLabSession(all, settings, async (bench) => {
-      await bench.session.open(id, bench.signal, ({ text }) => progress.update(text));
-      await search(bench, { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds }, report);
+    await withLabSession(all, settings, async (context) => {
+      await context.session.open(id, context.signal, ({ text }) => progress.update(text));
+      await search(context, { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds }, report);
     });
   });
 }

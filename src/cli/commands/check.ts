@@ -28,8 +28,14 @@ async function checkFile(file: string): Promise<Result> {
   if (!lab) {
     throw new HumanError(
       'unknown-lab',
-      text(`This history is of the lab '${id}', which is not here.`, `这份历史属于实验 '${id}'，而这里没有这个实验。`),
-      text('A lab of a workspace is found only in its folder.', '工作区里的实验只有在它所在的目录里才能找到。'),
+      text(
+        `This history belongs to the lab '${id}', which was not found.`,
+        `这份历史属于实验 '${id}'，但找不到该实验。`,
+      ),
+      text(
+        'If it is a workspace lab, run this command inside its workspace.',
+        '如果它是工作区实验，请在对应的工作区中运行此命令。',
+      ),
     );
   }
   const scene = storedScene(lab, sceneId);
@@ -55,7 +61,7 @@ async function checkFile(file: string): Promise<Result> {
   };
 }
 
-/** Missing events prove nothing, so an aborted or size-limited history keeps its recorded verdict. */
+/** Rechecks a history. An aborted or size-limited history is missing events, so it keeps its recorded verdict. */
 function checkScene(
   scene: Scene,
   events: readonly HistoryEvent[],

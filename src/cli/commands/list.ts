@@ -4,9 +4,9 @@ import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs } from '../find-labs.ts';
 import { printResult } from '../output/output.ts';
 
-const ofWorkspace = text(' · workspace', ' · 工作区');
+const workspaceSuffix = text(' · workspace', ' · 工作区');
 
-/** `dlab list`: labs that cannot be read come last, each with its reason. */
+/** `dlab list`: labs that cannot be loaded are listed last, with their errors. */
 export async function list(): Promise<number> {
   const { catalogue, broken } = await allLabs();
   for (const lab of catalogue) {
@@ -16,7 +16,7 @@ export async function list(): Promise<number> {
     printResult(
       { lab: lab.id, title, services, scenes, clients: lab.clients.map(idOf), workspace: Boolean(lab.folder) },
       [
-        `${lab.id}  ${title} (${services.join(', ')})${lab.folder ? ofWorkspace[language] : ''}`,
+        `${lab.id}  ${title} (${services.join(', ')})${lab.folder ? workspaceSuffix[language] : ''}`,
         ...scenes.map((scene) => `  ${scene.id}  ${scene.title}`),
       ],
     );

@@ -43,17 +43,17 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
     if (page && planned.length > 1) {
       throw usageError(
         text(
-          'A page shows one run: name the scene and the client (--scene, --client).',
-          '一个网页只放一次运行：请指定场景和客户端（--scene、--client）。',
+          '--html can save only one run. Select it with --scene and --client.',
+          '--html 只能保存一次运行。请用 --scene 和 --client 指定场景和客户端。',
         ),
       );
     }
-    await withLabSession(all, settings, async (bench) => {
-      await bench.session.open(id, bench.signal, (step) => progress.update(step.text));
-      let holds = true;
-      for await (const [{ scene, client, mine: file }, result] of runScenes(bench, planned)) {
-        holds &&= result.verdict.outcome === 'holds';
-        const subject = { lab: id, scene, client: client === mine ? label : client, runtime: bench.runtime() };
+    await withLabSession(all, settings, async (context) => {
+      await context.session.open(id, context.signal, (step) => progress.update(step.text));
+      let allPassed = true;
+      for await (const [{ scene, client, mine: file }, result] of runScenes(context, planned)) {
+        allPassed &&= result.verdict.outcome === 'holds';
+        const subject = { lab: id, scene, client: client === mine ? label : client, runtime: context.runtime() };
         try {
           if (page) await writePage(result.file, page, lab, info, file);
         } catch (error) {
@@ -63,11 +63,11 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
         report(formatScene({ ...subject, page }, result));
       }
       if (!values.places || !code) return;
-      if (holds) {
+      if (allPassed) {
         const unlimited = values['require-complete'] ? 'complete' : 'whole';
         const extent = values.seconds === undefined ? unlimited : undefined;
         return search(
-          bench,
+          context,
           { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds, extent },
           report,
         );
@@ -80,7 +80,9 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
   });
 }
 
-/** Runs scenes in parallel and yields them in order. After an interruption, it yields the finished ones and then throws. */
+/**
+ * Runs scenes in parallel and yields their results in order. If interrupted, yields the completed runs and then throws.
+ */
 async function* runScenes(
   { session, signal }: SessionContext,
   planned: readonly SceneRun[],
@@ -109,21 +111,21 @@ async function* runScenes(
   }
 }
 
-/** @param own the learner's file */
+/** @param userFile the learner's source file */
 async function writePage(
   history: string,
   page: string,
   lab: Lab,
   info: LabInfo,
-  own: string | undefined,
+  userFile: string | undefined,
 ): Promise<void> {
   // If the folder cannot be created, writing the page reports the error.
   await mkdir(dirname(page), { recursive: true }).catch(() => {});
-  const folders = [process.cwd(), ...(own === undefined ? [] : [dirname(own)])];
+  const folders = [process.cwd(), ...(userFile === undefined ? [] : [dirname(userFile)])];
   await sharePage((await readHistory(history)).history, page, {
     lab: info,
     maskable: (words) => maskableWords(lab, history, words),
-    mine: own,
+    mine: userFile,
     isOwn: (file) => folders.some((folder) => resolve(file).startsWith(folder + sep)),
     package: dirname(labsFolder),
     assets: pageFolder,

@@ -63,7 +63,7 @@ async function watch(
   const { inspector, variables } = sandbox;
   const messages = command || values.json ? stderr : stdout;
   const reports = values.json ? stdout : messages;
-  // In a terminal that the command also uses, only problems interrupt its output.
+  // When sharing a terminal with the command, print only problems to avoid cluttering its output.
   const besideCommand = logDisplay(language, process.stderr.isTTY ? ['servers', 'waits', 'warnings'] : undefined);
   const reporter = new Reporter(inspector, reports === stdout ? displayFor(values) : besideCommand, reports);
   try {
@@ -110,13 +110,13 @@ function introduction({ variables, notices }: StartedSandbox, hasCommand: boolea
   return formatLines(json || hasCommand ? [] : assignments.map((verbatim) => ({ verbatim }))) + sentences.join('');
 }
 
-/** A line to paste into a shell. No value contains a quote. */
+/** Formats a variable assignment to paste into a shell. Values never contain quotes. */
 function assignment([name, value]: [string, string]): string {
   if (process.platform === 'win32') return `$env:${name}='${value}'`;
   return `export ${name}=${/[?&]/.test(value) ? `'${value}'` : value}`;
 }
 
-/** Waits for the last traffic of a command that has exited. */
+/** Waits for in-flight traffic from a command that has exited. */
 async function drain({ inspector }: StartedSandbox): Promise<void> {
   const deadline = performance.now() + drainTimeoutMs;
   do await delay(50);

@@ -1,4 +1,4 @@
-/** Folds events between two reports, and keeps the locks that were released in between. */
+/** Accumulates state changes and lock releases between reports. */
 import type { HistoryEvent } from '../../protocol/history.ts';
 import type { Release, ReportInput } from '../../protocol/inspector/json-report.ts';
 import type { Holder, LockRecord } from '../../protocol/inspector/records.ts';
@@ -6,7 +6,7 @@ import { type ChangeCause, changeOf, InspectionState } from '../../protocol/insp
 
 export const maxReleasesPerReport = 1000;
 
-/** Other fields of a holder may be filled in after the acquisition. */
+/** Identifies a holder. Its other fields may be filled in after the lock is acquired. */
 const identityOf = ({ token, session, client }: Holder): string | undefined => token ?? session ?? client;
 
 export class Changes {
@@ -21,7 +21,7 @@ export class Changes {
     return this.#pending;
   }
 
-  /** Whether the event removes a lock that no report has listed yet. */
+  /** Returns whether the event removes a lock that no report has listed yet. */
   removesUnreportedLock(event: HistoryEvent): boolean {
     return event.type === 'state' && event.value === null && this.#unreported.has(event.key);
   }

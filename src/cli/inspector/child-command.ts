@@ -16,7 +16,7 @@ const graceMs = 10_000;
 
 /**
  * Resolves with the exit code that a shell would report.
- * @throws HumanError 'command-not-found', 'command-not-executable'
+ * @throws HumanError 'command-not-found' or 'command-not-executable' if the command cannot be started.
  */
 export async function runCommand(
   [program = '', ...args]: readonly string[],
@@ -80,7 +80,7 @@ function notStarted(program: string, code: string | undefined): HumanError {
       'command-not-executable',
       text(`Cannot run '${program}' (${code}).`, `无法运行 '${program}'（${code}）。`),
       text(
-        'Make the file executable, or name its interpreter: dlab up -- node app.js',
+        'Make the file executable, or specify its interpreter: dlab up -- node app.js',
         '请为文件添加执行权限，或指定解释器：dlab up -- node app.js',
       ),
     );

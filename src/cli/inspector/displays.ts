@@ -9,11 +9,11 @@ import { maxReleasesShown, type SectionName, Sections, sectionNames } from './te
 export type LineFields = Pick<ReportLine, 'type' | 'environment' | 'runtime' | 'exitCode'>;
 
 export interface Display {
-  /** The usual time between two updates. */
+  /** The normal interval between updates. */
   readonly intervalMs: number;
-  /** It updates without a change, to keep durations current. */
+  /** Whether to update even when nothing has changed, to keep durations current. */
   readonly animated?: boolean;
-  /** It gets an extra update for a lock that is acquired and released between two regular ones. */
+  /** Whether a lock that is acquired and released between regular updates triggers an extra update. */
   readonly showsBriefLocks?: boolean;
   render(input: ReportInput, fields: LineFields): string;
 }
@@ -45,7 +45,7 @@ function recentReleases(): (input: ReportInput) => ReportInput {
   };
 }
 
-/** Prints those of the `live` sections that changed, and all sections at the end. */
+/** Prints the `live` sections whenever they change, and all sections at the end. */
 export function logDisplay(language: Language, live: readonly SectionName[] = sectionNames): Display {
   const withRecent = recentReleases();
   const printed = new Map<SectionName, string>();

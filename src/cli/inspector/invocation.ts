@@ -1,11 +1,11 @@
-/** The lifetime of `dlab up` and `dlab inspect`: their output streams and the requests to stop. */
+/** Manages the output streams and stop requests of `dlab up` and `dlab inspect`. */
 import { EventEmitter } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { exitCodeOf, stopSignals } from '../signals.ts';
 import { Output } from './output-stream.ts';
 
-/** After a signal, how long the last output may wait for its reader. */
+/** How long to wait for pending output to be read after a signal. */
 const flushTimeoutMs = 5000;
 
 export interface Invocation {

@@ -17,7 +17,10 @@ import type { TextOutput } from './output-stream.ts';
 
 export type SharedValues = Arguments<'up'>['values'];
 
-/** Validates the options, and adds their key patterns to those of the settings file. @throws HumanError */
+/**
+ * Validates the options and merges their key patterns with those in the settings file.
+ * @throws HumanError if the settings are invalid or the `--html` path is not writable.
+ */
 export async function settingsFor(values: SharedValues): Promise<Settings> {
   if (values.html !== undefined) await checkWritable(values.html);
   const settings = await readSettings(values.settings, values.runtime);
@@ -26,7 +29,7 @@ export async function settingsFor(values: SharedValues): Promise<Settings> {
   return { ...settings, inspector: { lockKeys, ignoreKeys } };
 }
 
-/** The page is written at the end, when a bad path would lose the whole recording. */
+/** Checks the path up front. The page is written on exit, when an invalid path would lose the whole recording. */
 async function checkWritable(file: string): Promise<void> {
   const path = resolve(file);
   const [existing, folder] = await Promise.all([path, dirname(path)].map((each) => stat(each).catch(() => undefined)));
@@ -38,21 +41,18 @@ async function checkWritable(file: string): Promise<void> {
   throw new HumanError(
     'no-file',
     text(`Cannot write the page to '${file}'.`, `无法将网页写入 '${file}'。`),
-    text(
-      'Give --html a file name in an existing, writable folder.',
-      '请为 --html 指定文件名，所在文件夹必须存在且可写。',
-    ),
+    text('Set --html to a file in an existing, writable folder.', '请为 --html 指定文件名，所在文件夹必须存在且可写。'),
   );
 }
 
-/** The display for standard output. */
+/** Selects the display for standard output. */
 export function displayFor({ json }: SharedValues): Display {
   if (json) return jsonDisplay(language);
   const canRedraw = process.stdout.isTTY && process.env['TERM'] !== 'dumb';
   return canRedraw ? terminalDisplay(language, process.stdout) : logDisplay(language);
 }
 
-/** Writes the page that `--html` asks for, if any. */
+/** Writes the HTML page if `--html` was specified. */
 export async function savePage(inspector: Inspector, values: SharedValues, messages: TextOutput): Promise<void> {
   if (values.html === undefined) return;
   const page = await inspectionPage({

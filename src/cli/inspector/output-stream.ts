@@ -7,7 +7,7 @@ const writeAsync = promisify(write);
 const maxPendingBytes = 256 * 1024;
 
 export interface TextOutput {
-  /** The reader is behind, so optional output should be skipped. */
+  /** Whether the reader has fallen behind, in which case optional output should be skipped. */
   readonly congested: boolean;
   write(text: string): void;
 }

@@ -5,9 +5,9 @@ import { Changes } from './changes.ts';
 import type { Display, LineFields } from './displays.ts';
 import type { TextOutput } from './output-stream.ts';
 
-/** Formatting shares a thread with the proxies, and may use this fraction of it. */
+/** The maximum fraction of time spent on formatting, which shares a thread with the proxies. */
 const maxTimeShare = 0.1;
-/** Characters of extra updates for brief locks between two regular updates. */
+/** The number of characters that may be printed for short-lived locks between regular updates. */
 const briefLockBudget = 32_000;
 const heartbeatMs = { first: 2000, longest: 60_000 } as const;
 

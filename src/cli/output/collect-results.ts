@@ -10,16 +10,16 @@ import { junitXml, type TestCase } from './junit-xml.ts';
 import { printResult } from './output.ts';
 
 export interface Result extends TestCase {
-  /** A result without it is not printed. */
+  /** The `--json` representation. If omitted, the result is not printed in either format. */
   readonly json?: object;
 }
 
 export type Report = (result: Result) => void;
 
 /**
- * Resolves with the exit code: 1 if `work` reported a failure. Until `work` ends, the JUnit report contains an error, so
- * that a killed process leaves neither a passing report nor an old one.
- * @throws HumanError 'wrong-use' if the report cannot be written; whatever `work` throws
+ * Resolves with the exit code, which is 1 if `work` reported a failure. The JUnit report contains an error until `work`
+ * finishes, so a killed process never leaves a passing or stale report. Errors from `work` are rethrown.
+ * @throws HumanError 'wrong-use' if the report cannot be written.
  */
 export async function collectResults(
   command: CommandName,
@@ -52,12 +52,12 @@ export async function collectResults(
 
 function writeReport(file: string, xml: string): void {
   const next = text(
-    'Give --junit another file name in a writable folder.',
+    'Set --junit to a different file in a writable folder.',
     '请为 --junit 指定其他文件名，所在文件夹必须可写。',
   );
   try {
     const existing = statSync(file, { throwIfNoEntry: false });
-    // A misplaced argument must not cost the user a source file or a history.
+    // A misplaced argument must not overwrite a source file or a history.
     if (existing && (!existing.isFile() || !/^\s*($|(<\?xml[^>]*>\s*)?<testsuite)/.test(readFileSync(file, 'utf8')))) {
       throw usageError(
         text(`'${file}' exists and is not a JUnit report.`, `'${file}' 已存在，且不是 JUnit 报告。`),

@@ -15,7 +15,7 @@ export interface Failure {
   readonly exitCode: number;
 }
 
-/** Errors in the arguments, or in the files that they name. */
+/** Error codes for invalid arguments or input files. */
 const usageErrors = [
   'wrong-use',
   'unknown-lab',

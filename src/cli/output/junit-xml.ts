@@ -42,7 +42,10 @@ function seconds(ms: number): string {
   return (ms / 1000).toFixed(3);
 }
 
-/** XML 1.0 forbids most control characters, lone surrogates, U+FFFE and U+FFFF, even as character references. */
+/**
+ * Escapes a line. XML 1.0 forbids most control characters, lone surrogates, U+FFFE and U+FFFF, even as character
+ * references.
+ */
 function escaped(line: Line): string {
   // Reports are published, so paths are redacted too.
   return formatLine(typeof line === 'string' ? line : line.verbatim)

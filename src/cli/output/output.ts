@@ -1,6 +1,6 @@
 /**
- * All output of `dlab`: results on stdout; progress, warnings and errors on stderr. Text is redacted and escaped here.
- * Callers pass separate lines, so a line break in a user's text can never start a line of its own.
+ * Redacts, escapes and prints all `dlab` output. Results go to stdout, and progress, warnings and errors go to stderr.
+ * Callers pass each line separately, so a line break in user-supplied text can never start a new output line.
  */
 import type { Text } from '../../protocol/text.ts';
 import { printable, printableLines } from '../../redaction/control-characters.ts';
@@ -37,7 +37,7 @@ export function verbatim(content: string | undefined): Line | undefined {
   return content === undefined ? undefined : { verbatim: content };
 }
 
-/** The detail lines below a result, without the absent ones. */
+/** Indents a result's detail lines, skipping any that are undefined. */
 export function indented(...lines: readonly (Line | undefined)[]): Line[] {
   return lines
     .filter((line) => line !== undefined)
@@ -57,7 +57,7 @@ export function formatJson(value: object, keptFields: readonly string[] = []): s
   return `${printable(JSON.stringify(processRedactor().json(value, [...pathFields, ...keptFields])))}\n`;
 }
 
-/** A message for stderr, in the chosen format. */
+/** Formats a message for stderr as text or JSON. */
 export function formatMessage(type: 'progress' | 'notice' | 'warning', message: Text): string {
   return mode.json ? formatJson({ type, message: message[language] }) : formatLines([message[language]]);
 }
@@ -85,7 +85,8 @@ export function warn(message: Text): void {
 }
 
 export function printFailure(failure: Failure): void {
-  // Compiler output and stacks need their line breaks. The margin keeps them from passing for a verdict.
+  // Compiler output and stack traces keep their line breaks. The prefix prevents their lines from being mistaken for
+  // verdicts.
   const blocks = [failure.message, failure.next, failure.stack].map((part) =>
     part ? `${printableLines(redact(part)).replaceAll('\n', '\n  | ')}\n` : '',
   );
@@ -96,9 +97,9 @@ function canRedraw(): boolean {
   return process.stderr.isTTY && process.env['TERM'] !== 'dumb' && !mode.json;
 }
 
-/** One line that is redrawn in a terminal, and a log elsewhere. */
+/** Progress output. In a terminal, a single line is redrawn. Otherwise, lines are appended. */
 export const progress = {
-  /** The start of a phase, which is always shown. */
+  /** Reports the start of a phase, without throttling. */
   step(message: Text): void {
     if (!mode.progress) return;
     lastUpdateAt = performance.now();
@@ -109,7 +110,7 @@ export const progress = {
     } else write(process.stderr, formatMessage('progress', message));
   },
 
-  /** A frequent update. A log gets only the latest one of each interval. */
+  /** Reports a frequent update. Outside a terminal, only the latest update in each interval is printed. */
   update(message: Text): void {
     clearTimeout(delayedUpdate);
     const waitMs = canRedraw() ? 0 : lastUpdateAt + updateIntervalMs - performance.now();

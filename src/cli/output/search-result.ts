@@ -16,7 +16,7 @@ export interface SearchSubject {
 }
 
 export const incompleteSearch: Text = text(
-  'The search is incomplete, so the code may still be wrong. Run it again with a higher --seconds.',
+  'The search is incomplete, so the code may still have bugs. Run it again with a higher --seconds value.',
   '搜索未完成，代码仍可能有错。请调大 --seconds 后重新运行。',
 );
 const interruptedSearch = text(
@@ -24,7 +24,7 @@ const interruptedSearch = text(
   '搜索已中断，这是目前为止的结果。',
 );
 
-/** An incomplete search is never reported as passed. */
+/** Returns the test status of a search. An incomplete search is never reported as passed. */
 export function searchStatus(failed: boolean, complete: boolean, requireComplete = false): Result['status'] {
   if (failed || (requireComplete && !complete)) return 'failure';
   return complete ? 'passed' : 'skipped';
@@ -55,7 +55,8 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
 function searchJson(result: SearchResult): object {
   const { found, seed, tries, ms, orders } = result;
   const common = { found, seed, tries, ms, orders, places: result.places?.map(pointJson) };
-  if (!result.found) return { ...common, untriedSituations: result.untriedSituations?.map((words) => words[language]) };
+  if (!result.found)
+    return { ...common, untriedSituations: result.untriedSituations?.map((scenario) => scenario[language]) };
   const { verdict, shrunk, faults, playbacks, file } = result;
   return {
     ...common,
@@ -75,14 +76,14 @@ function pointJson({ trials, behind, ...point }: PointResult): object {
   };
 }
 
-/** One line per injection point, with the outcome of each fault. */
+/** Formats one line per injection point, with the outcome of each fault case. */
 function pointLines(places: readonly PointResult[] = []): Line[] {
   const signs = { holds: '✓', broke: '✗', unknown: '?', untried: '·', unreached: '–' } as const;
   return places.flatMap((point, i) => {
-    const way = point.behind?.en === places[i - 1]?.behind?.en ? undefined : point.behind;
+    const precondition = point.behind?.en === places[i - 1]?.behind?.en ? undefined : point.behind;
     const trials = point.trials.map(({ name, outcome }) => `${signs[outcome]} ${caseLabels[name][language]}`);
     return [
-      ...(way ? [`  ${describePrecondition(way)[language]}`] : []),
+      ...(precondition ? [`  ${describePrecondition(precondition)[language]}`] : []),
       ...indented(`${point.process} ${describePoint(point)[language]}: ${trials.join('  ')}`),
     ];
   });

@@ -1,4 +1,4 @@
-/** Builds the parts of the extension and registers what it contributes. Everything slow is loaded when it is first needed. */
+/** Creates the extension's components and registers its contributions. Slow modules are loaded on demand. */
 
 import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -42,13 +42,13 @@ export function activate(context: vscode.ExtensionContext): void {
   const dist = join(context.extensionPath, 'dist');
   const log = createLog();
   const { workspaceFile, workspaceFolders } = vscode.workspace;
-  const kept = new SavedResults(
+  const savedResults = new SavedResults(
     context.globalStorageUri.fsPath,
     (workspaceFile ?? workspaceFolders?.[0]?.uri)?.path ?? '',
   );
   const session = new WindowSession(
-    kept.read(),
-    (results) => void kept.write(results).catch((error) => log.error(error)),
+    savedResults.read(),
+    (results) => void savedResults.write(results).catch((error) => log.error(error)),
   );
   const panel = new LabPanel(context.extensionUri);
   const code = new DocumentViewer(dist);
@@ -57,7 +57,7 @@ export function activate(context: vscode.ExtensionContext): void {
       panel.update(session.receive(message));
     },
     log: (level, line) => log[level](line),
-    // The page still shows what the process before it knew.
+    // The panel is still showing the previous lab process's state.
     up: (process) => void process.request({ method: 'snapshot' }).catch(() => undefined),
     down: (error) => {
       session.closed();
@@ -71,14 +71,14 @@ export function activate(context: vscode.ExtensionContext): void {
     labs ??= readCatalogue(join(dist, 'catalogue.json'));
     return [...(await labs), ...(await workspace.all()).labs];
   };
-  const opening = new LabStarter(session, labProcess, workspace);
+  const starter = new LabStarter(session, labProcess, workspace);
   const exercises = new ExerciseFiles(dist);
   const faultMap = new SearchDecorations();
   const host: Host = {
     catalogue,
     session,
     process: labProcess,
-    starter: opening,
+    starter: starter,
     panel,
     viewer: code,
     exercises,
@@ -94,7 +94,7 @@ export function activate(context: vscode.ExtensionContext): void {
     log,
     code,
     workspace,
-    opening,
+    starter,
     panel.onMessage((message) => showingErrors(log, () => handlePanelMessage(host, message))),
     registerCommands(host, inspector, labCommands(context)),
     addCliToTerminalPath(context),
@@ -113,7 +113,10 @@ export function activate(context: vscode.ExtensionContext): void {
   );
 }
 
-/** All extensions together have 5 s for this; the child processes finish their cleanup by themselves once they are disconnected. */
+/**
+ * Disconnects the child processes, which finish cleaning up on their own. VS Code allows 5 seconds in total for all
+ * extensions to deactivate.
+ */
 export async function deactivate(): Promise<void> {
   await Promise.all([labProcess?.dispose(), inspector?.close()]);
   inspector = undefined;

@@ -1,8 +1,8 @@
-/** Every id that package.json and the code both name. A unit test keeps the two alike. */
+/** The IDs shared by package.json and the code. A unit test checks that they match. */
 import { allKinds, commonKinds } from '../protocol/server-kinds.ts';
 
 export const section = 'distributedLab';
-/** Scheme of the read-only documents: the labs' code and what the doctor found. */
+/** The URI scheme for read-only documents, such as lab code and the Doctor report. */
 export const scheme = 'distributed-lab';
 
 export const commands = {
@@ -59,7 +59,7 @@ export const inspectorCommands = {
 } as const;
 export type InspectorCommand = keyof typeof inspectorCommands;
 
-/** A lab's own command is this and its id: `distributedLab.start.redis-lock`. */
+/** The prefix of each lab's start command, as in `distributedLab.start.redis-lock`. */
 export const startPrefix = 'distributedLab.start.';
 
 export const views = {
@@ -77,23 +77,25 @@ export const inspectorPanelTypes = {
 
 /** Context keys, for `when` clauses and the walkthrough's progress. */
 export const contexts = {
-  /** A lab is open: its services are up or starting. */
+  /** Whether a lab's servers are running or starting. */
   labOpen: 'distributedLab.labOpen',
-  /** closed, starting, ready, running, stopping. */
+  /** One of `closed`, `starting`, `ready`, `running` or `stopping`. */
   phase: 'distributedLab.phase',
   servicesRunning: 'distributedLab.servicesRunning',
   sandboxRunning: 'distributedLab.sandboxRunning',
-  /** The Inspector is attached to at least one of the user's servers. */
+  /** Whether the Inspector is attached to at least one of the user's servers. */
   attached: 'distributedLab.attached',
-  /** A run of this window has left a history. */
+  /** Whether a run in this window has saved a history. */
   hasHistory: 'distributedLab.hasHistory',
-  /** In this window a scene has shown a violation, has held, and a verdict's line was opened. */
+  /**
+   * Walkthrough milestones in this window: a scene failed, a scene passed, and the user opened a verdict's source line.
+   */
   sawViolation: 'distributedLab.sawViolation',
   sawHold: 'distributedLab.sawHold',
   sawLine: 'distributedLab.sawLine',
 } as const;
 
-/** The settings below `distributedLab.`, as `protocol/settings.ts` nests them. */
+/** Setting names without the `distributedLab.` prefix, matching the structure in `protocol/settings.ts`. */
 export const settingKeys = [
   'runtime',
   ...allKinds.map((kind) => `images.${kind}` as const),

@@ -1,4 +1,4 @@
-/** The lab process of a window: forked by the extension host, ended with it. */
+/** The entry point of a window's lab process. The extension host forks it, and it exits when the host does. */
 import { catalogueOf } from '../course/catalogue.ts';
 import { labs } from '../labs/index.ts';
 import { cleanUpWhenKilled } from '../runtimes/cleanup/sweep.ts';

@@ -1,4 +1,4 @@
-/** Serves a laboratory over Node's IPC channel until the channel closes, then ends everything that was started. */
+/** Serves a lab session over Node's IPC channel. When the channel closes, stops everything that the session started. */
 
 import { homedir } from 'node:os';
 import { maskableWords } from '../course/check-stored-run.ts';
@@ -37,8 +37,8 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     labs,
     catalogue,
     chooseRuntime: async (chosen) => {
-      // Before the first server of this window: what dead windows have left goes.
-      swept ??= sweep().catch((error) => log(`the sweep failed: ${error}`));
+      // Clean up after crashed windows before starting this window's first server.
+      swept ??= sweep().catch((error) => log(`Could not clean up leftover resources: ${error}`));
       await swept;
       return chooseRuntime(chosen, { window });
     },
@@ -53,7 +53,10 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     session.setLabs([...labs, ...found.labs.map(({ lab }) => lab)], [...catalogue, ...infos]);
     return { labs: infos, broken: [...found.broken] };
   };
-  /** A workspace lab is read again before each use. @throws HumanError 'broken-lab', 'bad-guide' */
+  /**
+   * Reloads a workspace lab before each use.
+   * @throws HumanError 'broken-lab' or 'bad-guide' if the lab is invalid.
+   */
   const refresh = async (lab: string | undefined): Promise<void> => {
     if (folders.length === 0 || labs.some(({ id }) => id === lab)) return;
     const unreadable = (await readWorkspaceLabs()).broken.find(({ id }) => id === lab);
@@ -71,8 +74,8 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     },
     open: async ({ id, lab, results }, signal) => {
       await refresh(lab);
-      const report = ({ text: words, fraction }: Progress): void =>
-        send({ type: 'progress', id, text: words, ...(fraction === undefined ? {} : { fraction }) });
+      const report = ({ text, fraction }: Progress): void =>
+        send({ type: 'progress', id, text, ...(fraction === undefined ? {} : { fraction }) });
       await session.open(lab, signal, report, results);
     },
     workspace: (workspace) => {
@@ -80,15 +83,10 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       return readWorkspaceLabs();
     },
     compile: ({ id, mine, python }, signal) =>
-      prepareProgram(mine, (words) => send({ type: 'progress', id, text: words }), signal, withSetting(python)),
+      prepareProgram(mine, (text) => send({ type: 'progress', id, text }), signal, withSetting(python)),
     build: ({ id, library: wanted, python }, signal) => {
       const library = findById('client', libraries, wanted);
-      return buildLibraryClient(
-        library,
-        (words) => send({ type: 'progress', id, text: words }),
-        signal,
-        withSetting(python),
-      );
+      return buildLibraryClient(library, (text) => send({ type: 'progress', id, text }), signal, withSetting(python));
     },
     run: async ({ id, debug, aside, ...choice }, signal) => {
       await refresh(session.current);
@@ -103,8 +101,8 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     },
     search: async ({ id, client, mine, program, seconds, extent, seed = newSeed() }, signal) => {
       await refresh(session.current);
-      return session.search({ client, mine, program }, { seconds, extent, seed }, signal, (words, fraction) =>
-        send({ type: 'progress', id, text: words, fraction }),
+      return session.search({ client, mine, program }, { seconds, extent, seed }, signal, (text, fraction) =>
+        send({ type: 'progress', id, text, fraction }),
       );
     },
     take: ({ place, trial }) => session.selectFaultCase(place, trial),

@@ -16,30 +16,31 @@ import { resolveLab, selectExercise } from './lab-actions.ts';
 import { prepareExercise, runScene, setLatestHistory } from './run-scene.ts';
 
 /**
- * Searches for faults that break the learner's code, and records in the progress if it passes at every injection point.
- * @param ask whether to ask for a time limit; otherwise the configured one is extended until every injection point is tested
+ * Runs a fault search on the learner's code, and updates their progress if the code passes at every injection point.
+ * @param ask whether to prompt for a time limit. If false, the configured limit is extended until every injection point
+ * is tested.
  */
 export async function breakMyCode(host: Host, target: Target, ask: boolean): Promise<void> {
   const lab = await resolveLab(host, target.lab);
   if (!lab) return;
-  // Before anything is asked: in an untrusted workspace no code is run.
+  // Fail before prompting if the workspace is untrusted, because the code cannot run there.
   await host.exercises.ensure(lab);
-  const usual = vscode.workspace.getConfiguration(section).get<number>('search.seconds', searchSeconds.usual);
-  const seconds = ask ? await askSeconds(usual) : usual;
+  const defaultSeconds = vscode.workspace.getConfiguration(section).get<number>('search.seconds', searchSeconds.usual);
+  const seconds = ask ? await askSeconds(defaultSeconds) : defaultSeconds;
   if (seconds === undefined) return;
   await selectExercise(host, lab);
   await host.starter.open(lab);
-  const own = await prepareExercise(host, lab);
-  const title = vscode.l10n.t('Breaking your code');
+  const exercise = await prepareExercise(host, lab);
+  const title = vscode.l10n.t('Searching for faults');
   const answer = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
     host.process.request(
-      { method: 'search', client: mine, ...own, seconds, extent: ask ? undefined : 'whole' },
+      { method: 'search', client: mine, ...exercise, seconds, extent: ask ? undefined : 'whole' },
       options,
     ),
   );
   const result = (await import('../processes/message-validation.ts')).readSearchResult(answer);
   const { found, places } = result;
-  host.faultMap.show(own.mine, places ?? [], blamedBy(result));
+  host.faultMap.show(exercise.mine, places ?? [], blamedBy(result));
   if (result.found) await setLatestHistory(host, result.file);
   showResult(result, host);
   if (!found && places !== undefined && isFullyTested(places)) {
@@ -49,22 +50,25 @@ export async function breakMyCode(host: Host, target: Target, ask: boolean): Pro
 
 const caseArgument = v.object({ place: v.number(), trial: v.picklist(publishedCaseNames) });
 
-/** Plays one of the trials of the last search, in sight. @param argument a link of {@link SearchDecorations} */
+/**
+ * Replays a fault case from the last search in the panel.
+ * @param argument the argument of a command link created by {@link SearchDecorations}
+ */
 export async function runFaultCase(host: Host, argument: unknown): Promise<void> {
-  const trial = v.parse(caseArgument, argument);
-  await host.process.request({ method: 'take', ...trial });
+  const faultCase = v.parse(caseArgument, argument);
+  await host.process.request({ method: 'take', ...faultCase });
   await runScene(host, { scene: searchSceneId, client: mine });
 }
 
-/** How long to search; nothing when the person turns away. */
-async function askSeconds(usual: number): Promise<number | undefined> {
+/** Prompts for the search's time limit. Returns undefined if the user cancels. */
+async function askSeconds(defaultSeconds: number): Promise<number | undefined> {
   const { most } = searchSeconds;
   const answer = await vscode.window.showInputBox({
     title: vscode.l10n.t('Break My Code'),
-    prompt: vscode.l10n.t('How many seconds to search for faults that break it'),
-    value: String(usual),
+    prompt: vscode.l10n.t('Time limit for the fault search, in seconds'),
+    value: String(defaultSeconds),
     validateInput: (value) =>
-      isDuration(value, most) ? undefined : vscode.l10n.t('A whole number from 1 to {0}', most),
+      isDuration(value, most) ? undefined : vscode.l10n.t('Enter a whole number from 1 to {0}.', most),
   });
   return answer === undefined ? undefined : Number(answer);
 }

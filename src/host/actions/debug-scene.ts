@@ -1,4 +1,6 @@
-/** A scene on the learner's own file, with VS Code's debugger at one of its clients: a breakpoint is a pause of that client alone. */
+/**
+ * Runs a scene on the learner's code with the debugger attached to one client. A breakpoint pauses only that client.
+ */
 import * as vscode from 'vscode';
 import { mine } from '../../protocol/catalogue.ts';
 import { HumanError } from '../../protocol/errors.ts';
@@ -11,31 +13,32 @@ import { pickProcess } from './quick-picks.ts';
 import { runScene, type SceneOptions } from './run-scene.ts';
 
 export interface DebugTarget extends Target {
-  /** The client to debug: 'A'. */
+  /** The client to debug, such as 'A'. */
   readonly process?: string;
 }
 
-let underWay = 0;
+let activeRuns = 0;
 
-/** Whether a debugger is at a client: a run that begins by itself would take the scene away from under it. */
+/** Returns whether a client is being debugged, in which case an automatic run would interrupt the debug session. */
 export function isDebugging(): boolean {
-  return underWay > 0;
+  return activeRuns > 0;
 }
 
 /**
- * Runs a scene on the learner's file, with the debugger at the client that the person picks, if none is named. The end of
- * the debug session is the end of the run, and the other way round.
- * @throws HumanError 'untrusted-workspace', 'no-folder', 'no-debugger'…
+ * Debugs a scene on the learner's code, prompting for the client if none is specified. Ending the debug session stops
+ * the run, and vice versa.
+ * @throws HumanError 'untrusted-workspace' or 'no-folder' if the code cannot run, or 'no-debugger' if the debugger
+ * cannot attach.
  */
 export async function debugScene(
   host: Host,
   target: DebugTarget,
   options: Pick<SceneOptions, 'quiet' | 'signal'> = {},
 ): Promise<RunResponse | undefined> {
-  const meant = await resolveScene(host, target);
-  if (!meant) return undefined;
-  const { lab, scene } = meant;
-  // Before anything is asked: it would be in vain where code may not run.
+  const resolved = await resolveScene(host, target);
+  if (!resolved) return undefined;
+  const { lab, scene } = resolved;
+  // Fail before prompting if code cannot run in this workspace.
   const folder = await host.exercises.workspace(lab);
   const process = target.process ?? (await pickProcess(scene));
   if (process === undefined) return undefined;
@@ -44,16 +47,16 @@ export async function debugScene(
   const name = `${process} · ${localize(scene.title)}`;
   const attached = new Attached(name, (error) => ended.abort(error));
   const onReady = (_: string, port: number): void => attached.attach(vscode.Uri.file(folder), port, host.dist);
-  underWay++;
+  activeRuns++;
   let result: RunResponse | undefined;
   try {
     const debug = { process, onReady };
     result = await runScene(host, { lab: lab.id, scene: scene.id, client: mine }, { ...options, signal, debug });
   } finally {
-    underWay--;
+    activeRuns--;
     await attached.detach();
   }
-  // The verdict only says that the run was stopped.
+  // The verdict reports only that the run was stopped, so report the debugger error separately.
   const reason: unknown = ended.signal.reason;
   if (reason instanceof HumanError && reason.code === 'no-debugger') throw reason;
   return result;
@@ -66,10 +69,10 @@ class Attached {
   #disposables: vscode.Disposable | undefined;
   #session: vscode.DebugSession | undefined;
   #starting: Thenable<void> | undefined;
-  /** The client has ended, not the person's interest in it. */
+  /** Whether the client has exited. A later disconnect is not a cancellation by the user. */
   #gone = false;
 
-  /** @param end called when the person ends the session, or when there can be none */
+  /** @param end called when the user ends the session or the debugger fails to start */
   constructor(name: string, end: (reason: HumanError) => void) {
     this.#name = name;
     this.#end = end;
@@ -79,8 +82,8 @@ class Attached {
     const isOwned = (session: vscode.DebugSession): boolean => rootOf(session).configuration['port'] === port;
     const tracker: vscode.DebugAdapterTracker = {
       onWillReceiveMessage: ({ type, command }: Message) => {
-        const leaves = type === 'request' && (command === 'disconnect' || command === 'terminate');
-        if (leaves && !this.#gone) this.#end(cancelled());
+        const disconnecting = type === 'request' && (command === 'disconnect' || command === 'terminate');
+        if (disconnecting && !this.#gone) this.#end(cancelled());
       },
       onDidSendMessage: ({ type, event }: Message) => {
         if (type === 'event' && (event === 'terminated' || event === 'exited')) this.#gone = true;
@@ -100,7 +103,7 @@ class Attached {
       name: this.#name,
       address: '127.0.0.1',
       port,
-      // The client waits before its first line until the breakpoints are set, and then goes on by itself.
+      // The client waits at startup until the breakpoints are set, and then resumes automatically.
       continueOnAttach: true,
       autoAttachChildProcesses: false,
       restart: false,
@@ -117,7 +120,7 @@ class Attached {
       );
   }
 
-  /** Ends the session where it is not over yet. */
+  /** Stops the debug session if it is still running. */
   async detach(): Promise<void> {
     this.#gone = true;
     const end = async (): Promise<void> => {
@@ -125,12 +128,12 @@ class Attached {
       this.#disposables?.dispose();
     };
     if (this.#session || !this.#starting) await end();
-    // The debugger is still on its way, to a client that is gone.
+    // The client exited while the debugger was still attaching.
     else void this.#starting.then(end);
   }
 }
 
-/** What is read of a message of the Debug Adapter Protocol. */
+/** The Debug Adapter Protocol message fields that are used here. */
 interface Message {
   readonly type: string;
   readonly command?: string;
@@ -142,15 +145,15 @@ function rootOf(session: vscode.DebugSession): vscode.DebugSession {
 }
 
 function cancelled(): HumanError {
-  return new HumanError('cancelled', text('The debug session was ended.', '调试会话已结束。'));
+  return new HumanError('cancelled', text('The debug session was stopped.', '调试会话已结束。'));
 }
 
 function noDebugger(cause?: unknown): HumanError {
   return new HumanError(
     'no-debugger',
-    text('The debugger did not attach to the client.', '调试器未能附加到客户端。'),
+    text('The debugger could not attach to the client.', '调试器未能附加到客户端。'),
     text(
-      "VS Code's own JavaScript Debugger has to be enabled: search the extensions for @builtin js-debug.",
+      "Enable VS Code's built-in JavaScript Debugger. To find it, search for @builtin js-debug in the Extensions view.",
       '请确认已启用 VS Code 自带的 JavaScript 调试器：在扩展视图中搜索 @builtin js-debug。',
     ),
     { cause },

@@ -10,13 +10,13 @@ import { withProgress } from '../ui/progress-indicator.ts';
 import { doctorPage } from './doctor-page.ts';
 import type { Host } from './host.ts';
 
-/** Asks the lab process what this machine has and shows the report as a page; a wrong setting is part of it. */
+/** Runs the environment checks in the lab process and shows the report, including any invalid setting. */
 export async function runDoctor({ starter, process, viewer }: Host): Promise<void> {
-  const title = vscode.l10n.t('Looking at this machine');
+  const title = vscode.l10n.t('Checking this machine');
   const findings = await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
     const wrong = await wrongSetting(starter);
     const found = v.parse(v.array(doctorFinding), await process.request({ method: 'doctor' }, options));
-    // After a refused setting, the lab process still reports its readiness under the previous settings.
+    // If a setting was rejected, the readiness finding still reflects the previous settings.
     return [...wrong, ...found.filter(({ id }) => wrong.length === 0 || id !== 'chosen')];
   });
   await viewer.showMarkdown(
@@ -25,9 +25,9 @@ export async function runDoctor({ starter, process, viewer }: Host): Promise<voi
   );
 }
 
-async function wrongSetting(opening: LabStarter): Promise<DoctorFinding[]> {
+async function wrongSetting(starter: LabStarter): Promise<DoctorFinding[]> {
   try {
-    await opening.configure();
+    await starter.configure();
     return [];
   } catch (error) {
     if (error instanceof HumanError && ['bad-setting', 'bad-path'].includes(error.code)) {

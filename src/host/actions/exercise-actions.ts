@@ -17,13 +17,13 @@ export async function openExercise(host: Host, { lab: id }: Target = {}): Promis
   return lab;
 }
 
-/** Runs the chosen scene, or the one that is named, on the learner's file. */
+/** Runs the specified or selected scene on the learner's code. */
 export async function runExercise(host: Host, target: Target = {}): Promise<void> {
   const lab = await openExercise(host, target);
   if (lab) await runScene(host, { ...target, lab: lab.id, client: mine });
 }
 
-/** Starts the next lab in the course. After the last one, asks for a lab. */
+/** Starts the next lab in the course, or prompts for a lab if the current one is the last. */
 export async function startNextLab(host: Host): Promise<void> {
   const labs = byTrack(await host.catalogue()).flatMap((group) => group.labs);
   const at = labs.findIndex(({ id }) => id === host.session.state.lab?.id);
@@ -41,7 +41,9 @@ export async function showHint(host: Host, target: Target = {}): Promise<void> {
     return none ? before : { ...before, hints: before.hints + 1 };
   });
   if (!none) return;
-  const all = vscode.l10n.t('These were all hints; they are in the panel. What is left is the solution.');
+  const all = vscode.l10n.t(
+    'All hints are already shown in the panel. If you are still stuck, compare your code with the solution.',
+  );
   offerCommand(all, vscode.l10n.t('Show Solution'), commands.showSolution, { lab: lab.id });
 }
 
@@ -51,12 +53,12 @@ export async function showSolution(host: Host, { lab: id }: Target = {}): Promis
   if (!lab) return;
   const file = await host.exercises.ensure(lab);
   await host.progress.change(lab, (before) => (before.solutionSeen ? before : { ...before, solutionSeen: true }));
-  const title = vscode.l10n.t('{0}: your code ↔ our solution', localize(lab.title));
-  const place = { viewColumn: vscode.ViewColumn.One, preview: true };
-  await vscode.commands.executeCommand('vscode.diff', file, documentUri(lab.exercise.solution), title, place);
+  const title = vscode.l10n.t('{0}: your code ↔ solution', localize(lab.title));
+  const options = { viewColumn: vscode.ViewColumn.One, preview: true };
+  await vscode.commands.executeCommand('vscode.diff', file, documentUri(lab.exercise.solution), title, options);
 }
 
-/** Toggles the mark that a scene is done, whatever its verdict. */
+/** Toggles whether a scene is marked as done, regardless of its verdict. */
 export async function markDone(host: Host, target: Target = {}): Promise<void> {
   const lab = await resolveLab(host, target.lab);
   if (!lab) return;
@@ -65,20 +67,22 @@ export async function markDone(host: Host, target: Target = {}): Promise<void> {
   await host.progress.change(lab, (before) => withMark(before, scene));
 }
 
-/** After confirmation, backs up the learner's file and replaces it with the starter. */
+/** Asks for confirmation, then backs up the learner's file and replaces it with the starter code. */
 export async function resetExercise(host: Host, { lab: id }: Target = {}): Promise<void> {
   const lab = await resolveLab(host, id);
   if (!lab) return;
   const file = await host.exercises.ensure(lab);
-  const again = vscode.l10n.t('Begin Again');
-  const question = vscode.l10n.t('Begin the exercise “{0}” again?', localize(lab.title));
-  const detail = vscode.l10n.t('Your file is kept beside the new one. What you have passed in this lab is forgotten.');
-  if ((await vscode.window.showWarningMessage(question, { modal: true, detail }, again)) !== again) return;
+  const reset = vscode.l10n.t('Reset Exercise');
+  const question = vscode.l10n.t('Reset the “{0}” exercise?', localize(lab.title));
+  const detail = vscode.l10n.t(
+    'Your file will be backed up in the same folder and replaced with the starter code. Your progress in this lab will be cleared.',
+  );
+  if ((await vscode.window.showWarningMessage(question, { modal: true, detail }, reset)) !== reset) return;
   await saveIfDirty(file);
-  const kept = await host.exercises.reset(lab);
+  const backup = await host.exercises.reset(lab);
   await host.progress.forget(lab);
   if (host.session.state.lab?.id === lab.id) await resetLab(host);
   await openExercise(host, { lab: lab.id });
-  const name = relative(vscode.workspace.getWorkspaceFolder(file)?.uri.fsPath ?? '', kept);
-  void vscode.window.showInformationMessage(vscode.l10n.t('Your file is kept as {0}.', name));
+  const name = relative(vscode.workspace.getWorkspaceFolder(file)?.uri.fsPath ?? '', backup);
+  void vscode.window.showInformationMessage(vscode.l10n.t('Your file was backed up to {0}.', name));
 }

@@ -1,4 +1,4 @@
-/** The parts of the extension that user actions work on. extension.ts creates them. */
+/** The extension components that user actions depend on. They are created in extension.ts. */
 import type * as vscode from 'vscode';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import type { DocumentViewer } from '../editor/document-viewer.ts';
@@ -25,11 +25,11 @@ export interface Host {
   readonly log: vscode.LogOutputChannel;
   /** The package's dist folder. */
   readonly dist: string;
-  /** Remembers the lab over a reload of the window. */
+  /** Storage that preserves the selected lab across window reloads. */
   readonly workspaceState: vscode.Memento;
 }
 
-/** What an action applies to. Omitted fields default to the current selection. */
+/** The target of an action. Omitted fields default to the current selection. */
 export interface Target {
   readonly lab?: string;
   readonly scene?: string;

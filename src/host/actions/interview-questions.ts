@@ -1,4 +1,4 @@
-/** The interview questions: all on one page, or one that is asked, answered and then shown by a scene. */
+/** Lists all interview questions, or quizzes the user on one and demonstrates the answer with a scene. */
 import * as vscode from 'vscode';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { cardText, questionsPage, sceneOf } from '../../protocol/interview-questions.ts';
@@ -8,14 +8,17 @@ import { localize } from '../ui/notifications.ts';
 import type { Host, Target } from './host.ts';
 import { runScene } from './run-scene.ts';
 
-const yours = text('Your answer', '你的回答');
-const ours = text('Half a minute', '半分钟怎么答');
+const userAnswerHeading = text('Your answer', '你的回答');
+const modelAnswerHeading = text('30-second answer', '半分钟怎么答');
 
 export async function showQuestions({ catalogue, viewer }: Host): Promise<void> {
   await viewer.showMarkdown('Interview.md', questionsPage(await catalogue(), displayLanguage()));
 }
 
-/** Asks the question of a lab, or of any; shows the person's answer beside ours, and plays the scene that they pick. */
+/**
+ * Asks the interview question of the specified lab or a random one. Shows the user's answer with the model answer, then
+ * offers to run a related scene.
+ */
 export async function askQuestion(host: Host, { lab: id }: Target): Promise<void> {
   const labs = await host.catalogue();
   const all = labs.filter(({ card }) => card);
@@ -29,25 +32,25 @@ export async function askQuestion(host: Host, { lab: id }: Target): Promise<void
   if (answer === undefined) return;
   const page = [
     `# ${localize(lab.card.question)}`,
-    ...own(answer),
-    `## ${localize(ours)}`,
+    ...userAnswerSection(answer),
+    `## ${localize(modelAnswerHeading)}`,
     cardText(lab, labs, displayLanguage()),
   ];
   await host.viewer.showMarkdown('Answer.md', page.join('\n\n'));
-  // A message waits until the page is read; a list would stand before it.
-  const see = vscode.l10n.t('See It Happen');
+  // Show a notification first, because a quick pick would cover the page before the user has read it.
+  const see = vscode.l10n.t('Watch a Demo');
   const asked = await vscode.window.showInformationMessage(
-    vscode.l10n.t('Three questions follow, each with a scene.'),
+    vscode.l10n.t('There are three follow-up questions, each demonstrated by a scene.'),
     see,
   );
   const next = asked && (await pickNext(lab.card, labs));
   if (next) await runScene(host, next);
 }
 
-/** What the person has typed is text, not Markdown. */
-function own(answer: string): string[] {
-  const words = answer.trim().replace(/[\\`*_{}[\]()#+!|<>&~-]/g, '\\$&');
-  return words === '' ? [] : [`## ${localize(yours)}`, words];
+/** Formats the user's answer, escaping any Markdown syntax. */
+function userAnswerSection(answer: string): string[] {
+  const escaped = answer.trim().replace(/[\\`*_{}[\]()#+!|<>&~-]/g, '\\$&');
+  return escaped === '' ? [] : [`## ${localize(userAnswerHeading)}`, escaped];
 }
 
 async function pickNext(card: NonNullable<LabInfo['card']>, labs: readonly LabInfo[]): Promise<Target | undefined> {
@@ -56,6 +59,6 @@ async function pickNext(card: NonNullable<LabInfo['card']>, labs: readonly LabIn
     detail: sceneOf({ question, ...one }, labs, displayLanguage()),
     target: { lab: one.lab, scene: one.scene, client: one.client },
   }));
-  const placeHolder = vscode.l10n.t('Choose a question to see its answer happen');
+  const placeHolder = vscode.l10n.t('Choose a follow-up question to run its scene');
   return (await vscode.window.showQuickPick(items, { placeHolder, ignoreFocusOut: true }))?.target;
 }

@@ -13,13 +13,13 @@ import { pickClient, pickLab } from './quick-picks.ts';
 
 export const lastLabKey = 'lab';
 
-/** The named lab, else the current one, else the one that the user picks. Undefined if the user cancels. */
+/** Returns the specified or current lab, prompting for one if necessary. Returns undefined if the user cancels. */
 export async function resolveLab({ catalogue, session }: Host, id: string | undefined): Promise<LabInfo | undefined> {
   const labs = await catalogue();
   return id === undefined ? (session.state.lab ?? pickLab(labs, session)) : findLab(labs, id);
 }
 
-/** Like {@link resolveLab}, with the named or selected scene. */
+/** Resolves a lab as {@link resolveLab} does, along with the specified or selected scene. */
 export async function resolveScene(
   host: Host,
   target: Target,
@@ -33,10 +33,10 @@ export async function resolveScene(
 function currentLab({ session }: Host): LabInfo {
   if (session.state.lab) return session.state.lab;
   const cause = text('No lab is open.', '尚未打开任何实验。');
-  throw new HumanError('no-lab', cause, text('Start one first.', '请先开始一个实验。'));
+  throw new HumanError('no-lab', cause, text('Start a lab first.', '请先开始一个实验。'));
 }
 
-/** Shows a lab and starts its servers. Asks for the lab if none is named. */
+/** Shows a lab and starts its servers. Prompts for the lab if none is specified. */
 export async function startLab(host: Host, id?: string): Promise<void> {
   const labs = await host.catalogue();
   const lab = id === undefined ? await pickLab(labs, host.session) : findLab(labs, id);
@@ -50,7 +50,7 @@ export async function startLab(host: Host, id?: string): Promise<void> {
 export async function openLesson(host: Host, { lab, scene, heading }: Lesson): Promise<void> {
   await startLab(host, lab);
   const current = host.session.state.lab;
-  // The user may have chosen another lab while the servers started.
+  // The user may have chosen another lab while the servers were starting.
   if (current?.id !== lab) return;
   setSelection(host, { scene });
   if (heading) await host.viewer.showGuide(current, heading);
@@ -118,7 +118,7 @@ export async function nextScene(host: Host): Promise<void> {
   const { scenes, title } = currentLab(host);
   const next = scenes[scenes.findIndex(({ id }) => id === host.session.state.scene) + 1];
   if (next) await selectAndShow(host, { scene: next.id });
-  else void vscode.window.showInformationMessage(vscode.l10n.t('This was the last scene of {0}.', localize(title)));
+  else void vscode.window.showInformationMessage(vscode.l10n.t('This is the last scene in {0}.', localize(title)));
   host.panel.page.show();
 }
 
@@ -147,7 +147,7 @@ export async function refreshPanel(host: Host): Promise<void> {
   else host.panel.update(host.session.snapshot());
 }
 
-/** Ends a replay and shows the current lab again. Returns what was being replayed. */
+/** Ends a replay and shows the current lab again. Returns the replayed lab, scene and client. */
 export async function leaveReplay(host: Host): Promise<Target> {
   const view = host.panel.replayed?.view;
   if (!view) return {};
@@ -160,6 +160,6 @@ export async function leaveReplay(host: Host): Promise<Target> {
 async function selectLastLab({ catalogue, session, workspaceState }: Host): Promise<void> {
   const labs = session.state.lab ? [] : await catalogue();
   const lab = labs.find(({ id }) => id === workspaceState.get(lastLabKey)) ?? labs[0];
-  // A lab may have been opened while the catalogue loaded.
+  // A lab may have been opened while the catalog was loading.
   if (lab && !session.state.lab) session.choose({ lab });
 }

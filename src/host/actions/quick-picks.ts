@@ -1,4 +1,4 @@
-/** The quick picks: a lab, a scene, a client. Each resolves with nothing when the person turns away. */
+/** Quick picks for labs, scenes and clients. Each resolves with undefined if the user cancels. */
 import { relative } from 'node:path';
 import * as vscode from 'vscode';
 import { exerciseFile } from '../../platform/files/exercise-paths.ts';
@@ -32,7 +32,7 @@ export async function pickLab(labs: readonly LabInfo[], session: WindowSession):
   return pick(items, vscode.l10n.t('Choose a lab'));
 }
 
-/** A lab's scenes, with what came of them. */
+/** Prompts for a scene, showing the latest results of each. */
 export function pickScene(lab: LabInfo, results: readonly SceneResult[], chosen: string): Promise<string | undefined> {
   const items = lab.scenes.map((scene, i) => {
     const { icon, description } = sceneLine(lab, scene.id, results);
@@ -48,24 +48,24 @@ export function pickScene(lab: LabInfo, results: readonly SceneResult[], chosen:
   return pick(items, vscode.l10n.t('Choose a scene to run'));
 }
 
-/** Whose code the clients of a lab run. */
+/** Prompts for the implementation that the lab's clients run. */
 export function pickClient(lab: LabInfo, chosen: string): Promise<string | undefined> {
   const workspace = vscode.workspace.workspaceFolders?.[0]?.uri.fsPath ?? '';
   const own = relative(workspace, exerciseFile(workspace, lab.id));
   const items = codeChoices(lab).map(({ id, title, file }) => ({
     label: localize(title),
-    description: id === chosen ? vscode.l10n.t('chosen') : '',
+    description: id === chosen ? vscode.l10n.t('selected') : '',
     detail: file ?? own,
     value: id,
   }));
   return pick(items, vscode.l10n.t('Choose the code that the clients run'));
 }
 
-/** A scene's processes, for the debugger; not asked where there is only one. */
+/** Prompts for the process to debug, unless the scene has only one. */
 export async function pickProcess({ processes }: SceneInfo): Promise<string | undefined> {
   if (processes.length < 2) return processes[0];
   const items = processes.map((process) => ({ label: process, value: process }));
-  return pick(items, vscode.l10n.t('Choose the client that stops at your breakpoints'));
+  return pick(items, vscode.l10n.t('Choose the client to debug'));
 }
 
 async function pick<T>(items: Item<T>[], placeHolder: string): Promise<T | undefined> {
@@ -77,7 +77,7 @@ async function pick<T>(items: Item<T>[], placeHolder: string): Promise<T | undef
   return chosen?.value;
 }
 
-// Quick picks do not draw Markdown.
+// Quick picks do not render Markdown.
 function plain(text: Text): string {
   return localize(text).replace(/[`*]/g, '');
 }

@@ -1,4 +1,4 @@
-/** The commands of package.json, each bound to what it does. */
+/** Binds the commands declared in package.json to their handlers. */
 import * as vscode from 'vscode';
 import type { LabServerStatus } from '../../protocol/panel-state.ts';
 import type { LazyInspector } from '../inspector/activation.ts';
@@ -15,8 +15,8 @@ import { RunOnSave } from './run-on-save.ts';
 import { abortScene, runScene } from './run-scene.ts';
 
 /**
- * Registers every command; what one throws is shown.
- * @param labCommands ids of the commands that start one lab each
+ * Registers every command. Errors thrown by a handler are shown to the user.
+ * @param labCommands the IDs of the per-lab start commands
  */
 export function registerCommands(
   host: Host,
@@ -33,7 +33,7 @@ export function registerCommands(
     [commands.runThisScene]: (node) => runScene(host, target(node)),
     [commands.stopScene]: () => abortScene(host),
     [commands.breakMyCode]: async (node) => (await import('./break-my-code.ts')).breakMyCode(host, target(node), true),
-    [commands.watchTrial]: async (trial) => (await import('./break-my-code.ts')).runFaultCase(host, trial),
+    [commands.watchTrial]: async (faultCase) => (await import('./break-my-code.ts')).runFaultCase(host, faultCase),
     [commands.chooseClient]: () => chooseClient(host),
     [commands.nextScene]: () => nextScene(host),
     [commands.resetLab]: () => resetLab(host),
@@ -69,13 +69,16 @@ export function registerCommands(
   );
 }
 
-/** As {@link target}, with the client to debug, where one is named. */
+/** Extends {@link target} with the client to debug, if one is specified. */
 function debugTarget(node: unknown): DebugTarget {
   const { process } = (node ?? {}) as { process?: unknown };
   return { ...target(node), ...(typeof process === 'string' ? { process } : {}) };
 }
 
-/** The lab and the scene of a tree's node; of a key binding with arguments `{lab, scene}` too. Nothing for anything else. */
+/**
+ * Extracts the lab and scene from a tree node or a keybinding's `{lab, scene}` argument. Returns an empty target for
+ * any other value.
+ */
 function target(node: unknown): Target {
   if (typeof node !== 'object' || node === null) return {};
   const { lab, scene } = node as Partial<Extract<LabNode, { type: 'scene' }>>;

@@ -1,4 +1,4 @@
-/** Watch mode: the chosen scene runs again on the learner's file whenever that is saved. */
+/** Watch mode, which reruns the selected scene whenever the learner saves their exercise. */
 import * as vscode from 'vscode';
 import { type LabInfo, mine } from '../../protocol/catalogue.ts';
 import { commands } from '../manifest-ids.ts';
@@ -16,33 +16,36 @@ export class RunOnSave implements vscode.Disposable {
     this.#host = host;
   }
 
-  /** Begins with a run, or ends it. @throws HumanError 'untrusted-workspace', 'no-folder'… */
+  /**
+   * Turns watch mode on and runs the scene once, or turns watch mode off.
+   * @throws HumanError if the exercise is unavailable, such as 'untrusted-workspace' or 'no-folder'.
+   */
   async toggle(target: Target = {}): Promise<void> {
     if (this.#watching) return this.dispose();
-    const meant = await resolveScene(this.#host, target);
-    if (!meant) return;
-    const { lab } = meant;
+    const resolved = await resolveScene(this.#host, target);
+    if (!resolved) return;
+    const { lab } = resolved;
     await this.#host.exercises.ensure(lab);
     if (this.#watching) return;
-    const sign = vscode.window.createStatusBarItem('distributedLab.watch', vscode.StatusBarAlignment.Left);
-    sign.name = vscode.l10n.t('Distributed Lab: watch');
-    sign.command = commands.watch;
-    sign.tooltip = vscode.l10n.t('The scene runs whenever you save your file. Click to stop.');
-    sign.backgroundColor = new vscode.ThemeColor('statusBarItem.warningBackground');
+    const statusItem = vscode.window.createStatusBarItem('distributedLab.watch', vscode.StatusBarAlignment.Left);
+    statusItem.name = vscode.l10n.t('Distributed Lab: watch');
+    statusItem.command = commands.watch;
+    statusItem.tooltip = vscode.l10n.t('The scene runs whenever you save your file. Click to stop.');
+    statusItem.backgroundColor = new vscode.ThemeColor('statusBarItem.warningBackground');
     const draw = async (): Promise<void> => {
       const now = await resolveScene(this.#host, { lab: lab.id });
-      sign.text = `$(eye) ${vscode.l10n.t('Watching: {0}', localize((now ?? meant).scene.title))}`;
+      statusItem.text = `$(eye) ${vscode.l10n.t('Watching: {0}', localize((now ?? resolved).scene.title))}`;
     };
     this.#watching = vscode.Disposable.from(
-      sign,
+      statusItem,
       { dispose: this.#host.session.onChange(() => void draw()) },
       onExerciseSaved(this.#host, (saved) => {
         if (saved.id === lab.id) void this.#run({ lab: lab.id });
       }),
     );
     await draw();
-    sign.show();
-    await this.#run({ lab: lab.id, scene: meant.scene.id });
+    statusItem.show();
+    await this.#run({ lab: lab.id, scene: resolved.scene.id });
   }
 
   dispose(): void {

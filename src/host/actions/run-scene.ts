@@ -14,12 +14,12 @@ import { lastLabKey, leaveReplay, resolveLab, setSelection, showLab, startServer
 import { pickScene } from './quick-picks.ts';
 
 export interface SceneOptions {
-  /** Asks for the scene if none is named. */
+  /** Whether to prompt for the scene if none is specified. */
   readonly ask?: boolean;
   readonly signal?: AbortSignal;
-  /** Shows neither the panel nor the verdict, because the caller reports it. */
+  /** Whether to skip showing the panel and the verdict, for callers that report the result themselves. */
   readonly quiet?: boolean;
-  /** Runs in the background, in parallel with other scenes. */
+  /** Whether to run in the background, in parallel with other scenes. */
   readonly aside?: boolean;
   /** The client that waits for a debugger. */
   readonly debug?: { readonly process: string; readonly onReady: NonNullable<LabRequestOptions['debugger']> };
@@ -66,7 +66,10 @@ export async function setLatestHistory({ session }: Host, file: string): Promise
   await vscode.commands.executeCommand('setContext', contexts.hasHistory, true);
 }
 
-/** Saves the learner's file and compiles it if necessary. @throws HumanError 'untrusted-workspace', 'no-folder'… */
+/**
+ * Saves the learner's file and compiles it if necessary.
+ * @throws HumanError if the exercise is unavailable, such as 'untrusted-workspace' or 'no-folder', or does not compile.
+ */
 export async function prepareExercise(host: Host, lab: LabInfo): Promise<{ mine: string; program?: string }> {
   const file = await host.exercises.ensure(lab);
   await host.exercises.saveForRun(file);

@@ -1,4 +1,4 @@
-/** Which line of the learner's file a verdict blames, and what is said there. Pure; `verdict-diagnostics.ts` gives it to VS Code. */
+/** Derives a source line and its messages from a verdict. `verdict-diagnostics.ts` displays them in VS Code. */
 import { isAbsolute } from 'node:path';
 import { mine } from '../../protocol/catalogue.ts';
 import type { RunHeader, SourceLine, Verdict } from '../../protocol/history.ts';
@@ -7,23 +7,26 @@ import { text } from '../../protocol/text.ts';
 
 export interface BlamedLine {
   readonly line: SourceLine;
-  /** All that is known: the sentence, and how it came about. */
+  /** The full verdict and its cause. */
   readonly message: Text;
-  /** A few words, for the end of the line. */
+  /** A short annotation for the end of the line. */
   readonly short: Text;
-  /** Where the other operations were done, and by whom. */
+  /** The process and source line of each related operation. */
   readonly related: readonly { readonly process: string; readonly line: SourceLine }[];
 }
 
-/** Characters of what is written behind a line. */
-const most = 90;
+/** The maximum length of an end-of-line annotation, in characters. */
+const maxAnnotationLength = 90;
 
-/** The line that a run on the learner's own file has to answer for; nothing where it held, or where no line is known. */
+/**
+ * Returns the line that caused the learner's code to fail or abort. Returns undefined for other outcomes or if the line
+ * is unknown.
+ */
 export function blamedLineOf(header: RunHeader, verdict: Verdict): BlamedLine | undefined {
   const { outcome, sentence, cause, places = [], guilty } = verdict;
   if (header.client !== mine || (outcome !== 'violated' && outcome !== 'aborted')) return undefined;
   const line = verdict.line ?? places.at(-1)?.line;
-  // The labs' own code, which a learner may import, is not theirs to mend.
+  // A relative path refers to built-in lab code, which the learner can import but cannot edit.
   if (!line || !isAbsolute(line.file)) return undefined;
   const blamed = verdict.line ? guilty : places.at(-1)?.op;
   return {
@@ -34,7 +37,10 @@ export function blamedLineOf(header: RunHeader, verdict: Verdict): BlamedLine | 
   };
 }
 
-/** Of a cause the first clause; without the place, which is where it stands, and without the time, which is on the timeline. */
+/**
+ * Shortens a message, keeping only the first clause if a separator is given. Removes the source location and time,
+ * which the editor and timeline already show.
+ */
 function shortOf(full: Text, clauses: RegExp | undefined): Text {
   const short = (language: Language): string => {
     const here = full[language]
@@ -42,7 +48,7 @@ function shortOf(full: Text, clauses: RegExp | undefined): Text {
       .replace(/ at [\d.]+ (?:ms|s|min)\b|在 [\d.]+ (?:ms|s|min) /, '')
       .replace(/[.。]$/, '');
     const clause = (clauses ? here.split(clauses)[0] : here) ?? here;
-    return clause.length > most ? `${clause.slice(0, most - 1).trimEnd()}…` : clause;
+    return clause.length > maxAnnotationLength ? `${clause.slice(0, maxAnnotationLength - 1).trimEnd()}…` : clause;
   };
   return text(short('en'), short('zh-cn'));
 }

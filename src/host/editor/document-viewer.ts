@@ -1,4 +1,4 @@
-/** The code and the guides of the labs in the editor: always in the first column, so that the panel beside stays in sight. */
+/** Opens lab code and guides in the first editor column, so that the panel stays visible beside them. */
 
 import { isAbsolute, join, resolve } from 'node:path';
 import * as vscode from 'vscode';
@@ -12,8 +12,8 @@ import { displayLanguage } from '../ui/display-language.ts';
 
 export class DocumentViewer implements vscode.TextDocumentContentProvider, vscode.Disposable {
   readonly #dist: string;
-  /** Documents made on the spot, by path. */
-  readonly #made = new Map<string, string>();
+  /** Generated documents, by path. */
+  readonly #generated = new Map<string, string>();
   readonly #changed = new vscode.EventEmitter<vscode.Uri>();
   readonly #highlight = vscode.window.createTextEditorDecorationType({
     isWholeLine: true,
@@ -35,24 +35,24 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   }
 
   provideTextDocumentContent(uri: vscode.Uri): string | Promise<string> {
-    return this.#made.get(uri.path) ?? readDocument(this.#dist, uri.path, displayLanguage());
+    return this.#generated.get(uri.path) ?? readDocument(this.#dist, uri.path, displayLanguage());
   }
 
-  /** Shows the code that a lab's client runs; the focus stays where it is. Nothing happens for a client that the lab does not have. */
+  /** Shows a client's code without moving the focus. Does nothing if the lab has no such client. */
   async showClient(lab: LabInfo, client: string): Promise<void> {
     const file = codeChoices(lab).find(({ id }) => id === client)?.file;
     if (file) await this.#show(documentUri(file), { preserveFocus: true });
   }
 
-  /** Shows a file of the learner's, to stay; the focus stays where it is. */
+  /** Opens the learner's file in a non-preview tab without moving the focus. */
   async showFile(uri: vscode.Uri): Promise<void> {
     await this.#show(uri, { preserveFocus: true, preview: false });
   }
 
   /**
-   * Shows a line and marks it until the cursor goes elsewhere.
-   * @param mine the learner's own file, an absolute path
-   * @throws HumanError 'unknown-file' when it is neither in the labs' code, nor the learner's file, nor in the workspace
+   * Shows a line and highlights it until the cursor leaves it.
+   * @param mine the absolute path of the learner's file
+   * @throws HumanError 'unknown-file' if the file is not built-in lab code, the learner's file or a workspace file.
    */
   async showLine({ file, line }: SourceLine, mine: string | null): Promise<void> {
     const position = new vscode.Position(line - 1, 0);
@@ -67,15 +67,15 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     });
   }
 
-  /** Has the code that came with a run from elsewhere, for the lines that name it. */
+  /** Registers the source files embedded in a shared run, so that its line links can be opened. */
   addSharedFiles(files: readonly SharedFile[]): void {
-    // Ours are in the package; a person's own have no folder there.
+    // Built-in files are already in the package. The sender's own files have no folder in their path.
     const own = files.filter(({ file }) => /^[^/\\]+\.ts$/.test(file));
-    for (const { file, code } of own) this.#made.set(documentPath(file), code[displayLanguage()]);
+    for (const { file, code } of own) this.#generated.set(documentPath(file), code[displayLanguage()]);
   }
 
   /**
-   * Shows a lab's guide as a page, in the current language.
+   * Opens a preview of the lab's guide in the current language.
    * @param heading the section to scroll to; the Markdown preview finds only ASCII headings
    */
   async showGuide(lab: LabInfo, heading = ''): Promise<void> {
@@ -84,10 +84,10 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     await showPage(guide.with({ fragment: heading.toLowerCase().replace(/,? /g, '-') }));
   }
 
-  /** Shows Markdown made on the spot as a page; the same `name` again replaces it. */
+  /** Opens a preview of generated Markdown, replacing any earlier document with the same `name`. */
   async showMarkdown(name: string, markdown: string): Promise<void> {
     const uri = uriOf(`/${name}`);
-    this.#made.set(uri.path, markdown);
+    this.#generated.set(uri.path, markdown);
     this.#changed.fire(uri);
     await showPage(uri);
   }
@@ -99,14 +99,17 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   #show(uri: vscode.Uri, options: vscode.TextDocumentShowOptions): Thenable<vscode.TextEditor> {
     return vscode.window.showTextDocument(uri, {
       viewColumn: vscode.ViewColumn.One,
-      // A preview tab: the next client's code takes its place, they do not pile up.
+      // Reuse the preview tab, so that switching clients does not accumulate tabs.
       preview: true,
       ...options,
     });
   }
 }
 
-/** A line's file comes from a history, which anybody may have written: of the machine's files, only those that are the learner's. */
+/**
+ * Resolves a source path from a history. Histories are untrusted, so an absolute path must refer to the learner's file
+ * or a workspace file.
+ */
 function uriOfLine(file: string, mine: string | null): vscode.Uri {
   if (!isAbsolute(file)) return uriOf(documentPath(file));
   const uri = vscode.Uri.file(resolve(file));
@@ -115,7 +118,10 @@ function uriOfLine(file: string, mine: string | null): vscode.Uri {
   return uri;
 }
 
-/** A file of our labs as a read-only document; of a lab of the workspace, the file itself. @param file as the catalogue names it */
+/**
+ * Returns a read-only document URI for a built-in lab's file, or a file URI for a workspace lab's file.
+ * @param file the path listed in the catalog
+ */
 export function documentUri(file: string): vscode.Uri {
   return isAbsolute(file) ? vscode.Uri.file(file) : uriOf(documentPath(file));
 }
@@ -125,7 +131,7 @@ function uriOf(path: string): vscode.Uri {
 }
 
 async function showPage(uri: vscode.Uri): Promise<void> {
-  // The preview opens where the focus is; over the panel it would be in the way.
+  // The preview opens in the focused editor group, where it could cover the panel.
   await vscode.commands.executeCommand('workbench.action.focusFirstEditorGroup');
   await vscode.commands.executeCommand('markdown.showPreview', uri);
 }

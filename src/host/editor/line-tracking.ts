@@ -1,37 +1,40 @@
-/** Where a line is after the person has typed. */
+/** Tracks a line's position as the user edits a document. */
 import type * as vscode from 'vscode';
 
-/** @returns undefined when the line itself was edited: it is no longer the one that was run */
+/**
+ * Returns the line's new position, or undefined if the line itself was edited and no longer matches the code that ran.
+ */
 export function lineAfter(
   line: number,
   changes: readonly vscode.TextDocumentContentChangeEvent[],
   document: vscode.TextDocument,
 ): number | undefined {
   let at: number | undefined = line;
-  // From the last to the first, as they are told: those before do not move those behind.
+  // VS Code reports changes from the bottom of the document up, so applying one does not shift the remaining ones.
   for (const change of changes) at = at === undefined ? undefined : afterEdit(at, editOf(change, document));
   return at;
 }
 
 function editOf({ range, text }: vscode.TextDocumentContentChangeEvent, document: vscode.TextDocument): Edit {
   const { start, end } = range;
-  const behind = range.isEmpty && /^[\r\n]/.test(text) && document.lineAt(start.line).text.length === start.character;
+  const appendsLines =
+    range.isEmpty && /^[\r\n]/.test(text) && document.lineAt(start.line).text.length === start.character;
   const whole = start.character === 0 && end.character === 0 && (text === '' || /[\r\n]$/.test(text));
-  return { from: start.line, to: end.line, lines: text.split(/\r\n|\r|\n/).length, below: behind, above: whole };
+  return { from: start.line, to: end.line, lines: text.split(/\r\n|\r|\n/).length, below: appendsLines, above: whole };
 }
 
-/** An edit: lines `from` to `to` (from 0, both included) have become `lines` lines. */
+/** An edit that replaces lines `from` through `to` (zero-based, inclusive) with `lines` lines. */
 export interface Edit {
   readonly from: number;
   readonly to: number;
-  /** Whether it leaves line `from` as it was: new lines put behind its end. */
+  /** Whether the edit only inserts lines after line `from`, leaving that line unchanged. */
   readonly below: boolean;
-  /** Whether it leaves line `to` as it was: whole lines put in or taken out before it. */
+  /** Whether the edit only inserts or deletes whole lines before line `to`, leaving that line unchanged. */
   readonly above: boolean;
   readonly lines: number;
 }
 
-/** Where line `line` (from 0) is after an edit; nothing when the edit has changed it. */
+/** Returns the zero-based position of `line` after an edit, or undefined if the edit changed that line. */
 export function afterEdit(line: number, { from, to, lines, below, above }: Edit): number | undefined {
   if (line < from || (line === from && below)) return line;
   if (line > to || (line === to && above)) return line + lines - (to - from + 1);

@@ -1,4 +1,4 @@
-/** The learner's own files: where they lie in this window's workspace, and that they are there. */
+/** Locates, creates and resets the learner's exercise files in the workspace. */
 import { existsSync } from 'node:fs';
 import { parse } from 'node:path';
 import * as vscode from 'vscode';
@@ -24,9 +24,10 @@ export class ExerciseFiles {
   }
 
   /**
-   * Makes sure that a lab's exercise is in the workspace; a file that exists is never changed.
+   * Creates a lab's exercise in the workspace if it is missing. An existing file is never changed.
    * @returns the learner's file
-   * @throws HumanError 'no-folder', 'untrusted-workspace', 'outside-workspace', 'not-a-file', 'not-writable'
+   * @throws HumanError 'no-folder', 'untrusted-workspace', 'outside-workspace', 'not-a-file' or 'not-writable' if the
+   * file cannot be created or used.
    */
   async ensure(lab: LabInfo): Promise<vscode.Uri> {
     const { ensureExercise } = await import('../../course/exercises/create-exercise.ts');
@@ -35,7 +36,7 @@ export class ExerciseFiles {
     return vscode.Uri.file(file);
   }
 
-  /** The lab whose exercise a file is, in whichever folder of the workspace. */
+  /** Returns the lab that an exercise file belongs to. The file may be in any workspace folder. */
   labOf(uri: vscode.Uri, labs: readonly LabInfo[]): LabInfo | undefined {
     const folder = uri.scheme === 'file' && vscode.workspace.getWorkspaceFolder(uri);
     const lab = labs.find(({ id }) => id === parse(uri.fsPath).name);
@@ -43,9 +44,9 @@ export class ExerciseFiles {
   }
 
   /**
-   * Begins a lab's exercise again; the learner's file is kept beside the new one.
-   * @returns the path of the kept file
-   * @throws HumanError as {@link ensure}
+   * Restores the starter code, keeping a backup of the learner's file in the same folder.
+   * @returns the path of the backup
+   * @throws HumanError in the same cases as {@link ensure}.
    */
   async reset(lab: LabInfo): Promise<string> {
     const { restoreStarter } = await import('../../course/exercises/create-exercise.ts');
@@ -54,8 +55,8 @@ export class ExerciseFiles {
   }
 
   /**
-   * The folder of the workspace in which a lab's exercise is, or is to be: the first that has it, else the first.
-   * @throws HumanError 'no-folder', 'untrusted-workspace'
+   * Returns the first workspace folder that contains the lab's exercise, or the first folder if none does.
+   * @throws HumanError 'no-folder' or 'untrusted-workspace' if no trusted folder is open.
    */
   async workspace(lab: LabInfo): Promise<string> {
     const folders = localFolders();
@@ -77,7 +78,7 @@ export class ExerciseFiles {
   }
 }
 
-/** Writes down what the person has typed into a file but not saved: what runs is what is seen. */
+/** Saves any unsaved changes, so that the file on disk matches the editor. */
 export async function saveIfDirty(file: vscode.Uri): Promise<void> {
   const open = vscode.workspace.textDocuments.find(({ uri }) => uri.toString() === file.toString());
   if (open?.isDirty) await open.save();
@@ -86,18 +87,15 @@ export async function saveIfDirty(file: vscode.Uri): Promise<void> {
 function noFolder(): HumanError {
   return new HumanError(
     'no-folder',
-    text(
-      'The exercise needs a folder for your code, and none is open.',
-      '练习需要一个文件夹来放你的代码，而现在没有打开任何文件夹。',
-    ),
-    text('Open a folder, then choose your code again.', '请先打开一个文件夹，再重新选择你的代码。'),
+    text('No folder is open, so the exercise file cannot be created.', '尚未打开文件夹，无法创建练习文件。'),
+    text('Open a folder and try again.', '请先打开一个文件夹，然后重试。'),
   );
 }
 
 function untrusted(): HumanError {
   return new HumanError(
     'untrusted-workspace',
-    text('Code of an untrusted workspace is not run.', '不会运行不受信任的工作区中的代码。'),
-    text('Trust this workspace, then choose your code again.', '请先信任此工作区，再重新选择你的代码。'),
+    text('Code in an untrusted workspace cannot be run.', '不会运行不受信任的工作区中的代码。'),
+    text('Trust this workspace and try again.', '请先信任此工作区，然后重试。'),
   );
 }

@@ -50,7 +50,10 @@ export class LazyInspector {
     await Promise.all(this.activeSessions.map((session) => session.stop()));
   }
 
-  /** Shows an error and resolves with undefined, which makes VS Code abandon a launch that needs the result. */
+  /**
+   * Loads the controller and runs an action. On failure, shows the error and resolves with undefined, which makes VS
+   * Code cancel a launch that needs the result.
+   */
   async #use<Result>(action: (controller: InspectorController) => Result): Promise<Awaited<Result> | undefined> {
     try {
       const { InspectorController } = await import('./controller.ts');

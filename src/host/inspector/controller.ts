@@ -37,7 +37,7 @@ export interface InspectorParts {
   readonly dist: string;
 }
 
-/** A command's argument, if it is a group or server of the Services view. */
+/** The argument that a command receives from a group or server in the Services view. */
 const serviceNode = v.object({ mode: inspectionHeader.entries.mode, id: v.optional(v.string()) });
 const activeContexts = { sandbox: contexts.sandboxRunning, attach: contexts.attached } as const;
 

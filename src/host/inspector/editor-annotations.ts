@@ -13,7 +13,9 @@ import type { InspectorSession } from './session.ts';
 const refreshMs = 200;
 const maxAnchors = 10_000;
 
-/** Where a reported line is now. `line` counts from 0, and is undefined once the line itself has been edited. */
+/**
+ * The current position of a reported line. `line` is zero-based, and undefined once the line itself has been edited.
+ */
 interface Anchor {
   readonly uri: vscode.Uri;
   line: number | undefined;
@@ -29,7 +31,7 @@ export class Annotations implements vscode.Disposable {
   readonly #anchors = new Map<string, Anchor>();
   /** The count at which each warning was dismissed. */
   readonly #dismissed = new Map<string, number>();
-  /** What each editor and the Problems view show, so that unchanged content is not sent again. */
+  /** The content last sent to each editor and the Problems view, used to skip redundant updates. */
   readonly #shown = new WeakMap<object, string>();
   readonly #disposables: vscode.Disposable;
   #timer: NodeJS.Timeout | undefined;
@@ -61,7 +63,7 @@ export class Annotations implements vscode.Disposable {
   }
 
   dispose(): void {
-    // The cancelled timer stays assigned, which prevents further refreshes.
+    // The canceled timer stays assigned, which prevents further refreshes.
     this.#schedule();
     clearTimeout(this.#timer);
     this.#disposables.dispose();
@@ -80,7 +82,7 @@ export class Annotations implements vscode.Disposable {
     this.#decorate(notes);
     this.#listProblems(warnings);
     this.#showStatus(warnings.length);
-    // A program that is stopped at a breakpoint produces no events, but its lease keeps running.
+    // A program that is paused at a breakpoint produces no events, but its lease keeps counting down.
     if (notes.length > 0) this.#schedule();
   }
 
@@ -168,7 +170,7 @@ export class Annotations implements vscode.Disposable {
   }
 }
 
-/** The whole line, without its indentation if the file is open. */
+/** Returns the location of the whole line, excluding its indentation if the file is open. */
 function locationOf({ uri, line }: Anchor): vscode.Location | undefined {
   if (line === undefined) return undefined;
   const document = vscode.workspace.textDocuments.find((open) => open.uri.toString() === uri.toString());

@@ -9,7 +9,7 @@ import { localize } from '../ui/notifications.ts';
 
 export const patternSettings = `${section}.inspector`;
 
-/** Otherwise key patterns belong in the user settings. */
+/** Returns whether key patterns belong in the workspace settings rather than the user settings. */
 function usesWorkspaceSettings(): boolean {
   return vscode.workspace.isTrusted && localFolders().length > 0;
 }
@@ -19,7 +19,7 @@ export async function editPatterns(): Promise<void> {
   await vscode.commands.executeCommand(command, { query: patternSettings });
 }
 
-/** Adds a literal key or path to the ignored keys, and offers to undo that. */
+/** Adds a literal key or path to the ignored keys, and shows an Undo button. */
 export async function ignoreKey(name: string): Promise<void> {
   const pattern = name.replace(/[*?\\]/g, '\\$&');
   await setIgnored(pattern, true);

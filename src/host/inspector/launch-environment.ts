@@ -14,7 +14,10 @@ export function wantsSandbox(launch: Launch): boolean {
   return /^(true|1)$/i.test(String(launchEnvironment(launch)['DISTRIBUTED_LAB_SANDBOX']));
 }
 
-/** The added variables take precedence, so that a program that asked for the sandbox cannot reach another database by accident. */
+/**
+ * Adds variables to a launch configuration. They override existing values, so a sandboxed program does not connect to
+ * another database by accident.
+ */
 export function withEnvironment<Given extends Launch>(launch: Given, added: Readonly<Record<string, string>>): Given {
   const env = { ...launchEnvironment(launch), ...added };
   const environment = Object.entries(env).map(([name, value]) => ({ name, value }));

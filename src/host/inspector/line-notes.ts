@@ -1,4 +1,4 @@
-/** What the editor shows beside source lines, such as "holds lock:x, 25 s left". */
+/** Builds the annotations shown beside source lines, such as "holds lock:x, 25 s left". */
 import { formatDuration } from '../../protocol/duration.ts';
 import type { SourceLine } from '../../protocol/history.ts';
 import { expiryText, transactionText } from '../../protocol/inspector/labels.ts';
@@ -27,7 +27,7 @@ export function lineNotes({ time, clients, locks, transactions }: Snapshot): Lin
   for (const lock of locks) {
     const { name, holders, waiters } = lock;
     for (const holder of holders) add(holder, false, text(`holds ${name}`, `持有 ${name}`), ...expiry(lock, time));
-    for (const waiter of waiters) add(waiter, true, text(`waits for ${name}`, `等待 ${name}`));
+    for (const waiter of waiters) add(waiter, true, text(`waiting for ${name}`, `等待 ${name}`));
   }
   for (const transaction of transactions) {
     const { state, stateSince, statements, waitingFor, client } = transaction;

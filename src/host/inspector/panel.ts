@@ -22,7 +22,7 @@ const titles = {
   sandbox: text('Inspector', '检查器'),
   attach: text('Inspector (read-only)', '检查器（只读）'),
 } as const;
-/** Events wait and are merged while the window has not yet delivered this many messages. */
+/** The number of undelivered messages at which new events are buffered and merged. */
 const maxUndelivered = 2;
 /** Serializing more at once would block the extension host. */
 const eventsPerMessage = 4_000;

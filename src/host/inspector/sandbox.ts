@@ -35,7 +35,7 @@ export class SandboxActions {
     await this.#started();
   }
 
-  /** Stops the sandbox after the user has confirmed that its data is discarded. */
+  /** Stops the sandbox after the user agrees to discard its data. */
   async stop(): Promise<void> {
     if (!this.session.active || (this.session.live && !(await confirmStop()))) return;
     const title = localize(text('Stopping the sandbox', '正在停止沙箱'));
@@ -43,8 +43,8 @@ export class SandboxActions {
   }
 
   /**
-   * The variables that connect a program to the sandbox, which is started if necessary.
-   * @param configured the variables that the user has set for the program; null removes one
+   * Starts the sandbox if necessary, and returns the variables that connect a program to it.
+   * @param configured the variables that the user has set for the program; a null value unsets a variable
    */
   async environment(configured: Readonly<Record<string, unknown>>): Promise<Record<string, string>> {
     if (!vscode.workspace.isTrusted) throw untrusted();
@@ -77,7 +77,7 @@ export class SandboxActions {
       .show();
   }
 
-  /** The URL of one server, with its password. Starts the sandbox if necessary. */
+  /** Returns a server's URL, including its password. Starts the sandbox if necessary. */
   async url(server: string, format: UrlFormat = 'url'): Promise<string> {
     const url = (await this.#started()).connections.find((connection) => connection.server === server)?.[format];
     if (url) return url;

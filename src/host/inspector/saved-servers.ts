@@ -17,7 +17,7 @@ export class SavedServers {
     this.#secrets = secrets;
   }
 
-  /** URLs without passwords, most recently used first. */
+  /** Returns the URLs without passwords, most recently used first. */
   list(): string[] {
     return v.parse(v.fallback(v.array(v.string()), []), this.#state.get(listKey));
   }

@@ -1,4 +1,4 @@
-/** The questions of Inspect a Server… and Forget a Server…. Each resolves with undefined if the user cancels. */
+/** Prompts for the Inspect a Server and Forget a Server commands. Each resolves with undefined if the user cancels. */
 import * as vscode from 'vscode';
 import { reportOf } from '../../protocol/errors.ts';
 import { parseServerUrl, withoutPassword } from '../../protocol/inspector/server-url.ts';
@@ -76,7 +76,7 @@ export async function forgetServer(saved: SavedServers): Promise<void> {
     return;
   }
   const placeHolder = localize(
-    text('Choose the server to forget, with its password', '选择要移除的服务器（密码会一并删除）'),
+    text('Choose a server to forget. Its saved password will also be removed.', '选择要移除的服务器（密码会一并删除）'),
   );
   const url = await vscode.window.showQuickPick(saved.list(), { placeHolder, ignoreFocusOut: true });
   if (url === undefined) return;

@@ -1,4 +1,4 @@
-/** The host's end of an inspector process: its life cycle, and a copy of its recent events. */
+/** Manages an Inspector process from the extension host, and keeps a copy of its recent events. */
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import * as v from 'valibot';
@@ -13,12 +13,12 @@ import { text } from '../../protocol/text.ts';
 import { defaultLimits, type RequestOptions, RequestProcess, type WithoutId } from '../processes/request-process.ts';
 
 export type Mode = InspectorStatus['mode'];
-type Ask = WithoutId<InspectorRequest>;
+type SessionRequest = WithoutId<InspectorRequest>;
 
 interface SessionEvents {
   status: [];
   batch: [EventBatch];
-  /** A live session ended by itself. */
+  /** Emitted when a live session ends unexpectedly. */
   crash: [unknown];
 }
 
@@ -29,7 +29,7 @@ const restartHints = {
 
 export class InspectorSession extends EventEmitter<SessionEvents> {
   readonly mode: Mode;
-  readonly #process: RequestProcess<Ask, never>;
+  readonly #process: RequestProcess<SessionRequest, never>;
   #status: InspectorStatus;
   #header: InspectionHeader | undefined;
   #window = new EventWindow();
@@ -41,7 +41,7 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
     super();
     this.mode = mode;
     this.#status = { mode, phase: 'stopped' };
-    this.#process = new RequestProcess<Ask, never>(
+    this.#process = new RequestProcess<SessionRequest, never>(
       {
         code: 'inspector-process',
         name: text('Inspector process', '检查器进程'),
@@ -72,19 +72,19 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
     return this.snapshot().servers;
   }
 
-  /** The current records; none unless the session is live. */
+  /** Returns the current records. The snapshot is empty unless the session is live. */
   snapshot(): Snapshot {
     return (this.live ? this.#window : new EventWindow()).current(this.now());
   }
 
-  /** The retained events, which remain available after the session has ended. */
+  /** Returns the retained events, which remain available after the session has ended. */
   history(): Inspection | undefined {
     const header = this.#header;
     return header && { header, from: this.#window.from, now: this.now(), events: this.#window.events() };
   }
 
   /** Starts the process with its first request and resolves with that request's result. Calls must not overlap. */
-  async start(request: Ask, options: RequestOptions = {}): Promise<unknown> {
+  async start(request: SessionRequest, options: RequestOptions = {}): Promise<unknown> {
     await this.#stopping;
     this.#setStatus({ phase: 'starting' });
     try {
@@ -107,8 +107,8 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
     }
   }
 
-  /** @throws HumanError 'inspector-stopped' unless the session is live */
-  async ask(request: Ask, options?: RequestOptions): Promise<unknown> {
+  /** @throws HumanError 'inspector-stopped' if the session is not live. */
+  async ask(request: SessionRequest, options?: RequestOptions): Promise<unknown> {
     if (!this.live) throw this.#notRunning();
     return this.#process.request(request, options).catch((error: unknown) => {
       throw this.live ? error : this.#notRunning();
@@ -154,7 +154,7 @@ export class InspectorSession extends EventEmitter<SessionEvents> {
     this.emit('batch', batch);
   }
 
-  /** The inspection's clock in nanoseconds. It stops when the session ends. */
+  /** Returns the inspection's time in nanoseconds. The clock stops when the session ends. */
   now(): number {
     const { now, receivedAt } = this.#clock;
     return this.live ? now + Math.round((performance.now() - receivedAt) * 1e6) : now;

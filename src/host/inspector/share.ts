@@ -23,7 +23,10 @@ export async function shareInspection(inspection: Inspection | undefined, dist: 
     {
       label: localize(text('Omit application values', '不包含应用数据')),
       detail: localize(
-        text('The page still names locks, keys, tables and clients.', '页面仍会显示锁、键、表和客户端的名称。'),
+        text(
+          'The page still includes the names of locks, keys, tables and clients.',
+          '页面仍会显示锁、键、表和客户端的名称。',
+        ),
       ),
       includeValues: false,
     },
@@ -31,7 +34,7 @@ export async function shareInspection(inspection: Inspection | undefined, dist: 
       label: localize(text('Include application values', '包含应用数据')),
       detail: localize(
         text(
-          'Adds lock tokens, command arguments, replies and SQL literals.',
+          'Adds lock tokens, command arguments, responses and SQL literals.',
           '额外包含锁令牌、命令参数、响应和 SQL 字面量。',
         ),
       ),

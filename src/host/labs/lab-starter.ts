@@ -1,4 +1,4 @@
-/** Starts a lab's services by the settings of this moment, with its progress in sight. */
+/** Starts a lab's servers with the current settings and displays the progress. */
 import * as vscode from 'vscode';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { section } from '../manifest-ids.ts';
@@ -22,7 +22,8 @@ export class LabStarter {
     this.#session = session;
     this.#process = process;
     this.#workspace = workspace;
-    // A running search must stop when the settings no longer name its servers. The next start reports invalid settings.
+    // A running search must stop if its servers are removed from the settings. Invalid settings are reported at the
+    // next start.
     this.#listener = vscode.workspace.onDidChangeConfiguration((event) => {
       if (process.running && event.affectsConfiguration(section)) this.configure().catch(() => {});
     });
@@ -37,17 +38,20 @@ export class LabStarter {
     return this.#applied !== serverSettings();
   }
 
-  /** Starts what the lab needs and makes it the current one. One at a time; the same lab twice is one opening. */
+  /**
+   * Starts a lab's servers and makes it the current lab. Calls are serialized, and concurrent calls for the same lab
+   * share one startup.
+   */
   async open(lab: LabInfo): Promise<void> {
     if (this.#isOpen(lab) && !this.outdated) return;
     if (this.#current?.lab !== lab.id) {
       const before = this.#current?.done.catch(() => undefined);
       const opening = { lab: lab.id, done: Promise.resolve(before).then(() => this.#start(lab)) };
       this.#current = opening;
-      const over = (): void => {
+      const onSettled = (): void => {
         if (this.#current === opening) this.#current = undefined;
       };
-      opening.done.then(over, over);
+      opening.done.then(onSettled, onSettled);
     }
     await this.#current.done;
   }
@@ -57,7 +61,10 @@ export class LabStarter {
     return runtime !== 'processes' && runtime !== 'external';
   }
 
-  /** Gives the lab process the settings as they are now. @throws HumanError 'bad-setting' */
+  /**
+   * Sends the current settings to the lab process.
+   * @throws HumanError 'bad-setting' if a setting is invalid.
+   */
   async configure(): Promise<void> {
     await this.#process.request({
       method: 'configure',

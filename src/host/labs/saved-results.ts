@@ -1,6 +1,6 @@
 /**
- * The results of a workspace's runs, for its next window. In a file, and not in VS Code's `workspaceState`: a browser writes
- * that down a while later, and a reload before that loses it.
+ * Persists a workspace's run results across windows. Uses a file because, in a browser, VS Code saves `workspaceState`
+ * after a delay, and reloading during that delay loses the data.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -13,12 +13,12 @@ export class SavedResults {
   readonly #file: string;
   readonly #enqueue = serialQueue();
 
-  /** @param workspace whatever names it */
+  /** @param workspace any string that identifies the workspace */
   constructor(folder: string, workspace: string) {
     this.#file = join(folder, `results-${createHash('sha256').update(workspace).digest('hex').slice(0, 16)}.json`);
   }
 
-  /** None where the file is missing or damaged: scenes can be run again. */
+  /** Reads the results. A missing or corrupted file is treated as empty, because scenes can be rerun. */
   read(): Results {
     try {
       const labs = Object.entries<Results[string]>(JSON.parse(readFileSync(this.#file, 'utf8')));
@@ -28,13 +28,16 @@ export class SavedResults {
     }
   }
 
-  /** Writes them whole or not at all, after those that were given before. @throws what the disk says */
+  /**
+   * Writes the results atomically, after any pending writes.
+   * @throws if a file system operation fails.
+   */
   write(results: Results): Promise<void> {
-    const part = `${this.#file}.${process.pid}`;
+    const temporary = `${this.#file}.${process.pid}`;
     return this.#enqueue(async () => {
-      await mkdir(dirname(part), { recursive: true });
-      await writeFile(part, JSON.stringify(results));
-      await rename(part, this.#file);
+      await mkdir(dirname(temporary), { recursive: true });
+      await writeFile(temporary, JSON.stringify(results));
+      await rename(temporary, this.#file);
     });
   }
 }

@@ -1,4 +1,4 @@
-/** What this window knows of its lab: what is chosen, the lab process's view without the run's events, and each lab's results. */
+/** This window's lab state: the selection, the lab process's view without run events, and each lab's results. */
 
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { codeChoices } from '../../protocol/client-choices.ts';
@@ -7,12 +7,20 @@ import type { LabState, RunSelection, ViewMessage } from '../../protocol/panel-s
 
 export type SceneResult = LabState['results'][number];
 
-/** By lab. */
+/** Scene results by lab ID. */
 export type Results = Readonly<Record<string, readonly SceneResult[]>>;
 
-const nothing: LabState = { lab: null, services: [], scene: '', client: '', mine: null, phase: 'closed', results: [] };
+const emptyState: LabState = {
+  lab: null,
+  services: [],
+  scene: '',
+  client: '',
+  mine: null,
+  phase: 'closed',
+  results: [],
+};
 
-/** What Run runs; `mine` is the learner's own file, an absolute path. */
+/** The selection for the next run. `mine` is the absolute path of the learner's file. */
 export interface Choice {
   readonly scene?: string | undefined;
   readonly client?: string | undefined;
@@ -22,7 +30,7 @@ export interface Choice {
 export class WindowSession {
   /** The absolute path of the history that this window wrote last. */
   latestHistory: string | undefined;
-  #standing = nothing;
+  #state = emptyState;
   #header: RunHeader | undefined;
   #verdict: Verdict | undefined;
   #live = false;
@@ -31,8 +39,8 @@ export class WindowSession {
   readonly #listeners = new Set<() => void>();
 
   /**
-   * @param results those of earlier windows
-   * @param save called with all results whenever there is another
+   * @param results the results saved by earlier windows
+   * @param save called with all results whenever they change
    */
   constructor(results: Results = {}, save: (results: Results) => void = () => {}) {
     this.#results = new Map(Object.entries(results));
@@ -40,15 +48,15 @@ export class WindowSession {
   }
 
   get state(): LabState {
-    return this.#standing;
+    return this.#state;
   }
 
-  /** Of the latest run, whether or not it has ended. */
+  /** The latest run's header, whether or not the run has finished. */
   get header(): RunHeader | undefined {
     return this.#header;
   }
 
-  /** Of the latest run; nothing while it is under way. */
+  /** The latest run's verdict, or undefined while the run is in progress. */
   get verdict(): Verdict | undefined {
     return this.#verdict;
   }
@@ -58,95 +66,97 @@ export class WindowSession {
     return this.#live;
   }
 
-  /** Whether the lab's services are up or on their way. */
+  /** Whether the lab's servers are running or starting. */
   get open(): boolean {
-    return this.#standing.lab !== null && this.#standing.phase !== 'closed';
+    return this.#state.lab !== null && this.#state.phase !== 'closed';
   }
 
-  /** Latest results of a lab, also of one that is not the current one. */
+  /** Returns the latest results of any lab, not just the current one. */
   resultsOf(lab: string): readonly SceneResult[] {
     return this.#results.get(lab) ?? [];
   }
 
-  /** Calls `listener` after every change of the standing, not for every event of a run; returns what ends that. */
+  /** Calls `listener` when the lab state changes, but not for every run event. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** What Run runs. */
+  /** The selection for the next run. */
   get chosen(): RunSelection {
-    const { scene, client, mine } = this.#standing;
+    const { scene, client, mine } = this.#state;
     return { scene, client, mine };
   }
 
-  /** What is chosen in a lab, as far as it has that (still); otherwise its first scene and its first client. */
+  /** Returns a lab's selected scene and client. Each defaults to the lab's first if it is unset or no longer exists. */
   chosenIn(lab: LabInfo): RunSelection {
-    const { scene, client, mine } = this.#standing.lab?.id === lab.id ? this.#standing : nothing;
-    return { scene: among(lab.scenes, scene), client: among(codeChoices(lab), client), mine };
+    const { scene, client, mine } = this.#state.lab?.id === lab.id ? this.#state : emptyState;
+    return { scene: idOrFirst(lab.scenes, scene), client: idOrFirst(codeChoices(lab), client), mine };
   }
 
-  /** Takes a message of the lab process; returns it as the panel is to have it, with what is chosen. */
+  /** Applies a message from the lab process, and returns it with the current selection added for the panel. */
   receive(message: ViewMessage): ViewMessage {
     return message.type === 'snapshot' ? this.#receiveSnapshot(message) : this.#receiveBatch(message);
   }
 
   #receiveBatch(message: Extract<ViewMessage, { type: 'batch' }>): ViewMessage {
     for (const change of message.changes) {
-      if (change.type === 'events') this.#note(change.events);
+      if (change.type === 'events') this.#recordVerdict(change.events);
       else if (change.type === 'run') this.#follow(change.header);
-      else this.#stand(change.standing as Partial<LabState> & { run?: null });
+      else this.#updateState(change.standing as Partial<LabState> & { run?: null });
     }
-    // A run's many events change nothing here, but its verdict does.
+    // The verdict is the only run event that affects this state.
     if (message.changes.every((change) => change.type === 'events' && !change.events.some(isVerdict))) return message;
     this.#changed();
     return { ...message, changes: [...message.changes, { type: 'standing', standing: this.chosen }] };
   }
 
-  /** The lab process is gone, and the services with it; the lab stays chosen, so that Run starts it again. */
+  /** Records that the lab process and its servers have stopped. The lab stays selected, so the next run restarts it. */
   closed(): void {
     this.#live = false;
-    this.#standing = { ...this.#standing, services: [], phase: 'closed' };
+    this.#state = { ...this.#state, services: [], phase: 'closed' };
     this.#changed();
   }
 
-  /** Chooses a scene or a client; or a lab, while none is open: the panel shows it, and Run starts it. */
+  /**
+   * Selects a scene or client, or a lab if none is open. The panel shows the selected lab, and the next run starts it.
+   */
   choose({ lab, ...choice }: Choice & { lab?: LabInfo }): void {
     // Servers outlive the lab that started them, but that lab's failures do not.
-    const services = this.#standing.services.filter(({ state }) => state !== 'failed');
+    const services = this.#state.services.filter(({ state }) => state !== 'failed');
     const before = lab
-      ? { ...nothing, ...this.chosenIn(lab), lab, services, results: [...this.resultsOf(lab.id)] }
-      : this.#standing;
+      ? { ...emptyState, ...this.chosenIn(lab), lab, services, results: [...this.resultsOf(lab.id)] }
+      : this.#state;
     const { scene = before.scene, client = before.client, mine = before.mine } = choice;
-    this.#standing = { ...before, scene, client, mine };
+    this.#state = { ...before, scene, client, mine };
     this.#changed();
   }
 
-  /** The view as far as the host knows it, for a panel that is drawn while no lab process runs. */
+  /** Builds a snapshot from the host's state, for rendering the panel when no lab process is running. */
   snapshot(): ViewMessage {
-    return { type: 'snapshot', seq: 0, now: -1, view: { ...this.#standing, run: null } };
+    return { type: 'snapshot', seq: 0, now: -1, view: { ...this.#state, run: null } };
   }
 
   #receiveSnapshot(message: Extract<ViewMessage, { type: 'snapshot' }>): ViewMessage {
     const { run, ...standing } = message.view;
-    // A process that has just come up knows of no lab; what the person has in sight stays.
-    if (!standing.lab && this.#standing.lab) return { ...message, view: { ...this.#standing, run: null } };
-    this.#stand(standing);
+    // A newly started process has no lab yet, so keep the lab that the user is viewing.
+    if (!standing.lab && this.#state.lab) return { ...message, view: { ...this.#state, run: null } };
+    this.#updateState(standing);
     this.#begin(run?.header);
-    this.#note(run?.events ?? []);
+    this.#recordVerdict(run?.events ?? []);
     this.#changed();
-    return { ...message, view: { ...this.#standing, run } };
+    return { ...message, view: { ...this.#state, run } };
   }
 
-  #stand({ run, ...standing }: Partial<LabState> & { run?: null }): void {
-    this.#standing = { ...this.#standing, ...standing, ...(standing.lab ? this.chosenIn(standing.lab) : this.chosen) };
+  #updateState({ run, ...standing }: Partial<LabState> & { run?: null }): void {
+    this.#state = { ...this.#state, ...standing, ...(standing.lab ? this.chosenIn(standing.lab) : this.chosen) };
     this.#live ||= Boolean(standing.lab);
     if (run === null) this.#begin(undefined);
   }
 
-  /** A run that comes into sight is chosen, also one that nobody has asked for by name: what a search has found. */
+  /** Selects the displayed run's scene and client, even if a fault search started the run rather than the user. */
   #follow(header: RunHeader): void {
-    this.#standing = { ...this.#standing, scene: header.scene, client: header.client };
+    this.#state = { ...this.#state, scene: header.scene, client: header.client };
     this.#begin(header);
   }
 
@@ -155,12 +165,12 @@ export class WindowSession {
     this.#verdict = undefined;
   }
 
-  #note(events: readonly HistoryEvent[]): void {
+  #recordVerdict(events: readonly HistoryEvent[]): void {
     this.#verdict = events.findLast(isVerdict) ?? this.#verdict;
   }
 
   #changed(): void {
-    const { lab, results } = this.#standing;
+    const { lab, results } = this.#state;
     if (lab && this.resultsOf(lab.id) !== results) {
       this.#results.set(lab.id, results);
       this.#save(Object.fromEntries(this.#results));
@@ -169,7 +179,7 @@ export class WindowSession {
   }
 }
 
-function among(all: readonly { readonly id: string }[], wanted: string): string {
+function idOrFirst(all: readonly { readonly id: string }[], wanted: string): string {
   return (all.find(({ id }) => id === wanted) ?? all[0])?.id ?? '';
 }
 

@@ -1,4 +1,4 @@
-/** The labs that the workspace brings along. The lab process reads them, and is not started for a workspace without any. */
+/** Discovers workspace labs. The lab process loads them, but is not started if the workspace has none. */
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as vscode from 'vscode';
@@ -8,7 +8,7 @@ import type { WorkspaceLabs as Found } from '../../protocol/lab-process-messages
 import type { LabProcess } from '../processes/lab-process.ts';
 import { localFolders } from '../settings/current-settings.ts';
 
-const nothing: Found = { labs: [], broken: [] };
+const noLabs: Found = { labs: [], broken: [] };
 
 export class WorkspaceLabs implements vscode.Disposable {
   readonly #process: LabProcess;
@@ -17,7 +17,7 @@ export class WorkspaceLabs implements vscode.Disposable {
   readonly #changed = new vscode.EventEmitter<void>();
   readonly #disposables: vscode.Disposable;
   #found: Promise<Found> | undefined;
-  /** Labs may have come, gone or changed. */
+  /** Fires when labs may have been added, removed or changed. */
   readonly onDidChange = this.#changed.event;
 
   /** @param dist the package's dist folder */
@@ -26,7 +26,7 @@ export class WorkspaceLabs implements vscode.Disposable {
     this.#dist = dist;
     this.#log = log;
     const changed = (uri?: unknown): void => {
-      if (uri instanceof vscode.Uri && isBeside(uri)) return;
+      if (uri instanceof vscode.Uri && isOutsideLabFolders(uri)) return;
       this.#found = undefined;
       this.#changed.fire();
     };
@@ -42,37 +42,38 @@ export class WorkspaceLabs implements vscode.Disposable {
     );
   }
 
-  /** All labs of the workspace, those that cannot be used too; none in a workspace that is not trusted. Never rejects. */
+  /** Returns all workspace labs, including invalid ones, or none if the workspace is untrusted. Never rejects. */
   all(): Promise<Found> {
     this.#found ??= this.load().catch((error: unknown) => {
-      this.#log.error(`The labs of the workspace could not be read: ${error}`);
-      return nothing;
+      this.#log.error(`Could not load the workspace labs: ${error}`);
+      return noLabs;
     });
     return this.#found;
   }
 
   /**
-   * Tells the lab process where the workspace is: one that has just started does not know.
-   * @throws HumanError as {@link LabProcess.request}
+   * Loads the labs by sending the workspace folders to the lab process. This must be repeated if the process restarts.
+   * @throws HumanError in the same cases as {@link LabProcess.request}.
    */
   async load(): Promise<Found> {
     const folders = await foldersWithLabs();
-    if (folders.length === 0) return nothing;
+    if (folders.length === 0) return noLabs;
     const { readWorkspaceLabs } = await import('../processes/message-validation.ts');
     return readWorkspaceLabs(await this.#process.request({ method: 'workspace', folders }));
   }
 
   /**
-   * Has the lab process know a lab of the workspace before it is opened, and the editor the types of its code. Nothing for ours.
-   * @throws HumanError as {@link LabProcess.request}
+   * Loads a workspace lab before it is opened, and installs type declarations for its code. Does nothing for a built-in
+   * lab.
+   * @throws HumanError in the same cases as {@link LabProcess.request}.
    */
   async prepare({ folder }: LabInfo): Promise<void> {
     if (folder === undefined) return;
     const home = dirname(folder);
     const { ensureTypes } = await import('../../course/exercises/create-exercise.ts');
     const types = ensureTypes(dirname(home), home, join(this.#dist, 'types'));
-    // Without them the lab runs all the same.
-    await types.catch((error: unknown) => this.#log.warn(`The types could not be put into ${home}: ${error}`));
+    // The lab can run without the type declarations.
+    await types.catch((error: unknown) => this.#log.warn(`Could not write the type declarations to ${home}: ${error}`));
     await this.load();
   }
 
@@ -81,13 +82,16 @@ export class WorkspaceLabs implements vscode.Disposable {
   }
 }
 
-/** Exercises, progress and types lie beside the labs' folders, which have no dot in their names. */
-function isBeside({ path }: vscode.Uri): boolean {
+/**
+ * Returns whether a path is an exercise, progress file or type declaration. These are stored next to the lab folders,
+ * whose names never contain a dot.
+ */
+function isOutsideLabFolders({ path }: vscode.Uri): boolean {
   const [name = '', ...below] = path.split(`/${folderName}/`).at(-1)?.split('/') ?? [];
   return name === 'node_modules' || (below.length === 0 && name.includes('.'));
 }
 
-/** Folders of a trusted workspace in which there may be labs; absolute paths. */
+/** Returns the absolute paths of the trusted workspace folders that may contain labs. */
 async function foldersWithLabs(): Promise<string[]> {
   if (!vscode.workspace.isTrusted) return [];
   const found = await Promise.all(

@@ -1,4 +1,4 @@
-/** The panel: one webview a window, beside the code, fed while it is seen. */
+/** The lab panel, a single webview per window that opens beside the code. It receives updates only while visible. */
 import * as vscode from 'vscode';
 import type { SourceLine } from '../../protocol/history.ts';
 import type { FromPanel, ToPanel } from '../../protocol/panel-messages.ts';
@@ -13,12 +13,12 @@ type Replay = { readonly file: string; readonly view: View };
 
 export class LabPanel implements vscode.WebviewPanelSerializer {
   readonly #messages = new vscode.EventEmitter<FromPanel>();
-  /** Each message of the page that is in the protocol; 'ready' asks for a snapshot. */
+  /** Fires for each valid message from the page. A 'ready' message requests a snapshot. */
   readonly onMessage: vscode.Event<FromPanel> = this.#messages.event;
   readonly page: WebviewPage;
   /** Whether the page has a snapshot that batches can build on. */
   #hasSnapshot = false;
-  /** A run from a file, in sight instead of the lab. */
+  /** A saved run that is displayed instead of the current lab. */
   #replay: Replay | undefined;
 
   constructor(extension: vscode.Uri) {
@@ -40,49 +40,52 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
     return this.page.until(() => this.#inSync, drawTimeoutMs);
   }
 
-  /** Tells the page in which language it speaks. */
+  /** Sends the display language to the page. */
   sendLanguage(): void {
     this.#post({ type: 'hello', language: displayLanguage() });
   }
 
-  /** Takes over the panel that a reloaded window has kept. */
+  /** Adopts the panel that VS Code restored after a window reload. */
   async deserializeWebviewPanel(panel: vscode.WebviewPanel): Promise<void> {
     this.page.restore(panel);
   }
 
-  /** What is replayed from a file; nothing while the panel shows the lab. */
+  /** The saved run being replayed, or undefined while the panel shows the current lab. */
   get replayed(): Replay | undefined {
     return this.#replay;
   }
 
-  /** Shows a run from a file, until {@link endReplay}. */
+  /** Shows a saved run until {@link endReplay} is called. */
   replay(file: string, view: View): void {
     this.#replay = { file, view };
     if (this.page.listening) this.#postReplay(view);
   }
 
-  /** From now on the lab is shown again, beginning with the next snapshot. */
+  /** Switches back to the current lab, starting with the next snapshot. */
   endReplay(): void {
     this.#replay = undefined;
   }
 
-  /** Passes a message of the lab process on; a hidden page gets none, it asks for a snapshot when it is back. */
+  /**
+   * Forwards a message from the lab process. A hidden page is skipped, and requests a snapshot when it becomes visible
+   * again.
+   */
   update(message: ViewMessage): void {
     if (!this.page.listening || this.#replay) return;
     this.#postView(message);
   }
 
-  /** Shows what is chosen; a page without a snapshot gets it with that. */
+  /** Sends the selection. A page that has no snapshot yet receives the selection in its first snapshot. */
   choose(chosen: RunSelection): void {
     if (this.#inSync && !this.#replay) this.#post({ type: 'chosen', chosen });
   }
 
-  /** Moves the playhead to what a line of the code did, if it did anything in the run that is shown. */
+  /** Moves the playhead to a source line's operations, if the displayed run has any. */
   reveal(line: SourceLine): void {
     if (this.#inSync) this.#post({ type: 'reveal', line });
   }
 
-  /** Shows how far the learner has come, or earlier runs; a page that is not drawn yet asks when it is. */
+  /** Sends the learner's progress or earlier runs. A page that is still loading requests them once it is ready. */
   send(message: Extract<ToPanel, { type: 'exercise' | 'past' }>): void {
     if (this.page.listening) this.#post(message);
   }

@@ -1,4 +1,4 @@
-/** Gives the panel the earlier runs of its scene, so that each is in sight again when its client is chosen. */
+/** Sends the panel the selected scene's earlier runs, so that selecting a client shows that client's last run. */
 import type * as vscode from 'vscode';
 import type { View } from '../../protocol/panel-state.ts';
 import type { WindowSession } from '../labs/window-session.ts';
@@ -8,7 +8,7 @@ export class PastRuns {
   readonly #session: WindowSession;
   readonly #panel: LabPanel;
   readonly #log: vscode.LogOutputChannel;
-  /** The histories that the page has been given. */
+  /** The paths of the histories last sent to the page. */
   #reported = '';
 
   constructor(session: WindowSession, panel: LabPanel, log: vscode.LogOutputChannel) {
@@ -17,39 +17,42 @@ export class PastRuns {
     this.#log = log;
   }
 
-  /** Follows what is chosen and what is run. */
+  /** Updates the panel whenever the selection or the results change. */
   follow(): vscode.Disposable {
-    return { dispose: this.#session.onChange(() => void this.#look()) };
+    return { dispose: this.#session.onChange(() => void this.#sync()) };
   }
 
-  /** The page is a new one, and has none. */
+  /** Resends the runs to a newly loaded page. */
   async refresh(): Promise<void> {
     this.#reported = '';
-    await this.#look();
+    await this.#sync();
   }
 
-  async #look(): Promise<void> {
+  async #sync(): Promise<void> {
     const files = this.#files();
     const wanted = files.join('\n');
-    // The run that is under way needs the machine.
+    // Avoid competing for CPU time with a run in progress.
     if (this.#session.state.phase === 'running' || wanted === this.#reported) return;
     this.#reported = wanted;
     const runs = await Promise.all(files.map((file) => this.#read(file)));
     if (this.#reported === wanted) this.#panel.send({ type: 'past', runs: runs.filter((run) => run !== undefined) });
   }
 
-  /** Of all clients in the scene that is chosen, but for the run that the lab process shows itself. */
+  /**
+   * Returns every client's history files for the selected scene, except the run that the lab process is already
+   * showing.
+   */
   #files(): string[] {
     const { state, header } = this.#session;
     const own = state.results.filter(({ scene }) => scene === state.scene);
-    // The latest first: that is the one that stands for its client.
+    // List the latest runs first, because the panel shows the first run that it finds for each client.
     const files = [...own.map(({ file }) => file), ...own.map(({ before }) => before)].filter(
       (file) => file !== undefined,
     );
     return files.filter((file) => header === undefined || !file.endsWith(`${header.run}.jsonl`));
   }
 
-  /** Nothing for one that has made room for others, or is damaged. */
+  /** Reads a history. Returns undefined if the file has been pruned or is corrupted. */
   async #read(file: string): Promise<NonNullable<View['run']> | undefined> {
     const { readHistory } = await import('../../history/read.ts');
     try {

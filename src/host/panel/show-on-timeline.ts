@@ -1,4 +1,4 @@
-/** From a line of the code to its operations on the timeline: by a click on the line, or by a command. */
+/** Reveals a source line's operations on the timeline when the user clicks the line or runs Show on Timeline. */
 import { posix } from 'node:path';
 import * as vscode from 'vscode';
 import { mine } from '../../protocol/catalogue.ts';
@@ -7,12 +7,12 @@ import type { WindowSession } from '../labs/window-session.ts';
 import { scheme } from '../manifest-ids.ts';
 import type { LabPanel } from './lab-panel.ts';
 
-/** Leads from the learner's file, and from the labs' own code, to the panel. */
+/** Links both the learner's file and built-in lab code to the panel. */
 export class ShowOnTimeline implements vscode.Disposable {
   readonly #session: WindowSession;
   readonly #panel: LabPanel;
   readonly #disposables: vscode.Disposable;
-  /** The run whose code has been edited since: its lines are no longer those of the editor. */
+  /** The ID of a run whose code has since been edited, so its line numbers no longer match the editor. */
   #outdated: string | undefined;
 
   constructor(session: WindowSession, panel: LabPanel) {
@@ -30,13 +30,13 @@ export class ShowOnTimeline implements vscode.Disposable {
     this.#disposables.dispose();
   }
 
-  /** Shows the operations of the cursor's line. */
+  /** Shows the operations for the line at the cursor. */
   async show(): Promise<void> {
     const editor = vscode.window.activeTextEditor;
     const line = editor && this.#lineAt(editor);
     if (!line) {
       void vscode.window.showInformationMessage(
-        vscode.l10n.t('This is not the code of the latest run. Run a scene on it first.'),
+        vscode.l10n.t('The latest run did not use this code. Run a scene with it first.'),
       );
       return;
     }
@@ -45,7 +45,10 @@ export class ShowOnTimeline implements vscode.Disposable {
     this.#panel.reveal(line);
   }
 
-  /** The person's clicks are followed while the panel is seen and the run has ended; not the cursor of one who types. */
+  /**
+   * Handles mouse clicks while the panel is visible and the run has finished. Ignores cursor movement from the
+   * keyboard.
+   */
   #clicked({ textEditor, selections, kind }: vscode.TextEditorSelectionChangeEvent): void {
     const clicked = kind === vscode.TextEditorSelectionChangeKind.Mouse && selections.length === 1;
     if (!clicked || !selections[0]?.isEmpty || !this.#panel.page.visible || !this.#session.verdict) return;
@@ -53,7 +56,7 @@ export class ShowOnTimeline implements vscode.Disposable {
     if (line) this.#panel.reveal(line);
   }
 
-  /** The cursor's line, as a history names it; nothing where the file is none that clients of the latest run can have run. */
+  /** Returns the line at the cursor in history format, or undefined if the latest run could not have used this file. */
   #lineAt({ document, selection }: vscode.TextEditor): SourceLine | undefined {
     const { header, state } = this.#session;
     const { uri } = document;

@@ -1,23 +1,26 @@
 import { escapeHtml } from '../../sharing/escape-html.ts';
 
 export interface PageSources {
-  /** The webview's own source, for the policy. */
+  /** The webview's origin, for the content security policy. */
   readonly cspSource: string;
   readonly nonce: string;
   readonly script: string;
   readonly style: string;
-  /** BCP 47, for screen readers and fonts. */
+  /** A BCP 47 language tag, for screen readers and font selection. */
   readonly language: string;
   readonly title: string;
 }
 
-/** The panel's page: it may load one script, one sheet, the font and images of its own folder, and nothing from anywhere else. */
+/**
+ * Returns the panel's HTML. The page may load one script, plus styles, fonts and images from its own folder, and
+ * nothing else.
+ */
 export function panelHtml(sources: PageSources): string {
   const { cspSource, nonce } = sources;
   const policy = [
     `default-src 'none'`,
     `script-src 'nonce-${nonce}'`,
-    // The nonce is for the toolkit, which finds it in the page and tests with a sheet of its own what the browser can.
+    // The UI toolkit reads the nonce from the page and uses it for a style sheet that detects browser features.
     `style-src ${cspSource} 'nonce-${nonce}'`,
     `font-src ${cspSource}`,
     `img-src ${cspSource}`,

@@ -1,14 +1,17 @@
-/** A webview beside the code: its creation, its restoration after a reload, and its recovery when the page fails to load. */
+/** Creates a webview beside the code, restores it after a reload, and reopens it if the page fails to load. */
 import { randomBytes } from 'node:crypto';
 import * as vscode from 'vscode';
 import { displayLanguage } from '../ui/display-language.ts';
 import { panelHtml } from './webview-html.ts';
 
-/** A browser aborts page loads when a network appears or disappears, as it does with each container, and the webview stays empty. */
+/**
+ * Returns whether page loads can be aborted, leaving the webview blank. Browsers abort them when a network interface
+ * appears or disappears, which happens with every container.
+ */
 const losesPages = (): boolean => vscode.env.uiKind === vscode.UIKind.Web;
-/** A page counts as lost after this time. It doubles with each attempt, because the machine may be slow. */
+/** The page load timeout. It doubles with each attempt, because the machine may be slow. */
 const loadTimeoutMs = 30_000;
-/** The longest time that servers wait for the page before they start. */
+/** The maximum time that server startup waits for the page to load. */
 const headStartMs = 5_000;
 const maxReopenings = 3;
 
@@ -70,12 +73,14 @@ export class WebviewPage {
     await vscode.commands.executeCommand('workbench.action.focusFirstEditorGroup');
   }
 
-  /** In an empty window, VS Code puts the page in the first column whichever column was requested. */
+  /**
+   * Whether the page opened in an empty window, where VS Code uses the first column regardless of the requested one.
+   */
   get openedAlone(): boolean {
     return this.#openedAlone;
   }
 
-  /** Takes over the panel that a reloaded window has kept. */
+  /** Adopts the panel that VS Code restored after a window reload. */
   restore(panel: vscode.WebviewPanel): void {
     this.#panel?.dispose();
     this.#adopt(panel);
@@ -93,7 +98,7 @@ export class WebviewPage {
     if (losesPages()) await this.until(() => this.#ready, headStartMs);
   }
 
-  /** Resolves when the condition holds or the time is up, and immediately if the page is hidden. */
+  /** Resolves when the condition is true or the timeout expires, or immediately if the page is hidden. */
   async until(condition: () => boolean, timeoutMs: number): Promise<void> {
     if (!this.visible || condition()) return;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -130,7 +135,7 @@ export class WebviewPage {
     this.#adopt(vscode.window.createWebviewPanel(viewType, title(), position, { retainContextWhenHidden }));
   }
 
-  /** A moved tab becomes a preview, which the next opened file would replace. */
+  /** Keeps the tab open. A moved tab becomes a preview, which the next opened file would replace. */
   async #finishMove(): Promise<void> {
     this.#moving = false;
     await vscode.commands.executeCommand('workbench.action.keepEditor');

@@ -1,4 +1,4 @@
-/** The host's end of this window's lab process. */
+/** The extension host's connection to this window's lab process. */
 import type { ChildProcess } from 'node:child_process';
 import type { HumanError } from '../../protocol/errors.ts';
 import type { LogLevel, Response } from '../../protocol/ipc-responses.ts';
@@ -12,14 +12,17 @@ export type LabRequest = WithoutId<Request>;
 export interface Listeners {
   readonly view: (message: ViewMessage) => void;
   readonly log: (level: LogLevel, line: string) => void;
-  /** A new process has started, without the state of the previous one. */
+  /** Called when a new process starts. It has none of the previous process's state. */
   readonly up: (process: LabProcess) => void;
-  /** The process is gone. `error` is set if it crashed and no pending request reports the crash. */
+  /**
+   * Called when the process exits or is disconnected. `error` is set if it crashed and no pending request reports the
+   * crash.
+   */
   readonly down: (error?: HumanError) => void;
 }
 
 export interface LabRequestOptions extends RequestOptions {
-  /** Called when the client that a run is to debug waits for a debugger, on a port of 127.0.0.1. */
+  /** Called when the client to debug is listening for a debugger on 127.0.0.1. */
   readonly debugger?: (process: string, port: number) => void;
 }
 
@@ -30,14 +33,17 @@ export class LabProcess extends RequestProcess<LabRequest, Exclude<LabProcessMes
       {
         code: 'lab-process',
         name: text('lab process', '实验进程'),
-        recovery: text('Try again: the next command starts a new one.', '请重试：下一条命令会启动新的实验进程。'),
+        recovery: text(
+          'Try again. The next command will restart the lab process.',
+          '请重试：下一条命令会启动新的实验进程。',
+        ),
         fork,
         longRequests: ['open', 'compile', 'build', 'run', 'search', 'doctor', 'reset', 'close', 'maskable'],
         // Imported here so that activation does not load valibot.
         read: async (message) => (await import('./message-validation.ts')).readAnswer(message),
-        notify: (answer, optionsOf) => {
-          if (answer.type === 'view') listeners.view(answer.message);
-          else optionsOf(answer.id)?.debugger?.(answer.process, answer.port);
+        notify: (notification, optionsOf) => {
+          if (notification.type === 'view') listeners.view(notification.message);
+          else optionsOf(notification.id)?.debugger?.(notification.process, notification.port);
         },
         log: listeners.log,
         up: () => listeners.up(this),

@@ -1,4 +1,7 @@
-/** Checks what comes from outside: the lab process, the panel, the package. Apart, so that activation does not load valibot. */
+/**
+ * Validates data from the lab process, the panel and the catalog. This is a separate module so that activation does not
+ * load valibot.
+ */
 import * as v from 'valibot';
 import type { LabInfo } from '../../protocol/catalogue.ts';
 import { catalogue } from '../../protocol/catalogue.ts';
@@ -12,10 +15,11 @@ import { batchMessage, change, snapshotMessage, view } from '../../protocol/pane
 import type { SearchResult } from '../../protocol/search-result.ts';
 import { searchResult } from '../../protocol/search-result.ts';
 
-// A run's events are only passed on here: the panel checks each. Checking 40,000 a second time would block the host for 100 ms.
+// The host only forwards run events, and the panel validates them. Validating 40,000 events here too would block the
+// host for 100 ms.
 const events = v.array(v.custom<HistoryEvent>((event) => typeof event === 'object' && event !== null));
 const [standing, run] = change.options;
-const passedOn = v.variant('type', [
+const forwarded = v.variant('type', [
   v.object({
     ...snapshotMessage.entries,
     view: v.object({ ...view.entries, run: v.nullable(v.object({ header: runHeader, events })) }),
@@ -25,41 +29,47 @@ const passedOn = v.variant('type', [
     changes: v.array(v.variant('type', [standing, run, v.object({ type: v.literal('events'), events })])),
   }),
 ]);
-const viewAnswer = v.object({ type: v.literal('view'), message: passedOn });
+const viewNotification = v.object({ type: v.literal('view'), message: forwarded });
 
-/** The message as an {@link LabProcessMessage}, or nothing when it is not in the protocol. */
+/** Parses a {@link LabProcessMessage}. Returns undefined if the message is invalid. */
 export function readAnswer(message: unknown): LabProcessMessage | undefined {
   const isView = typeof message === 'object' && message !== null && 'type' in message && message.type === 'view';
-  const parsed = v.safeParse(isView ? viewAnswer : labProcessMessage, message);
+  const parsed = v.safeParse(isView ? viewNotification : labProcessMessage, message);
   return parsed.success ? parsed.output : undefined;
 }
 
 const runResponse = v.object({ verdict, file: v.string(), duration: v.number(), output: v.array(logLine) });
-/** What came of a run: its verdict, its history's absolute path, how long it took, ms, and what its clients have written. */
+/** A run's verdict, absolute history path, duration in milliseconds and client output. */
 export type RunResponse = v.InferOutput<typeof runResponse>;
 
-/** What came of a run, from the answer to `run`. */
+/** Parses the response to a `run` request. */
 export function readRunResponse(result: unknown): RunResponse {
   return v.parse(runResponse, result);
 }
 
-/** What came of a search for faults that break the code, from the answer to `search`. */
+/** Parses the response to a `search` request. */
 export function readSearchResult(result: unknown): SearchResult {
   return v.parse(searchResult, result);
 }
 
-/** A message of the panel, or nothing when it is not in the protocol. */
+/** Parses a message from the panel. Returns undefined if the message is invalid. */
 export function readFromPanel(message: unknown): FromPanel | undefined {
   const parsed = v.safeParse(fromPanel, message);
   return parsed.success ? parsed.output : undefined;
 }
 
-/** The labs, from the content of the catalogue's file. @throws when it is not a catalogue */
+/**
+ * Parses the contents of the catalog file.
+ * @throws if the catalog is invalid.
+ */
 export function readLabs(json: string): readonly LabInfo[] {
   return v.parse(catalogue, JSON.parse(json));
 }
 
-/** The labs of the workspace, from the answer to `workspace`. @throws when it is none */
+/**
+ * Parses the response to a `workspace` request.
+ * @throws if the response is invalid.
+ */
 export function readWorkspaceLabs(result: unknown): WorkspaceLabs {
   return v.parse(workspaceLabs, result);
 }

@@ -6,16 +6,16 @@ import type { CancelRequest, LogLevel, Response } from '../../protocol/ipc-respo
 import { type Text, text } from '../../protocol/text.ts';
 import { redact, registerPasswordsIn } from '../../redaction/process-secrets.ts';
 
-/** A request before it is numbered. */
+/** A request that has not been assigned an ID yet. */
 export type WithoutId<Request> = Request extends { id: number } ? Omit<Request, 'id'> : never;
 
 export interface RequestOptions {
   readonly progress?: (text: Text, fraction: number | undefined) => void;
-  /** Aborting it cancels the request, which then fails with the error 'cancelled'. */
+  /** A signal that cancels the request, which then fails with the error 'cancelled'. */
   readonly signal?: AbortSignal;
 }
 
-/** In milliseconds. */
+/** Timeouts in milliseconds. */
 export interface Limits {
   /** How long a quick request, or the cancellation of a long one, may take. */
   readonly answer: number;
@@ -28,22 +28,25 @@ export interface Limits {
 export const defaultLimits: Limits = { answer: 30_000, dispose: 3_000, exit: 15_000 };
 
 export interface ProcessDefinition<Method, Notification, Options> {
-  /** The prefix of its error codes. */
+  /** The prefix of the process's error codes. */
   readonly code: string;
   readonly name: Text;
-  /** What the user should do after a crash. */
+  /** Advice shown to the user after a crash. */
   readonly recovery: Text;
   /** Starts the process with an IPC channel and piped output. */
   readonly fork: () => ChildProcess;
   /** Requests without a time limit: the user sees their progress and can cancel them. */
   readonly longRequests: readonly Method[];
-  /** Validates a message. Returns undefined if it is not in the protocol. */
+  /** Validates a message. Returns undefined if it is invalid. */
   readonly read: (message: unknown) => Promise<Response | Notification | undefined>;
   /** Handles a message other than a response. */
   readonly notify?: (notification: Notification, optionsOf: (id: number) => Options | undefined) => void;
   readonly log: (level: LogLevel, line: string) => void;
   readonly up?: () => void;
-  /** The process is gone. `error` is set if it crashed and no pending request reports the crash. */
+  /**
+   * Called when the process exits or is disconnected. `error` is set if it crashed and no pending request reports the
+   * crash.
+   */
   readonly down?: (error?: HumanError) => void;
 }
 
@@ -54,17 +57,17 @@ interface Pending<Options> {
 }
 
 export class RequestProcess<
-  Ask extends { readonly method: string },
+  Request extends { readonly method: string },
   Notification,
   Options extends RequestOptions = RequestOptions,
 > {
-  readonly #definition: ProcessDefinition<Ask['method'], Notification, Options>;
+  readonly #definition: ProcessDefinition<Request['method'], Notification, Options>;
   readonly #limits: Limits;
   readonly #pending = new Map<number, Pending<Options>>();
   #child: ChildProcess | undefined;
   #nextId = 1;
 
-  constructor(definition: ProcessDefinition<Ask['method'], Notification, Options>, limits: Limits = defaultLimits) {
+  constructor(definition: ProcessDefinition<Request['method'], Notification, Options>, limits: Limits = defaultLimits) {
     this.#definition = definition;
     this.#limits = limits;
   }
@@ -74,12 +77,13 @@ export class RequestProcess<
   }
 
   /**
-   * Sends one request, starting the process if necessary, and resolves with its unvalidated result.
-   * @throws HumanError the request's own error; '<code>-died' if the process exits; '<code>-silent' if it does not respond
+   * Sends a request, starting the process if necessary, and resolves with its unvalidated result.
+   * @throws HumanError if the request fails, the process exits ('<code>-died') or it does not respond
+   * ('<code>-silent').
    */
-  async request(ask: Ask, options?: Options): Promise<unknown> {
+  async request(request: Request, options?: Options): Promise<unknown> {
     options?.signal?.throwIfAborted();
-    registerPasswordsIn(ask);
+    registerPasswordsIn(request);
     const child = this.#child ?? this.#start();
     const id = this.#nextId++;
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
@@ -94,8 +98,8 @@ export class RequestProcess<
       child.send({ id: this.#nextId++, method: 'cancel', request: id } satisfies CancelRequest, () => {});
     };
     options?.signal?.addEventListener('abort', cancel, { once: true });
-    if (!this.#definition.longRequests.includes(ask.method)) expectResponse();
-    child.send({ ...ask, id }, (error) => {
+    if (!this.#definition.longRequests.includes(request.method)) expectResponse();
+    child.send({ ...request, id }, (error) => {
       if (error) this.#settle(id)?.reject(this.#died(error.message));
     });
     try {
@@ -129,7 +133,7 @@ export class RequestProcess<
     child.on('error', (error) => this.#ended(child, error.message));
     child.on('exit', (code, signal) => this.#ended(child, signal ?? `exit code ${code}`));
     for (const stream of [child.stdout, child.stderr]) {
-      // Whole lines, because a password that is split across chunks would escape redaction.
+      // Log whole lines, because a password that is split across chunks would escape redaction.
       if (stream) createInterface({ input: stream }).on('line', (line) => log('warn', line));
     }
     log('info', `The ${name.en} ${child.pid ?? '(no pid)'} started.`);
@@ -140,7 +144,7 @@ export class RequestProcess<
   async #receive(message: unknown): Promise<void> {
     const { read, notify, log, name } = this.#definition;
     const valid = await read(message);
-    if (!valid) return log('error', `A message of the ${name.en} is not in the protocol: ${shorten(message)}`);
+    if (!valid) return log('error', `The ${name.en} sent an invalid message: ${shorten(message)}`);
     const response = valid as Response;
     switch (response.type) {
       case 'log':
@@ -202,12 +206,12 @@ export class RequestProcess<
 
   #died(reason: string): HumanError {
     const { code, name, recovery } = this.#definition;
-    const cause = text(`The ${name.en} ended unexpectedly (${reason}).`, `${name['zh-cn']}意外退出（${reason}）。`);
+    const cause = text(`The ${name.en} exited unexpectedly (${reason}).`, `${name['zh-cn']}意外退出（${reason}）。`);
     return new HumanError(`${code}-died`, cause, recovery);
   }
 }
 
-/** Results are omitted because they may contain passwords. */
+/** Abbreviates a message for the log. Results are omitted because they may contain passwords. */
 function shorten(message: unknown): string {
   const json = JSON.stringify(message, (key, value: unknown) => (key === 'result' ? undefined : value));
   return redact(json ?? String(message)).slice(0, 300);

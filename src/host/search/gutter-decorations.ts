@@ -1,4 +1,6 @@
-/** The map of a search over the learner's code: what was tried at each line that sends a command, and what came of it. */
+/**
+ * Annotates each line of the learner's code that sends a command with the fault cases tested there and their outcomes.
+ */
 import * as vscode from 'vscode';
 import type { SourceLine } from '../../protocol/history.ts';
 import { describePoint, describePrecondition, type PointResult } from '../../protocol/injection-results.ts';
@@ -8,7 +10,7 @@ import { commands } from '../manifest-ids.ts';
 import { localize } from '../ui/notifications.ts';
 import { type LineResult, type NumberedPoint, resultsByLine } from './line-results.ts';
 
-/** A link of the list: which trial to play. */
+/** The argument of a hover link, which identifies the fault case to replay. */
 export interface FaultCaseLink {
   readonly place: number;
   readonly trial: PublishedCaseName;
@@ -17,13 +19,13 @@ export interface FaultCaseLink {
 export class SearchDecorations implements vscode.Disposable {
   readonly #signs: Readonly<Record<LineResult['state'], vscode.TextEditorDecorationType>> = {
     held: vscode.window.createTextEditorDecorationType({
-      gutterIconPath: sign('M4 8.5 7 11.5 12.5 5', '#2ea043'),
+      gutterIconPath: gutterIcon('M4 8.5 7 11.5 12.5 5', '#2ea043'),
     }),
     open: vscode.window.createTextEditorDecorationType({
-      gutterIconPath: sign('M5 8 h1 M8 8 h1 M11 8 h1', '#8b949e'),
+      gutterIconPath: gutterIcon('M5 8 h1 M8 8 h1 M11 8 h1', '#8b949e'),
     }),
     broke: vscode.window.createTextEditorDecorationType({
-      gutterIconPath: sign('M4.5 4.5 11.5 11.5 M11.5 4.5 4.5 11.5', '#e5484d'),
+      gutterIconPath: gutterIcon('M4.5 4.5 11.5 11.5 M11.5 4.5 4.5 11.5', '#e5484d'),
       overviewRulerColor: new vscode.ThemeColor('editorOverviewRuler.errorForeground'),
       overviewRulerLane: vscode.OverviewRulerLane.Left,
       after: { color: new vscode.ThemeColor('editorError.foreground'), fontStyle: 'italic', margin: '0 0 0 2em' },
@@ -45,14 +47,17 @@ export class SearchDecorations implements vscode.Disposable {
     this.#disposables.dispose();
   }
 
-  /** Takes the place of what was shown before. @param file the learner's, an absolute path */
+  /**
+   * Replaces the displayed search results.
+   * @param file the absolute path of the learner's file
+   */
   show(file: string, places: readonly PointResult[], blamed?: SourceLine): void {
     this.#file = vscode.Uri.file(file);
     this.#marks = resultsByLine(file, places, blamed);
     this.#paint();
   }
 
-  /** A line that was edited is not the one that was tried; one that was moved takes its mark along. */
+  /** Moves each marker along with its line, or removes it if the line itself was edited. */
   #edited({ document, contentChanges }: vscode.TextDocumentChangeEvent): void {
     if (contentChanges.length === 0 || document.uri.toString() !== this.#file?.toString()) return;
     this.#marks = this.#marks.flatMap((mark) => {
@@ -82,7 +87,7 @@ function decorationOf({ line, places, short }: LineResult, document: vscode.Text
   const { range, firstNonWhitespaceCharacterIndex: character } = document.lineAt(line);
   return {
     range: range.with({ start: range.start.with({ character }) }),
-    hoverMessage: places.map(listOf),
+    hoverMessage: places.map(hoverFor),
     ...(short ? { renderOptions: { after: { contentText: `← ${localize(short)}` } } } : {}),
   };
 }
@@ -95,10 +100,10 @@ const signs = {
   unreached: '$(dash)',
 } as const;
 
-/** What was tried at a place; what was played can be played again, in sight. */
-function listOf({ place, process, trials, behind, ...where }: NumberedPoint): vscode.MarkdownString {
+/** Builds the hover for an injection point, with a link to replay each fault case. */
+function hoverFor({ place, process, trials, behind, ...where }: NumberedPoint): vscode.MarkdownString {
   const list = new vscode.MarkdownString('', true);
-  // Sentences are text, whatever is in them; links lead to this one command.
+  // Verdicts are appended as plain text, and links may run only this command.
   list.isTrusted = { enabledCommands: [commands.watchTrial] };
   list
     .appendMarkdown('**')
@@ -112,14 +117,14 @@ function listOf({ place, process, trials, behind, ...where }: NumberedPoint): vs
     if (sentence) list.appendText(` → ${localize(sentence)}`);
     list.appendMarkdown('  \n');
   }
-  // appendText joins words by spaces that do not break, and a long sentence would break inside a word.
+  // appendText uses nonbreaking spaces, which would make long sentences wrap in the middle of a word.
   list.value = list.value.replace(/(&nbsp;)+/g, ' ');
   return list;
 }
 
-/** A sign for the margin, drawn as one line. */
-function sign(path: string, colour: string): vscode.Uri {
-  const stroke = `fill="none" stroke="${colour}" stroke-width="2" stroke-linecap="round" stroke-linejoin="round"`;
+/** Creates a gutter icon from a single SVG path. */
+function gutterIcon(path: string, color: string): vscode.Uri {
+  const stroke = `fill="none" stroke="${color}" stroke-width="2" stroke-linecap="round" stroke-linejoin="round"`;
   const svg = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><path ${stroke} d="${path}"/></svg>`;
   return vscode.Uri.parse(`data:image/svg+xml;base64,${Buffer.from(svg).toString('base64')}`);
 }

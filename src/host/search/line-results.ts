@@ -4,24 +4,25 @@ import { describePoint, type PointResult } from '../../protocol/injection-result
 import { caseLabels } from '../../protocol/published-faults.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
-/** A place on a line, with its number in what the search has told. */
+/** An injection point with its index in the search result. */
 export interface NumberedPoint extends PointResult {
   readonly place: number;
 }
 
 export interface LineResult {
-  /** From 0. */
+  /** The zero-based line number. */
   readonly line: number;
   readonly places: readonly NumberedPoint[];
-  /** open: nothing broke so far, and not all was tried, or some of it proved nothing. */
+  /** The combined outcome. `open` means that nothing failed, but some fault cases are untested or inconclusive. */
   readonly state: 'held' | 'broke' | 'open';
-  /** A few words for the end of the line; nothing where all held. */
+  /** A short annotation for the end of the line, or undefined if no fault case failed. */
   readonly short: Text | undefined;
 }
 
 /**
- * @param file the learner's, an absolute path
- * @param blamed the line that the verdict points to: it has not held, wherever the fault struck that showed it
+ * @param file the absolute path of the learner's file
+ * @param blamed the line that the verdict points to, which is marked as failed regardless of where the fault was
+ * injected
  */
 export function resultsByLine(
   file: string,
@@ -30,15 +31,15 @@ export function resultsByLine(
 ): readonly LineResult[] {
   const own = places.flatMap((place, i) => (place.line?.file === file ? [{ ...place, place: i }] : []));
   return [...Map.groupBy(own, ({ line }) => (line?.line ?? 1) - 1)].map(([line, at]) => {
-    // What broke is what somebody looks for.
-    const places = at.toSorted((a, b) => Number(hasBroken(b)) - Number(hasBroken(a)));
-    const isOver = at.every(({ trials }) => trials.every(({ outcome }) => outcome === 'holds'));
-    const isWrong = at.some(hasBroken) || (blamed?.file === file && blamed.line === line + 1);
-    return { line, places, state: isWrong ? 'broke' : isOver ? 'held' : 'open', short: failureSummary(at) };
+    // List failures first, because they matter most to the user.
+    const places = at.toSorted((a, b) => Number(hasFailure(b)) - Number(hasFailure(a)));
+    const allPassed = at.every(({ trials }) => trials.every(({ outcome }) => outcome === 'holds'));
+    const failed = at.some(hasFailure) || (blamed?.file === file && blamed.line === line + 1);
+    return { line, places, state: failed ? 'broke' : allPassed ? 'held' : 'open', short: failureSummary(at) };
   });
 }
 
-function hasBroken({ trials }: PointResult): boolean {
+function hasFailure({ trials }: PointResult): boolean {
   return trials.some(({ outcome }) => outcome === 'broke');
 }
 
@@ -48,9 +49,9 @@ function failureSummary(points: readonly PointResult[]): Text | undefined {
   const [first, ...others] = results.filter(({ outcome }) => outcome === 'broke');
   if (!first) return undefined;
   const [where, what] = [describePoint(first), caseLabels[first.name]];
-  const more = others.length > 0 ? text(` and ${others.length} more`, `，另有 ${others.length} 处`) : text('', '');
+  const more = others.length > 0 ? text(`, plus ${others.length} more`, `，另有 ${others.length} 处`) : text('', '');
   return text(
-    `breaks when ${first.process} ${what.en} (${where.en})${more.en}`,
+    `fails when ${first.process} ${what.en} (${where.en})${more.en}`,
     `${first.process} ${what['zh-cn']}时出错（${where['zh-cn']}）${more['zh-cn']}`,
   );
 }

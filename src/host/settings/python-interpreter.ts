@@ -6,15 +6,18 @@ interface PythonApi {
   readonly environments: { getActiveEnvironmentPath(resource?: vscode.Uri): { readonly path: string } };
 }
 
-/** A Python extension that takes longer to activate is treated as absent, ms. */
+/** How long to wait for the Python extension to activate before ignoring it, in milliseconds. */
 const activationTimeout = 15_000;
 
-/** What the editor contributes to the choice of a Python interpreter. */
+/** Returns the selected interpreter and the workspace folder, which are used to locate Python. */
 export async function editorPython(file?: vscode.Uri): Promise<Record<'selected' | 'workspace', string | undefined>> {
   return { selected: await selectedPython(file), workspace: trustedFolder(file) };
 }
 
-/** The interpreter that the Python extension has selected for a file. Undefined in an untrusted workspace, which could choose it. */
+/**
+ * Returns the interpreter that the Python extension has selected for a file. Returns undefined in an untrusted
+ * workspace, which could control the selection.
+ */
 async function selectedPython(file?: vscode.Uri): Promise<string | undefined> {
   const extension = vscode.extensions.getExtension<PythonApi>('ms-python.python');
   if (!extension || !vscode.workspace.isTrusted) return undefined;
@@ -24,7 +27,7 @@ async function selectedPython(file?: vscode.Uri): Promise<string | undefined> {
     const api = await Promise.race([extension.activate(), timeout.promise]);
     return api?.environments.getActiveEnvironmentPath(file).path;
   } catch {
-    // The other ways to find Python still apply.
+    // Fall back to the other ways of finding Python.
     return undefined;
   } finally {
     clearTimeout(timer);

@@ -1,7 +1,7 @@
 import type { SettingKey } from '../manifest-ids.ts';
 import { settingKeys } from '../manifest-ids.ts';
 
-/** What VS Code knows of one setting, at each level where it can be set. */
+/** A setting's value in each VS Code configuration scope. */
 export interface SettingScopes {
   readonly globalValue?: unknown;
   readonly workspaceValue?: unknown;
@@ -9,8 +9,8 @@ export interface SettingScopes {
 }
 
 /**
- * The settings as the person wrote them, nested at the dots, unchecked and without defaults (the lab process checks them).
- * What an untrusted workspace says of them is not used: it could name an image, a server or a folder of its own.
+ * Returns the user's settings as a nested object, without defaults. The lab process validates them. An untrusted
+ * workspace's settings are ignored, because they could specify an arbitrary image, server or folder.
  */
 export function rawSettings(
   inspect: (key: SettingKey) => SettingScopes | undefined,
@@ -24,7 +24,7 @@ export function rawSettings(
   return raw;
 }
 
-/** VS Code's `http.proxy` and `http.noProxy`, unless `http.proxySupport` turns them off for extensions. */
+/** Returns VS Code's `http.proxy` and `http.noProxy`, unless `http.proxySupport` turns them off for extensions. */
 export function proxySettings(
   inspect: (key: string) => SettingScopes | undefined,
   trusted: boolean,

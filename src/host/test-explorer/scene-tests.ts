@@ -1,4 +1,4 @@
-/** The Test Explorer's labs and scenes: each scene is a test of the learner's file. Loaded when the Test Explorer asks. */
+/** Presents each scene in the Test Explorer as a test of the learner's code. Loaded on demand. */
 import * as vscode from 'vscode';
 import { exerciseFile } from '../../platform/files/exercise-paths.ts';
 import { serialQueue } from '../../platform/serial-queue.ts';
@@ -18,7 +18,7 @@ type Kind = 'run' | 'debug';
 export class SceneTests {
   readonly #controller: vscode.TestController;
   readonly #host: Host;
-  /** What is asked for while something runs comes after it. */
+  /** A queue that runs test requests one at a time. */
   readonly #enqueue = serialQueue();
 
   constructor(controller: vscode.TestController, host: Host) {
@@ -32,7 +32,7 @@ export class SceneTests {
     this.#controller.items.replace(await Promise.all(labs.map((lab, i) => this.#itemOf(lab, i))));
   }
 
-  /** Lists a lab anew when its exercise is opened for the first time: only then there is a file to show it beside. */
+  /** Recreates a lab's test item when its exercise is first opened, so that the item links to the new file. */
   async opened({ uri }: vscode.TextDocument): Promise<void> {
     const labs = await this.#host.catalogue();
     const lab = this.#host.exercises.labOf(uri, labs);
@@ -40,14 +40,14 @@ export class SceneTests {
     if (item && !item.uri) this.#controller.items.add(await this.#itemOf(lab, labs.indexOf(lab)));
   }
 
-  /** Runs what is asked for, or watches it; resolves when that is over. */
+  /** Runs the requested tests and resolves when they finish. For a continuous run, starts watching instead. */
   async run(request: vscode.TestRunRequest, token: vscode.CancellationToken, kind: Kind): Promise<void> {
     if (this.#controller.items.size === 0) await this.resolve();
     if (request.continuous) return this.#watch(request, token);
     await this.#queueRun(request, token, kind);
   }
 
-  /** Runs the scenes of a lab whenever its exercise is saved, the latest save first. */
+  /** Runs a lab's scenes whenever its exercise is saved, canceling the run from the previous save. */
   #watch(request: vscode.TestRunRequest, token: vscode.CancellationToken): void {
     let current: vscode.CancellationTokenSource | undefined;
     const saves = onExerciseSaved(this.#host, (lab) => {
@@ -71,11 +71,11 @@ export class SceneTests {
     return this.#enqueue(async () => {
       try {
         for (const scenes of Map.groupBy(items, ({ parent }) => parent?.id).values()) {
-          // The scenes of a lab go side by side; one by itself, or with a debugger, is played in sight.
+          // A lab's scenes run in parallel in the background. A single scene or a debug run is shown in the panel.
           const aside = kind === 'run' && scenes.length > 1;
-          const workload = (item: vscode.TestItem): Promise<void> => this.#one(run, item, token, kind, aside);
-          if (aside) await Promise.all(scenes.map(workload));
-          else for (const item of scenes) await workload(item);
+          const runItem = (item: vscode.TestItem): Promise<void> => this.#one(run, item, token, kind, aside);
+          if (aside) await Promise.all(scenes.map(runItem));
+          else for (const item of scenes) await runItem(item);
         }
       } finally {
         run.end();
@@ -83,19 +83,19 @@ export class SceneTests {
     });
   }
 
-  /** The scenes that a request names, by themselves or by their lab. */
+  /** Returns the scenes that a request includes, either directly or through their lab. */
   #scenesOf({ include, exclude }: vscode.TestRunRequest): vscode.TestItem[] {
     const scenes = (item: vscode.TestItem): vscode.TestItem[] =>
       item.children.size === 0 ? [item] : [...item.children].flatMap(([, child]) => scenes(child));
     const named = include ?? [...this.#controller.items].map(([, item]) => item);
-    const left = new Set((exclude ?? []).flatMap(scenes).map(({ id }) => id));
-    // An item may have been made anew since the request.
+    const excluded = new Set((exclude ?? []).flatMap(scenes).map(({ id }) => id));
+    // An item may have been recreated since the request was made.
     const fresh = (item: vscode.TestItem): vscode.TestItem =>
       this.#controller.items.get(item.parent?.id ?? item.id)?.children.get(item.id) ?? item;
     return named
       .flatMap(scenes)
       .map(fresh)
-      .filter(({ id }) => !left.has(id));
+      .filter(({ id }) => !excluded.has(id));
   }
 
   async #one(
@@ -107,8 +107,8 @@ export class SceneTests {
   ): Promise<void> {
     if (token.isCancellationRequested || run.token.isCancellationRequested) return run.skipped(item);
     const abort = new AbortController();
-    const subscriptions = [token, run.token].map((asked) =>
-      asked.onCancellationRequested(() => abort.abort(cancelledError())),
+    const subscriptions = [token, run.token].map((cancellation) =>
+      cancellation.onCancellationRequested(() => abort.abort(cancelledError())),
     );
     const began = performance.now();
     run.started(item);
@@ -135,14 +135,14 @@ export class SceneTests {
       const report = redactedReport(error);
       if (report.code === 'cancelled') return run.skipped(item);
       this.#host.log.error(report.stack ?? `${report.code}: ${report.text.en}`);
-      const words = [report.text, report.next].filter((part) => part !== undefined).map(localize);
-      run.errored(item, new vscode.TestMessage(words.join('\n')), performance.now() - began);
+      const sentences = [report.text, report.next].filter((part) => part !== undefined).map(localize);
+      run.errored(item, new vscode.TestMessage(sentences.join('\n')), performance.now() - began);
     } finally {
       for (const subscription of subscriptions) subscription.dispose();
     }
   }
 
-  /** The learner's file, where there is one already. */
+  /** Returns the learner's file if it exists. */
   async #fileOf(lab: LabInfo): Promise<vscode.Uri | undefined> {
     const workspace = await this.#host.exercises.workspace(lab).catch(() => undefined);
     if (workspace === undefined) return undefined;
@@ -157,7 +157,7 @@ export class SceneTests {
     const uri = await this.#fileOf(lab);
     const item = this.#controller.createTestItem(lab.id, localize(lab.title), uri);
     item.sortText = String(index).padStart(3, '0');
-    // In the margin of the file's first line.
+    // Show the run button in the gutter on the file's first line.
     if (uri) item.range = new vscode.Range(0, 0, 0, 0);
     const scenes = lab.scenes.map((scene, i) => {
       const child = this.#controller.createTestItem(`${lab.id}/${scene.id}`, `${i + 1} ${localize(scene.title)}`, uri);

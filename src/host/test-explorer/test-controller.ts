@@ -1,14 +1,14 @@
-/** Registers the labs with the Test Explorer; what lists and runs them is loaded when it is first needed. */
+/** Registers the labs with the Test Explorer. The code that lists and runs them is loaded on demand. */
 import * as vscode from 'vscode';
 import type { Host } from '../actions/host.ts';
 import type { SceneTests } from './scene-tests.ts';
 
-/** @param changed fires when labs may have come, gone or changed */
+/** @param changed fires when labs may have been added, removed or changed */
 export function registerTests(host: Host, changed: vscode.Event<void>): vscode.Disposable {
   const controller = vscode.tests.createTestController('distributedLab', vscode.l10n.t('Distributed Lab'));
-  let made: Promise<SceneTests> | undefined;
+  let loaded: Promise<SceneTests> | undefined;
   const tests = (): Promise<SceneTests> =>
-    (made ??= import('./scene-tests.ts').then(({ SceneTests }) => new SceneTests(controller, host)));
+    (loaded ??= import('./scene-tests.ts').then(({ SceneTests }) => new SceneTests(controller, host)));
   controller.resolveHandler = async (item) => {
     if (!item) await (await tests()).resolve();
   };
@@ -28,7 +28,7 @@ export function registerTests(host: Host, changed: vscode.Event<void>): vscode.D
     async (request, token) => (await tests()).run(request, token, 'debug'),
     true,
   );
-  const opened = vscode.workspace.onDidOpenTextDocument(async (document) => (await made)?.opened(document));
-  const renewed = changed(async () => (await made)?.resolve());
+  const opened = vscode.workspace.onDidOpenTextDocument(async (document) => (await loaded)?.opened(document));
+  const renewed = changed(async () => (await loaded)?.resolve());
   return vscode.Disposable.from(controller, opened, renewed);
 }

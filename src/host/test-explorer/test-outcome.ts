@@ -1,4 +1,4 @@
-/** What a verdict is in the words of the Test Explorer. Pure; `scene-tests.ts` gives it to VS Code. */
+/** Converts verdicts to Test Explorer outcomes. `scene-tests.ts` reports them to VS Code. */
 import { isAbsolute } from 'node:path';
 import type { LogLine, SourceLine, Verdict } from '../../protocol/history.ts';
 import type { Language, Text } from '../../protocol/text.ts';
@@ -7,36 +7,37 @@ import { printable } from '../../redaction/control-characters.ts';
 import { redact } from '../../redaction/process-secrets.ts';
 
 export interface TestOutcome {
-  /** skipped: the run was stopped, and says nothing. */
+  /** The test state. A canceled run is `skipped`. */
   readonly state: 'passed' | 'failed' | 'errored' | 'skipped';
-  /** The sentence, and how it came about. */
+  /** The verdict and its cause. */
   readonly message: Text;
-  /** In the learner's own code. */
+  /** The line in the learner's code that the verdict points to. */
   readonly line?: SourceLine;
 }
 
 const states = { holds: 'passed', violated: 'failed', unknown: 'errored', aborted: 'errored' } as const;
 
 export function testOutcome({ outcome, reason, sentence, cause, line, expected }: Verdict): TestOutcome {
-  // A scene that no code can hold in has shown what it is there to show.
-  const shown = outcome === 'violated' && expected;
-  const state = outcome === 'aborted' && reason === 'cancelled' ? 'skipped' : shown ? 'passed' : states[outcome];
+  // Some scenes demonstrate a failure that no code can prevent, so an expected failure counts as a pass.
+  const expectedFailure = outcome === 'violated' && expected;
+  const state =
+    outcome === 'aborted' && reason === 'cancelled' ? 'skipped' : expectedFailure ? 'passed' : states[outcome];
   const message = cause ? text(`${sentence.en}\n${cause.en}`, `${sentence['zh-cn']}\n${cause['zh-cn']}`) : sentence;
   return { state, message, ...(line && isAbsolute(line.file) ? { line } : {}) };
 }
 
-/** Tabs indent Java stack traces, and a program on Windows ends its lines with a carriage return. */
+/** Sanitizes an output line, expanding the tabs in Java stack traces and removing Windows carriage returns. */
 function terminalLine(line: string): string {
   return printable(redact(line).replace(/\r$/, '').replaceAll('\t', '    '));
 }
 
-/** What a run has to say, as the terminal of test results takes it. */
+/** Formats a run's output and verdict for the Test Results terminal. */
 export function outputOf(
   title: string,
   output: readonly LogLine[],
   { message }: TestOutcome,
   language: Language,
 ): string {
-  const lines = [...output.map(({ of, text: words }) => `  ${of}: ${words}`), ...message[language].split('\n')];
+  const lines = [...output.map(({ of, text: content }) => `  ${of}: ${content}`), ...message[language].split('\n')];
   return `${[title, ...lines].map(terminalLine).join('\r\n')}\r\n`;
 }

@@ -1,4 +1,4 @@
-/** What people are told: in their language, with the cause, the next step and a button that takes it. */
+/** Shows localized notifications. Errors include the cause, the next step and buttons for relevant actions. */
 import * as vscode from 'vscode';
 import type { ErrorReport } from '../../protocol/errors.ts';
 import { reportOf } from '../../protocol/errors.ts';
@@ -7,12 +7,12 @@ import { redact } from '../../redaction/process-secrets.ts';
 import { commands } from '../manifest-ids.ts';
 import { displayLanguage } from './display-language.ts';
 
-/** The text in the language that we speak. */
+/** Returns the text in the display language. */
 export function localize(text: Text): string {
   return text[displayLanguage()];
 }
 
-/** Errors that a look at the machine cannot help with. */
+/** Error codes that the Doctor command cannot help diagnose. */
 const errorsWithoutDoctor = new Set([
   'bug',
   'lab-process-died',
@@ -38,7 +38,7 @@ const errorsWithoutDoctor = new Set([
   'bad-path',
 ]);
 
-/** Shows an error with its next step; what the person cancelled is no error. Does not wait for the person. */
+/** Logs an error and shows it with its next step, without waiting for the user. Cancellations are only logged. */
 export function showError(error: unknown, log: vscode.LogOutputChannel): void {
   const report = reportOf(error);
   log.error(report.stack ?? `${report.code}: ${report.text.en} ${report.next?.en ?? ''}`);
@@ -66,22 +66,25 @@ export function offerCommand(message: string, button: string, command: string, .
   });
 }
 
-/** The cause and the next step. */
+/** Formats an error's cause and next step. */
 export function errorSentences({ text, next }: ErrorReport): string {
-  return withoutLinks([text, ...(next ? [next] : [])].map(localize).map(redact).map(ended).join(' '));
+  return withoutLinks([text, ...(next ? [next] : [])].map(localize).map(redact).map(punctuated).join(' '));
 }
 
-/** Notifications and prompts render Markdown links, which can run commands. Key names and server messages must stay text. */
+/**
+ * Disables Markdown links, which can run commands from notifications and prompts. Key names and server messages must
+ * remain plain text.
+ */
 export function withoutLinks(message: string): string {
   return message.replaceAll('](', '] (');
 }
 
-/** The sentence with an end: what a server said is often without one. */
-function ended(sentence: string): string {
+/** Adds a period if the sentence lacks final punctuation, as server messages often do. */
+function punctuated(sentence: string): string {
   return /[.!?。！？…]$/.test(sentence.trim()) ? sentence : `${sentence}.`;
 }
 
-/** The command of each button, by its title. */
+/** Returns an error's buttons as a map from title to command. */
 function buttonsFor({ code, text, next }: ErrorReport): Map<string, [string, ...unknown[]]> {
   const buttons: ReturnType<typeof buttonsFor> = new Map();
   const setting = /distributedLab\.[\w.]+/.exec(`${text.en} ${next?.en ?? ''}`)?.[0].replace(/\.$/, '');

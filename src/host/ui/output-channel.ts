@@ -8,7 +8,9 @@ function textOf(part: unknown): string {
   return printableLines(redact((part instanceof Error && part.stack) || String(part)));
 }
 
-/** The extension's output channel. Everything written to it is redacted, because users attach it to bug reports. */
+/**
+ * Creates the extension's output channel. Everything written to it is redacted, because users attach it to bug reports.
+ */
 export function createLog(): vscode.LogOutputChannel {
   const channel = vscode.window.createOutputChannel('Distributed Lab', { log: true });
   const redacting = writers.map((name) => [

@@ -3,7 +3,7 @@ import { cancelledError } from '../../protocol/errors.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { localize } from './notifications.ts';
 
-/** Runs something long with its progress in sight; a notification has a Cancel button, which aborts the signal. */
+/** Runs a long task with a progress indicator. A progress notification has a Cancel button that aborts the signal. */
 export function withProgress<T>(
   title: string,
   location: vscode.ProgressLocation,

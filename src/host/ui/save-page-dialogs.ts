@@ -14,9 +14,9 @@ export function askWhereToSave(title: string, fileName: string): Thenable<vscode
 
 /** Reports that a page was saved, and offers to open it. */
 export async function announcePage(page: vscode.Uri): Promise<void> {
-  const saved = vscode.l10n.t('{0} opens in any browser, also without a network.', basename(page.fsPath));
+  const saved = vscode.l10n.t('Saved {0}. You can open it in any browser, even offline.', basename(page.fsPath));
   const open = vscode.l10n.t('Open in Browser');
-  // A browser beside a remote machine has no way to its files.
+  // A local browser cannot open files on a remote machine.
   const isHere = vscode.env.remoteName === undefined && vscode.env.uiKind === vscode.UIKind.Desktop;
   const chosen = await vscode.window.showInformationMessage(saved, ...(isHere ? [open] : []));
   if (chosen === open) await vscode.env.openExternal(page);

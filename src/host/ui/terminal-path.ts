@@ -14,12 +14,13 @@ export function addCliToTerminalPath({
   const provide = (): void => {
     variables.description = localize(text('Adds the dlab command', '添加 dlab 命令'));
     variables.replace('DISTRIBUTED_LAB_NODE', process.execPath);
-    // A login shell may reset PATH before shell integration runs. In Git Bash, a Windows path would corrupt it by then.
+    // A login shell may reset PATH, so prepend again during shell integration. Skip that on Windows, where it would
+    // corrupt Git Bash's PATH.
     variables.prepend('PATH', launchers + delimiter, {
       applyAtProcessCreation: true,
       applyAtShellIntegration: isPosix,
     });
-    // A VSIX built on Windows has no execute permissions. A read-only installation keeps the ones it has.
+    // A VSIX built on Windows has no execute permissions. Ignore errors, because the installation may be read-only.
     if (isPosix) chmod(join(launchers, 'dlab'), 0o755).catch(() => {});
   };
   // dlab runs workspace code, and the editor restores the variables of an earlier, trusted session.

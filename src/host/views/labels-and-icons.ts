@@ -6,7 +6,7 @@ import type { Language, Text } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import type { SceneResult } from '../labs/window-session.ts';
 
-/** What is said of a lab beside its title: its services, and whether it is the workspace's own. */
+/** Returns the text beside a lab's title, which lists its servers and marks workspace labs. */
 export function labDescription({ services, folder }: LabInfo): Text {
   const ids = services.map(({ id }) => id).join(', ');
   return folder === undefined ? text(ids, ids) : text(`${ids} · workspace`, `${ids} · 工作区`);
@@ -18,31 +18,35 @@ export interface Icon {
 }
 
 const outcomes: Readonly<Record<SceneResult['outcome'], { icon: Icon; label: Text; sign: string }>> = {
-  holds: { icon: { id: 'pass', color: 'testing.iconPassed' }, label: text('held', '守住了'), sign: '✓' },
-  violated: { icon: { id: 'error', color: 'testing.iconFailed' }, label: text('broken', '没守住'), sign: '✗' },
-  unknown: { icon: { id: 'question', color: 'testing.iconQueued' }, label: text('not proven', '无法证明'), sign: '?' },
+  holds: { icon: { id: 'pass', color: 'testing.iconPassed' }, label: text('passed', '守住了'), sign: '✓' },
+  violated: { icon: { id: 'error', color: 'testing.iconFailed' }, label: text('failed', '没守住'), sign: '✗' },
+  unknown: {
+    icon: { id: 'question', color: 'testing.iconQueued' },
+    label: text('inconclusive', '无法证明'),
+    sign: '?',
+  },
   aborted: {
     icon: { id: 'circle-slash', color: 'testing.iconSkipped' },
-    label: text('not judged', '未判定'),
+    label: text('aborted', '未判定'),
     sign: '–',
   },
 };
 
-/** Icon of a verdict; of a scene that never ran where there is none. */
+/** Returns the icon for an outcome, or an empty circle if the scene has not run. */
 export function outcomeIcon(outcome: SceneResult['outcome'] | undefined): Icon {
   return outcome ? outcomes[outcome].icon : { id: 'circle-outline' };
 }
 
 export interface SceneLine {
-  /** Of the latest result. */
+  /** The icon for the latest result. */
   readonly icon: Icon;
-  /** What each client came to, short. */
+  /** A short summary of each client's outcome. */
   readonly description: Text;
-  /** The same in words, for a screen reader. */
+  /** The summary in words, for screen readers. */
   readonly spoken: Text;
 }
 
-/** A scene's line in the tree. */
+/** Returns the content of a scene's row in the tree. */
 export function sceneLine(lab: LabInfo, scene: string, results: readonly SceneResult[]): SceneLine {
   const own = results.filter((result) => result.scene === scene);
   const parts = codeChoices(lab).flatMap(({ id, title }) => {
@@ -60,7 +64,10 @@ export function sceneLine(lab: LabInfo, scene: string, results: readonly SceneRe
   };
 }
 
-/** A lab's line in the list of the course: its services, and how long it takes or how far it was gone through. */
+/**
+ * Returns the content of a lab's row in the course list: its servers, and its estimated duration or the user's
+ * progress.
+ */
 export function courseLine(
   lab: LabInfo,
   results: readonly SceneResult[],
@@ -72,7 +79,7 @@ export function courseLine(
   if (seen > 0) {
     return {
       icon: seen === scenes.length ? outcomeIcon('holds') : { id: 'circle-filled' },
-      description: also(`${seen} of ${scenes.length} scenes seen`, `已看 ${seen}/${scenes.length} 个场景`),
+      description: also(`${seen}/${scenes.length} scenes run`, `已运行 ${seen}/${scenes.length} 个场景`),
     };
   }
   const { minutes } = lab;
@@ -96,7 +103,7 @@ export const stateLabels: Readonly<Record<LabServerStatus['state'], Text>> = {
   failed: text('failed', '失败'),
 };
 
-const phaseWords: Readonly<Record<LabState['phase'], Text>> = {
+const phaseLabels: Readonly<Record<LabState['phase'], Text>> = {
   closed: text('closed', '未启动'),
   starting: text('starting services', '正在启动服务'),
   ready: text('ready', '就绪'),
@@ -104,14 +111,14 @@ const phaseWords: Readonly<Record<LabState['phase'], Text>> = {
   stopping: text('stopping', '正在停止'),
 };
 
-/** The status bar's line: lab, scene, and what it is doing or came to. */
-export function statusLine(standing: LabState, language: Language): { icon: string; text: string } | undefined {
-  const { lab, phase } = standing;
+/** Returns the status bar content: the lab, the scene, and the current phase or outcome. */
+export function statusLine(labState: LabState, language: Language): { icon: string; text: string } | undefined {
+  const { lab, phase } = labState;
   if (!lab || phase === 'closed') return undefined;
-  const scene = lab.scenes.find(({ id }) => id === standing.scene);
-  const result = standing.results.findLast((r) => r.scene === standing.scene && r.client === standing.client);
+  const scene = lab.scenes.find(({ id }) => id === labState.scene);
+  const result = labState.results.findLast((r) => r.scene === labState.scene && r.client === labState.client);
   const settled = phase === 'ready' && result;
-  const state = settled ? outcomes[result.outcome].label : phaseWords[phase];
+  const state = settled ? outcomes[result.outcome].label : phaseLabels[phase];
   const icon = settled ? outcomeIcon(result.outcome).id : phase === 'ready' ? 'beaker' : 'sync~spin';
   const words = [lab.title, scene?.title, state].filter((part) => part !== undefined).map((part) => part[language]);
   return { icon, text: words.join(' · ') };

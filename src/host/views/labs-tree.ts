@@ -30,9 +30,9 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
   readonly #workspace: WorkspaceLabs;
   readonly #changed = new vscode.EventEmitter<LabNode[] | undefined>();
   readonly onDidChangeTreeData = this.#changed.event;
-  /** The labs' nodes as VS Code has them, by lab: of these it can draw one anew and leave the others as they are. */
+  /** The nodes last returned to VS Code, by lab ID. VS Code needs the same object to refresh a single node. */
   readonly #drawn = new Map<string, LabNode>();
-  /** The labs of the workspace that are drawn. */
+  /** The displayed workspace labs, serialized as JSON. */
   #found: string | undefined;
 
   constructor(catalogue: () => Promise<readonly LabInfo[]>, session: WindowSession, workspace: WorkspaceLabs) {
@@ -49,26 +49,26 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
         this.#changed.fire(Array.from(labs, (lab) => this.#drawn.get(lab ?? '')).filter((node) => node !== undefined));
       },
     );
-    workspace.onDidChange(() => void this.#lookAgain());
+    workspace.onDidChange(() => void this.#refreshIfChanged());
     onLanguageChange(() => this.#changed.fire(undefined));
   }
 
-  /** Most of what changes in the labs' folder is somebody's solution, which the tree does not show. */
-  async #lookAgain(): Promise<void> {
+  /** Refreshes the tree only if the labs changed. Most file changes are code edits, which do not affect the tree. */
+  async #refreshIfChanged(): Promise<void> {
     if (this.#found === undefined || this.#found === JSON.stringify(await this.#workspace.all())) return;
     this.#changed.fire(undefined);
   }
 
   async getChildren(node?: LabNode): Promise<LabNode[]> {
     if (!node) {
-      // Before the catalogue, which may be newer then: the other way round nobody would notice that it is older.
+      // Read the workspace labs before the catalog. In the opposite order, a stale catalog would go undetected.
       const found = await this.#workspace.all();
       this.#found = JSON.stringify(found);
       const all = await this.#catalogue();
       const tracks = byTrack(all).map((group) => ({ type: 'track', ...group }) as const);
-      // First: below all the others its author would not see it.
+      // List invalid labs first, so that their authors notice them.
       const first = found.broken.map((unread) => ({ type: 'broken', unread }) as const);
-      // Before the labs, as after them it would be out of sight.
+      // The interview questions would be off screen if they came after the labs.
       return [...first, { type: 'questions', labs: all.filter(({ card }) => card) }, ...tracks];
     }
     if (node.type === 'track') {
@@ -99,7 +99,7 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
     const { lab } = node;
     const current = this.#session.open && this.#session.state.lab?.id === lab.id;
     if (node.type === 'lab') {
-      // The tree opens a lab when it becomes the current one; a new id makes it ask for the state anew.
+      // Expand a lab when it becomes current. Changing the ID makes VS Code reread the collapsible state.
       const item = new vscode.TreeItem(localize(lab.title), current ? Expanded : Collapsed);
       item.id = current ? `${lab.id}:open` : lab.id;
       item.contextValue = 'lab';
@@ -121,8 +121,8 @@ export class LabsTree implements vscode.TreeDataProvider<LabNode> {
 }
 
 /**
- * Calls back when something else is to be shown than before, and not at every change of the session: a click on a row that is
- * just being drawn anew comes to nothing.
+ * Calls `report` only when the displayed part of the session changes. Unnecessary refreshes matter because VS Code
+ * drops clicks on a row that is being redrawn.
  */
 export function onSessionChange(
   session: WindowSession,
@@ -138,7 +138,7 @@ export function onSessionChange(
   });
 }
 
-/** What is asked of a lab in an interview; a click asks it. */
+/** Creates the item for a lab's interview question. Clicking it prompts for an answer. */
 function questionItem({ id, title, card }: LabInfo): vscode.TreeItem {
   const label = card ? localize(card.question) : id;
   const item = new vscode.TreeItem(label, vscode.TreeItemCollapsibleState.None);
@@ -150,7 +150,7 @@ function questionItem({ id, title, card }: LabInfo): vscode.TreeItem {
   return item;
 }
 
-/** A lab that cannot be used; a click goes to what is wrong with it. */
+/** Creates the item for an invalid lab. Clicking it opens the location of the error. */
 function brokenItem({ id, file, line = 1, column = 1, error }: InvalidLab): vscode.TreeItem {
   const item = new vscode.TreeItem(id, vscode.TreeItemCollapsibleState.None);
   item.id = `broken:${file}`;

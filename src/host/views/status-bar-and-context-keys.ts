@@ -1,16 +1,16 @@
-/** What follows the session by itself: the status bar's item and the context keys of `when` clauses. */
+/** Keeps the status bar item and the context keys for `when` clauses in sync with the session. */
 import * as vscode from 'vscode';
 import type { WindowSession } from '../labs/window-session.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { statusLine } from './labels-and-icons.ts';
 
-/** Shows lab, scene and state in the status bar while a lab is open; a click opens the panel. */
+/** Shows the lab, scene and state in the status bar while a lab is open. Clicking the item opens the panel. */
 export function registerStatusBar(session: WindowSession): vscode.Disposable {
   const item = vscode.window.createStatusBarItem('distributedLab.status', vscode.StatusBarAlignment.Left);
   item.name = vscode.l10n.t('Distributed Lab');
   item.command = commands.openPanel;
-  item.tooltip = vscode.l10n.t('Open the panel of Distributed Lab');
+  item.tooltip = vscode.l10n.t('Open the Distributed Lab panel');
   const end = session.onChange(() => {
     const line = statusLine(session.state, displayLanguage());
     if (!line) return item.hide();
@@ -20,7 +20,7 @@ export function registerStatusBar(session: WindowSession): vscode.Disposable {
   return vscode.Disposable.from(item, { dispose: end });
 }
 
-/** Keeps the context keys as the session is. */
+/** Updates the context keys whenever the session changes. */
 export function syncContextKeys(session: WindowSession): vscode.Disposable {
   const known = new Map<string, unknown>();
   const set = (key: string, value: unknown): void => {
@@ -36,7 +36,7 @@ export function syncContextKeys(session: WindowSession): vscode.Disposable {
       contexts.servicesRunning,
       services.some(({ state }) => state === 'ready' || state === 'starting'),
     );
-    // Once seen, it stays seen: a walkthrough's step does not become undone.
+    // These keys are never cleared, so completed walkthrough steps stay completed.
     if (results.some(({ outcome }) => outcome === 'violated')) set(contexts.sawViolation, true);
     if (results.some(({ outcome }) => outcome === 'holds')) set(contexts.sawHold, true);
   });

@@ -8,16 +8,16 @@ import { badGuide, type Guide, guideFile, readGuide } from './guides/parse-guide
 import type { Lab } from './lab.ts';
 
 /**
- * Joins the labs with the words of their guides.
- * @throws HumanError 'bad-guide' as {@link describeLab}
+ * Combines the lab definitions with the text of their guides.
+ * @throws HumanError 'bad-guide' as described for {@link describeLab}.
  */
 export function catalogueOf(labs: readonly Lab[]): Promise<LabInfo[]> {
   return Promise.all(labs.map(describeLab));
 }
 
 /**
- * Joins a lab with the words of its guides.
- * @throws HumanError 'bad-guide' when a scene, the exercise or a hint is missing in one of them, or one has a scene too many
+ * Combines a lab's definition with the text of its guides.
+ * @throws HumanError 'bad-guide' if a guide has an unknown scene or is missing a scene, the exercise or a hint.
  */
 export async function describeLab(lab: Lab): Promise<LabInfo> {
   const folder = lab.folder ?? join(labsFolder, lab.id);
@@ -26,12 +26,12 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
     [en, 'en'],
     [zh, 'zh-cn'],
   ] as const) {
-    complete(lab, guide, join(folder, guideFile(language)));
+    requireComplete(lab, guide, join(folder, guideFile(language)));
   }
   const [hints, other] = [en.exercise.hints.length, zh.exercise.hints.length];
   if (hints !== other) {
     throw badGuide(
-      `${folder}: guide.md has ${hints} hints, guide.zh-cn.md ${other}`,
+      `${folder}: the guides have different numbers of hints (${hints} in guide.md, ${other} in guide.zh-cn.md)`,
       `${folder}：guide.md 有 ${hints} 条提示，guide.zh-cn.md 有 ${other} 条`,
     );
   }
@@ -71,12 +71,18 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
   };
 }
 
-/** At 200 words a minute, and a minute for each scene with either client; to the nearest five, as nobody is that exact. */
+/**
+ * Estimates a lab's duration to the nearest five minutes, assuming 200 words per minute and one minute per scene for
+ * each of two clients.
+ */
 function minutesOf({ words }: Guide, scenes: number): number {
   return Math.max(5, 5 * Math.round((words / 200 + 2 * scenes) / 5));
 }
 
-/** The card of both guides; nothing where there is none. @throws HumanError 'bad-guide' when they differ in more than words, or a scene is not there */
+/**
+ * Combines the interview cards of both guides. Returns an empty object if they have none.
+ * @throws HumanError 'bad-guide' if the cards refer to different scenes, or to an unknown scene or client.
+ */
 function cardOf(lab: Lab, { card: en }: Guide, { card: zh }: Guide, folder: string): { card?: InterviewCard } {
   const shown = (card: Guide['card']): string =>
     JSON.stringify(card?.next.map(({ lab: other, scene, client }) => [other, scene, client]));
@@ -94,13 +100,13 @@ function cardOf(lab: Lab, { card: en }: Guide, { card: zh }: Guide, folder: stri
     scene,
     client: client ?? (other === lab.id ? lab.clients[0]?.id : undefined) ?? 'naive',
   }));
-  // Whether other labs have what is named of them is not known here.
-  const lost = next.find(({ lab: id, scene, client }) => id === lab.id && !has(lab, scene, client));
-  if (lost) {
-    const named = `${lost.scene}/${lost.client}`;
+  // References to other labs cannot be checked here.
+  const dangling = next.find(({ lab: id, scene, client }) => id === lab.id && !has(lab, scene, client));
+  if (dangling) {
+    const named = `${dangling.scene}/${dangling.client}`;
     throw badGuide(
-      `${folder}: {#interview} names '${named}', which the lab does not have`,
-      `${folder}：{#interview} 写了 '${named}'，实验里没有`,
+      `${folder}: {#interview} refers to '${named}', which does not exist in this lab`,
+      `${folder}：{#interview} 引用了实验中不存在的 '${named}'`,
     );
   }
   return { card: { question: text(en.question, zh.question), answer: text(en.answer, zh.answer), next } };
@@ -110,8 +116,8 @@ function has({ scenes, clients }: Lab, scene: string, client: string): boolean {
   return scenes.some(({ id }) => id === scene) && clients.some(({ id }) => id === client);
 }
 
-/** @throws HumanError 'bad-guide' when the guide has not just the scenes of the lab, or no exercise */
-function complete(lab: Lab, { scenes, exercise }: Guide, file: string): void {
+/** @throws HumanError 'bad-guide' if the guide's scenes differ from the lab's or the exercise is missing. */
+function requireComplete(lab: Lab, { scenes, exercise }: Guide, file: string): void {
   const ids = lab.scenes.map(({ id }) => id);
   const missing = ids.find((id) => !scenes.has(id));
   if (missing !== undefined)

@@ -12,12 +12,15 @@ import { findScene } from './lookup.ts';
 /** Each attempt checks the whole history. */
 const maxAttempts = 10;
 
-/** The scene whose checker applies to a stored run. A run of a search can be checked without its fault schedule. */
+/**
+ * Returns the scene whose checker applies to a stored run. A run from a fault search can be checked without its fault
+ * schedule.
+ */
 export function storedScene(lab: Lab, id: string): Scene {
   return id === searchSceneId && lab.search ? scheduledScene(lab.search) : findScene(lab, id);
 }
 
-/** Undefined if the checker cannot interpret the events. */
+/** Returns undefined if the checker cannot interpret the events. */
 function checkResultOf(lab: Lab, { header, events }: History): unknown {
   try {
     return storedScene(lab, header.scene).check(events);
@@ -26,7 +29,10 @@ function checkResultOf(lab: Lab, { header, events }: History): unknown {
   }
 }
 
-/** Those of `words` that can be masked in a history file without changing its verdict, other than in quotes. */
+/**
+ * Returns the words that can be masked in a history file without changing its verdict, except where the verdict quotes
+ * them.
+ */
 export async function maskableWords(lab: Lab, file: string, words: readonly string[]): Promise<readonly string[]> {
   const { history } = await readHistory(file);
   const original = checkResultOf(lab, history);

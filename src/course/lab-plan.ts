@@ -31,7 +31,7 @@ function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
   };
 }
 
-/** A scene's plan, with the names for its history and the outcome that the lab expects of the code. */
+/** Returns a scene's plan, along with the labels for its history and the outcome that the lab expects. */
 export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boolean): Omit<RunRequest, 'signal'> {
   return {
     plan: planOf(lab, scene, code),
@@ -45,7 +45,10 @@ export function searchPlanOf(lab: Lab, search: LabSearch, code: Code): SearchPla
   return { ...planOf(lab, scheduledScene(search), code), workload: search.run, space: search };
 }
 
-/** One schedule of a lab's search as a scene, so that it can be replayed. Every client is expected to hold in it. */
+/**
+ * Turns a fault schedule from a lab's search into a scene, so that it can be replayed. Every client is expected to
+ * pass.
+ */
 export function scheduledScene(search: LabSearch, schedule: Schedule = { seed: 0, faults: [] }): Scene {
   const { processes, sharing, watch, run, check } = search;
   const parts = applySchedule({ workload: run, faults: [], checkers: [check], space: search }, schedule);

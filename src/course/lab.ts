@@ -11,54 +11,60 @@ import type { DataAnnotations } from '../protocol/lab-data-annotations.ts';
 import type { Text } from '../protocol/text.ts';
 import type { LabSearch } from './lab-search.ts';
 
-/** One act of a lab. */
+/** One scripted experiment in a lab. */
 export interface Scene extends Pick<TestPlan, 'watch' | 'sharing' | 'allowBlocking'> {
   readonly id: string;
-  /** Their files are relative to the folder of labs. */
+  /** The scene's processes. Their file paths are relative to the labs folder. */
   readonly processes: readonly Participant[];
-  /** What the lab says that each kind of client does here. */
+  /** The expected outcome, by client ID. */
   readonly expect: Readonly<Record<string, 'holds' | 'violated'>>;
-  /** false: it places no fault, what comes of it is the code's own doing. */
+  /** False if the scene injects no faults, so that the outcome depends only on the code. */
   readonly faults?: false;
-  /** It shows what no client's code can mend, and is no part of the exercise. */
+  /** Whether the scene shows a problem that client code cannot fix. Such scenes are not part of the exercise. */
   readonly beyond?: boolean;
-  /** It places faults, but some of the clients that break here would break without them, too. */
+  /** Whether some of the clients that fail this scene would also fail without its faults. */
   readonly brokenAnyway?: boolean;
-  /** Faults that run beside {@link run}. */
+  /** Fault injectors that run concurrently with {@link run}. */
   readonly injectors?: readonly FaultInjector[];
-  /** Plays the scene: asks the clients, places the faults, waits for events. */
+  /** Runs the scene by invoking client operations, injecting faults and waiting for events. */
   run(stage: Stage): Promise<void>;
-  /** Judges what happened; events are sorted by time. */
+  /** Checks the history. The events are sorted by time. */
   check(events: readonly HistoryEvent[]): CheckResult;
 }
 
 export interface Lab {
   readonly id: string;
-  /** Absolute path of its folder, where that is not in the folder of labs: the lab of a workspace. All its files are absolute, too. */
+  /** Absolute path of a workspace lab's folder. If it is set, all of the lab's file paths are absolute too. */
   readonly folder?: string;
   readonly track: Track;
-  /** Where it stands in the course: the lower, the earlier. Ours count in tens, so that there is room between them. */
+  /** Sort position in the course, lowest first. Built-in labs use multiples of ten to leave room between them. */
   readonly position?: number;
   readonly services: readonly ServerSpec[];
-  /** The code that clients can run; `file` is relative to the folder of labs; `shown` is the one to read, where that is another. */
+  /**
+   * The available client implementations. `file` is relative to the labs folder, and `shown` is an optional file to
+   * display instead.
+   */
   readonly clients: readonly {
     readonly id: string;
     readonly title: Text;
     readonly file: string;
     readonly shown?: string;
   }[];
-  /** What the learner completes, and our own answer; relative to the folder of labs. */
+  /** The starter code and the solution, relative to the labs folder. */
   readonly exercise: { readonly file: string; readonly solution: string };
   readonly scenes: readonly Scene[];
-  /** What its rows and streams mean, for who draws them. Absent: nothing is said of them but what they hold. */
+  /**
+   * Annotations that describe the lab's rows and streams for the panel. Without them, only the raw contents are shown.
+   */
   readonly meanings?: DataAnnotations;
-  /** What a search for faults that break a client's code is played on; absent: this lab has none. */
+  /** The fault search definition, if the lab supports Break My Code. */
   readonly search?: LabSearch;
 }
 
 /**
- * Whether a run came to what its lab says of the client: of code that it says nothing of, that it holds, unless no code can;
- * of a scene without its faults, that nothing is violated.
+ * Returns whether a run had the outcome that the lab expects. A client with no declared outcome is expected to pass,
+ * unless no client can. A run with faults disabled is expected to have no violation, unless the scene fails without
+ * faults too.
  */
 export function isExpected(
   scene: Scene,
@@ -70,13 +76,15 @@ export function isExpected(
   return outcome === (scene.expect[client] ?? (scene.beyond ? 'violated' : 'holds'));
 }
 
-/** The scenes of the exercise; first those that break a client of the lab, since they break most wrong code. */
+/**
+ * Returns the exercise's scenes. Those that one of the lab's clients fails come first, because they catch most
+ * incorrect code.
+ */
 export function hardestFirst({ scenes }: Lab): Scene[] {
   const breaks = ({ expect }: Scene): number => Number(Object.values(expect).includes('violated'));
   return scenes.filter(isInExercise).sort((a, b) => breaks(b) - breaks(a));
 }
 
-/** Whether it is a part of the exercise. */
 export function isInExercise({ beyond = false }: Pick<Scene, 'beyond'>): boolean {
   return !beyond;
 }

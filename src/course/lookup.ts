@@ -10,7 +10,7 @@ import type { Lab, Scene } from './lab.ts';
 
 /** Code that clients can run. */
 export interface Code {
-  /** 'naive', 'mine' */
+  /** The client ID, such as 'naive' or 'mine'. */
   readonly id: string;
   /** Absolute path. */
   readonly file: string;
@@ -29,9 +29,9 @@ export function findById<T extends { id: string }>(what: keyof typeof chinese, a
 }
 
 /**
- * The code that a client runs.
- * @param own the learner's file, which the client 'mine' runs; or what was built of a library
- * @throws HumanError 'unknown-client', 'no-file'
+ * Returns the code that a client runs.
+ * @param own the learner's file for the client 'mine', or the built program for a library client
+ * @throws HumanError 'unknown-client' or 'no-file'
  */
 export function codeOf(lab: Lab, client: string, own: string | undefined): Code {
   if (client !== mine && !libraryIn(lab.id, client))
@@ -39,7 +39,7 @@ export function codeOf(lab: Lab, client: string, own: string | undefined): Code 
   if (own && isAbsolute(own)) return { id: client, file: own };
   throw new HumanError(
     'no-file',
-    text('There is no file of yours to run yet.', '还没有可以运行的你自己的代码。'),
+    text('You have no exercise file to run yet.', '还没有可以运行的练习文件。'),
     text('Open the exercise first.', '请先打开练习。'),
   );
 }
@@ -55,7 +55,7 @@ export function unknownId(what: keyof typeof chinese, id: string, known: readonl
   return new HumanError(
     `unknown-${what}`,
     text(`There is no ${what} '${id}'.`, `没有名为 '${id}' 的${chinese[what]}。`),
-    text(`There are: ${ids}.`, `可选：${ids}。`),
+    text(`Available ${what}s: ${ids}.`, `可选：${ids}。`),
   );
 }
 
@@ -63,14 +63,14 @@ export function noLab(): HumanError {
   return new HumanError(
     'no-lab',
     text('No lab is open.', '还没有打开实验。'),
-    text('Start one first.', '请先开始一个实验。'),
+    text('Start a lab first.', '请先开始一个实验。'),
   );
 }
 
 export function notReady(): HumanError {
   return new HumanError(
     'not-ready',
-    text('The services of this lab do not run.', '这个实验的服务没有在运行。'),
+    text("This lab's services are not running.", '这个实验的服务没有在运行。'),
     text('Start the lab again.', '请重新开始实验。'),
   );
 }
@@ -78,7 +78,7 @@ export function notReady(): HumanError {
 export function noSearch(lab: string): HumanError {
   return new HumanError(
     'no-search',
-    text(`The lab ${lab} has nothing to search for faults on.`, `实验 ${lab} 没有可供搜索的故障。`),
+    text(`The lab ${lab} does not support the fault search.`, `实验 ${lab} 不支持故障搜索。`),
     text('Run its scenes instead.', '请改为运行它的场景。'),
   );
 }

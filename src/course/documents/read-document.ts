@@ -1,4 +1,4 @@
-/** The labs' code and guides as read-only documents (`distributed-lab:/labs/redis-lock/naive.ts`): which there are, and their text. */
+/** Provides the labs' code and guides as read-only documents, such as `distributed-lab:/labs/redis-lock/naive.ts`. */
 
 import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
@@ -7,13 +7,13 @@ import type { Language } from '../../protocol/text.ts';
 import { text } from '../../protocol/text.ts';
 import { readTranslations, translateComments } from './translate-comments.ts';
 
-/** What a document may be: code and guides of labs and patterns, the clients of libraries, nothing else of the package. */
+/** The only package files that can be opened: code and guides for labs and patterns, and library clients. */
 const readable = /^\/((labs|patterns)\/[^?#\\]+\.(ts|md)|libraries\/[\w-]+\/(lock|Client)\.\w+)$/;
 
 /**
- * The document's path of a file that a history or the catalogue names.
- * @param file '/'-separated, relative to the folder of labs
- * @throws HumanError 'unknown-file' when it is no file of the labs or of the patterns
+ * Returns the document path for a file named in a history or the catalog.
+ * @param file a '/'-separated path relative to the labs folder
+ * @throws HumanError 'unknown-file' if the file does not belong to a lab, pattern or library client.
  */
 export function documentPath(file: string): string {
   const path = posix.join('/labs', file);
@@ -24,9 +24,9 @@ export function documentPath(file: string): string {
 /**
  * Reads a document.
  * @param dist the package's dist folder
- * @param path as {@link documentPath} made it, or as a restored editor has it
- * @param language of the comments; a guide has a file for each
- * @throws HumanError 'unknown-file'
+ * @param path a path from {@link documentPath} or from a restored editor tab
+ * @param language the language of code comments; guides have a separate file for each language
+ * @throws HumanError 'unknown-file' if the path is not allowed or cannot be read.
  */
 export async function readDocument(dist: string, path: string, language: Language = 'en'): Promise<string> {
   const normal = posix.normalize(path);
@@ -42,23 +42,25 @@ export async function readDocument(dist: string, path: string, language: Languag
   }
 }
 
-/** A guide without what its headings say to the panel; a question that a scene answers names the scene by its title. */
+/**
+ * Removes the heading attributes from a guide, and adds the title of the related scene below each follow-up question.
+ */
 function forReader(guide: string): string {
   const titles = new Map([...guide.matchAll(/^## (.+?) *\{#([\w-]+)[^}]*\} *$/gm)].map(([, title, id]) => [id, title]));
-  return guide.replace(/^(#+ .+?) *\{([^}]+)\} *$/gm, (_, heading: string, given: string) => {
-    const scene = /^scene=([\w-]+)/.exec(given)?.[1];
+  return guide.replace(/^(#+ .+?) *\{([^}]+)\} *$/gm, (_, heading: string, attributes: string) => {
+    const scene = /^scene=([\w-]+)/.exec(attributes)?.[1];
     const title = titles.get(scene);
     return title === undefined ? heading : `${heading}\n\n*→ ${title}*`;
   });
 }
 
-/** What is said of a file that is nobody's business. */
+/** Returns the error for a file that cannot be opened as a lab document. */
 export function unknownFile(file: string, options?: ErrorOptions): HumanError {
   return new HumanError(
     'unknown-file',
-    text(`${file} is not a file of the labs.`, `${file} 不是实验中的文件。`),
+    text(`${file} is not a lab file.`, `${file} 不是实验中的文件。`),
     text(
-      'It may be of another version of the extension: run the scene again.',
+      'It may belong to another version of the extension. Run the scene again.',
       '它可能来自扩展的其他版本：请重新运行场景。',
     ),
     options,

@@ -1,23 +1,26 @@
 /**
- * The comments of the clients that a lab offers, in Chinese. They are replaced one for one where the code is shown, so that
- * a line stays the line that a verdict names. A unit test holds that none is missing and none is left over.
+ * Translates the comments in a lab's clients into Chinese for display. They are replaced line by line, so that line
+ * numbers in verdicts stay valid. A unit test checks for missing and unused translations.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** The Chinese of each English comment in a lab's folder; none where it has no `comments.zh-cn.json`. */
+/** Reads a lab's English-to-Chinese comment map. The map is empty if the lab has no `comments.zh-cn.json`. */
 export async function readTranslations(folder: string): Promise<ReadonlyMap<string, string>> {
   const json = await readFile(join(folder, 'comments.zh-cn.json'), 'utf8').catch(() => '{}');
   return new Map(Object.entries<string>(JSON.parse(json)));
 }
 
-/** Code with its comments in Chinese, as many lines as before; what has no Chinese stays. */
+/**
+ * Returns the code with its comments in Chinese and the same number of lines. Comments without a translation are
+ * unchanged.
+ */
 export function translateComments(code: string, chinese: ReadonlyMap<string, string>): string {
   return code.replace(
     /^([ \t]*(?:\/\*\*|\/\/| \*) )(.+?)( \*\/)?$/gm,
-    (line, begin: string, words: string, end = '') => {
-      const own = chinese.get(words);
-      return own === undefined ? line : `${begin}${own}${end}`;
+    (line, begin: string, comment: string, end = '') => {
+      const translation = chinese.get(comment);
+      return translation === undefined ? line : `${begin}${translation}${end}`;
     },
   );
 }

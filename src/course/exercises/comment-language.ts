@@ -1,15 +1,15 @@
 /**
- * The comments of an exercise in one language. Its code is one file with both: a comment that begins with `zh-cn`, right
- * behind its mark, is the Chinese of the one above it.
+ * Selects the language of an exercise's comments. The source file contains both languages: a comment with `zh-cn`
+ * directly after its marker is the Chinese translation of the comment above it.
  */
 import type { Language } from '../../protocol/text.ts';
 
-/** How a line of comment begins, by the file's name. */
+/** Returns the pattern that starts a comment in the file's programming language. */
 function markOf(file: string): string {
   return file.endsWith('.py') ? '#' : String.raw`\/\/|\/\*\*`;
 }
 
-/** @param file whose `source` it is: its name tells how comments begin */
+/** @param file the source's file name, which determines the comment syntax */
 export function commentsIn(source: string, language: Language, file = 'exercise.ts'): string {
   const mark = markOf(file);
   const chinese = String.raw`^[ \t]*(?:${mark})zh-cn.*\n`;

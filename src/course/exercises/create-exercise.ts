@@ -1,4 +1,4 @@
-/** Puts a lab's exercise into a workspace: the file as it is given, and beside it what makes it TypeScript. */
+/** Creates a lab's exercise in a workspace, with the starter code and a TypeScript project configuration. */
 
 import { constants, existsSync } from 'node:fs';
 import { copyFile, mkdir, stat, writeFile } from 'node:fs/promises';
@@ -14,28 +14,29 @@ import { refreshTypes } from './install-types.ts';
 import { starterOf } from './starter-code.ts';
 import { checkInside } from './workspace-boundary.ts';
 
-/** Where the package has what is put. */
+/** The package files from which exercises are created. */
 export interface ExerciseSources {
-  /** Folder of the labs. */
+  /** The labs folder. */
   readonly labs: string;
-  /** Folder of the types. */
+  /** The folder of type declarations. */
   readonly types: string;
-  /** Of the comments. */
+  /** The language of the comments. */
   readonly language: Language;
 }
 
 export interface EnsuredExercise {
-  /** The learner's file, an absolute path. */
+  /** Absolute path of the learner's file. */
   readonly file: string;
-  /** It was not there before. */
+  /** Whether the file was newly created. */
   readonly created: boolean;
 }
 
 /**
- * Beside the exercise: what makes it TypeScript, and what keeps the formatters and linters of the learner's own repository away from
- * it; each laid out as all of them want it.
- * Source: docs/options.md of github.com/prettier/prettier, https://biomejs.dev/guides/big-projects/, and for ESLint, in which the nearest
- * one counts from version 10 on, docs/src/use/migrate-to-10.0.0.md of github.com/eslint/eslint
+ * Files written next to the exercise. They configure TypeScript and exclude the folder from the formatters and linters
+ * in the learner's repository. Each file is formatted in a way that all of those tools accept.
+ * Sources: docs/options.md in github.com/prettier/prettier, https://biomejs.dev/guides/big-projects/, and
+ * docs/src/use/migrate-to-10.0.0.md in github.com/eslint/eslint (since version 10, ESLint uses the nearest
+ * configuration file).
  */
 const companions: Readonly<Record<string, string>> = {
   'package.json': `{
@@ -78,23 +79,24 @@ const companions: Readonly<Record<string, string>> = {
 };
 
 /**
- * Makes sure that a lab's exercise is in the workspace. A file that exists is never changed.
+ * Ensures that a lab's exercise exists in the workspace. Never overwrites an existing file.
  * @param workspace an absolute path
- * @param extension of the language that it is to be in, '.py'; by default that of the file which is there, else TypeScript
- * @throws HumanError 'outside-workspace' when a link leads out of the workspace, 'not-a-file', 'not-writable', 'no-exercise'
+ * @param extension selects the language, such as '.py'; defaults to the language of the existing file, or TypeScript
+ * @throws HumanError 'outside-workspace' if a symbolic link points outside the workspace.
+ * @throws HumanError 'not-a-file', 'not-writable' or 'no-exercise' if the exercise cannot be created.
  */
 export async function ensureExercise(
   workspace: string,
   lab: LabInfo,
-  given: ExerciseSources,
+  source: ExerciseSources,
   extension?: string,
 ): Promise<EnsuredExercise> {
   const folder = exerciseFolder(workspace);
   const file = exerciseFile(workspace, lab.id, extension);
   await checkInside(workspace, file);
   try {
-    await ensureTypes(workspace, folder, given.types);
-    const created = !existsSync(file) && (await writeNew(file, exerciseOf(file, lab, given)));
+    await ensureTypes(workspace, folder, source.types);
+    const created = !existsSync(file) && (await writeNew(file, exerciseOf(file, lab, source)));
     if (!(await stat(file)).isFile()) throw notAFile(file);
     return { file, created };
   } catch (error) {
@@ -103,44 +105,47 @@ export async function ensureExercise(
 }
 
 /**
- * Makes sure that code in a folder of the workspace is TypeScript that knows what labs hand in. A file that exists is never changed.
- * @param folder in the workspace itself, an absolute path
- * @throws HumanError 'outside-workspace'; whatever the disk says
+ * Sets up a folder as a TypeScript project with the lab API's types. Never overwrites an existing configuration file.
+ * @param folder an absolute path inside the workspace
+ * @throws HumanError 'outside-workspace', or a file system error.
  */
 export async function ensureTypes(workspace: string, folder: string, types: string): Promise<void> {
-  const places = [...Object.keys(companions), 'node_modules', join('node_modules', 'distributed-lab')];
-  for (const place of places) await checkInside(workspace, join(folder, place));
+  const paths = [...Object.keys(companions), 'node_modules', join('node_modules', 'distributed-lab')];
+  for (const path of paths) await checkInside(workspace, join(folder, path));
   await mkdir(folder, { recursive: true });
   for (const [name, content] of Object.entries(companions)) await writeNew(join(folder, name), content);
   await refreshTypes(folder, types);
 }
 
 /**
- * Puts the exercise as it is given in the place of the learner's file, which is kept beside it.
- * @returns the path of the kept file, `<lab>.<n>.bak.ts`
- * @throws HumanError as {@link ensureExercise}
+ * Backs up the learner's file, then replaces it with the starter code.
+ * @returns the path of the backup, `<lab>.<n>.bak.ts`
+ * @throws the same errors as {@link ensureExercise}.
  */
-export async function restoreStarter(workspace: string, lab: LabInfo, given: ExerciseSources): Promise<string> {
-  const { file } = await ensureExercise(workspace, lab, given);
+export async function restoreStarter(workspace: string, lab: LabInfo, source: ExerciseSources): Promise<string> {
+  const { file } = await ensureExercise(workspace, lab, source);
   try {
-    const fresh = exerciseOf(file, lab, given);
-    const kept = await keep(file);
+    const fresh = exerciseOf(file, lab, source);
+    const backup = await backUp(file);
     await writeFile(file, fresh);
-    return kept;
+    return backup;
   } catch (error) {
     throw error instanceof HumanError ? error : notWritable(exerciseFolder(workspace), error);
   }
 }
 
-/** What the learner's file begins as. @throws HumanError 'no-exercise' when the lab has none in its language */
+/**
+ * Returns the starter code for the learner's file.
+ * @throws HumanError 'no-exercise' if the lab has no starter code in the file's language.
+ */
 function exerciseOf(file: string, lab: LabInfo, { labs, language }: ExerciseSources): string {
   const extension = extensionOf(file);
-  const given = resolve(labs, lab.exercise.file.replace(/\.ts$/, extension));
-  if (!existsSync(given)) throw noExercise(lab.id, extension);
-  return commentsIn(starterOf(given, labs), language, given);
+  const source = resolve(labs, lab.exercise.file.replace(/\.ts$/, extension));
+  if (!existsSync(source)) throw noExercise(lab.id, extension);
+  return commentsIn(starterOf(source, labs), language, source);
 }
 
-async function keep(file: string): Promise<string> {
+async function backUp(file: string): Promise<string> {
   for (let n = 1; ; n++) {
     const extension = extname(file);
     const copy = join(dirname(file), `${basename(file, extension)}.${n}.bak${extension}`);
@@ -148,33 +153,33 @@ async function keep(file: string): Promise<string> {
       await copyFile(file, copy, constants.COPYFILE_EXCL);
       return copy;
     } catch (error) {
-      if (!isThere(error)) throw error;
+      if (!alreadyExists(error)) throw error;
     }
   }
 }
 
-/** Whether the file was made; one that is there stays as it is. */
+/** Writes the file unless it already exists, and returns whether it was created. */
 async function writeNew(file: string, content: string): Promise<boolean> {
   try {
     await writeFile(file, content, { flag: 'wx' });
     return true;
   } catch (error) {
-    if (isThere(error)) return false;
+    if (alreadyExists(error)) return false;
     throw error;
   }
 }
 
-function isThere(error: unknown): boolean {
+function alreadyExists(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'EEXIST';
 }
 
 function noExercise(lab: string, extension: string): HumanError {
   return new HumanError(
     'no-exercise',
-    text(`${lab} has no exercise that begins as a ${extension} file.`, `${lab} 没有 ${extension} 的练习模板。`),
+    text(`${lab} has no starter code for ${extension} files.`, `${lab} 没有 ${extension} 的练习模板。`),
     text(
-      'Write the file yourself: docs/programs.md says what the lab asks it.',
-      '可以自己写这个文件：docs/programs.md 说明了实验会问它什么。',
+      'Create the file yourself. See docs/programs.md for the requests that it must handle.',
+      '可以自己编写这个文件：docs/programs.md 说明了它需要处理哪些请求。',
     ),
   );
 }
@@ -183,7 +188,7 @@ function notAFile(file: string): HumanError {
   return new HumanError(
     'not-a-file',
     text(`${file} is not a file.`, `${file} 不是文件。`),
-    text('Give it another name, then open the exercise again.', '请给它换个名字，再重新打开练习。'),
+    text('Rename it, then open the exercise again.', '请给它换个名字，再重新打开练习。'),
   );
 }
 
@@ -191,7 +196,7 @@ function notWritable(folder: string, cause: unknown): HumanError {
   const why = errorMessage(cause);
   return new HumanError(
     'not-writable',
-    text(`The exercise cannot be put into ${folder}: ${why}.`, `无法把练习放进 ${folder}：${why}。`),
+    text(`Cannot create the exercise in ${folder}: ${why}.`, `无法在 ${folder} 中创建练习：${why}。`),
     text('Make the folder writable, then open the exercise again.', '请确认该文件夹可写，再重新打开练习。'),
     { cause },
   );

@@ -1,4 +1,4 @@
-/** The file of the learner's progress: read and written whole, and backed up before anything in it is dropped. */
+/** Reads and writes the learner's progress file as a whole, and backs it up before discarding any of its content. */
 import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
@@ -15,44 +15,51 @@ import { checkInside } from './workspace-boundary.ts';
 
 export class ProgressFile {
   readonly #workspace: string;
-  readonly #setAside: (damaged: HumanError) => void;
+  readonly #onBackup: (damaged: HumanError) => void;
   readonly #enqueue = serialQueue();
 
   /**
    * @param workspace an absolute path
-   * @param setAside called after a backup was made, with the reason
+   * @param onBackup called with the reason after a backup is made
    */
-  constructor(workspace: string, setAside: (damaged: HumanError) => void) {
+  constructor(workspace: string, onBackup: (damaged: HumanError) => void) {
     this.#workspace = workspace;
-    this.#setAside = setAside;
+    this.#onBackup = onBackup;
   }
 
-  /** Looked for each time: the folder may be renamed while the window is open. */
+  /** Resolves the path on each access, because the folder may be renamed while the window is open. */
   get #file(): string {
     return join(exerciseFolder(this.#workspace), 'progress.json');
   }
 
-  /** What was done in a lab. @throws HumanError 'no-progress' when the file cannot be read; 'outside-workspace', 'file-too-large', 'file-too-deep' */
+  /**
+   * Returns the learner's progress in a lab.
+   * @throws HumanError 'no-progress' if the file cannot be read.
+   * @throws HumanError 'outside-workspace', 'file-too-large' or 'file-too-deep' if the file is rejected.
+   */
   async read(lab: string): Promise<LabProgress> {
     return this.#enqueue(async () => labOf((await this.#read()).progress, lab));
   }
 
   /**
-   * Changes what was done in a lab; a change that changes nothing writes nothing.
-   * @returns what it is now
-   * @throws HumanError as {@link read}
+   * Updates a lab's progress. The file is written only if the progress has changed.
+   * @returns the updated progress
+   * @throws the same errors as {@link read}.
    */
-  async change(lab: string, by: (before: LabProgress) => LabProgress): Promise<LabProgress> {
+  async change(lab: string, update: (before: LabProgress) => LabProgress): Promise<LabProgress> {
     return this.#enqueue(async () => {
       const { progress: all, hasExtras } = await this.#read();
       const before = labOf(all, lab);
-      const after = by(before);
+      const after = update(before);
       if (after !== before) await this.#write({ ...all, labs: { ...all.labs, [lab]: after } }, hasExtras);
       return after;
     });
   }
 
-  /** Forgets what was done in a lab. @throws HumanError as {@link read} */
+  /**
+   * Deletes a lab's progress.
+   * @throws the same errors as {@link read}.
+   */
   async forget(lab: string): Promise<void> {
     await this.#enqueue(async () => {
       const { progress: all, hasExtras } = await this.#read();
@@ -73,10 +80,10 @@ export class ProgressFile {
     const recovered = recoverProgress(json);
     const isGuessed = guessEncoding(bytes) !== encodingOf(bytes);
     if (!recovered.damage) return { ...recovered, hasExtras: recovered.hasExtras || isGuessed };
-    const kept = await this.#backUp('damaged');
-    // Saved at once, so that the damage is reported only once.
+    const backup = await this.#backUp('damaged');
+    // Save immediately, so that the damage is reported only once.
     await this.#write(recovered.progress);
-    this.#setAside(damaged(kept, recovered.damage));
+    this.#onBackup(damaged(backup, recovered.damage));
     return { progress: recovered.progress };
   }
 
@@ -84,19 +91,19 @@ export class ProgressFile {
   async #backUp(reason: 'damaged' | 'edited'): Promise<string> {
     const date = new Date().toISOString().slice(0, 10);
     for (let n = 1; ; n++) {
-      const kept = this.#file.replace(/\.json$/, `.${reason}-${date}${n === 1 ? '' : `-${n}`}.json`);
+      const backup = this.#file.replace(/\.json$/, `.${reason}-${date}${n === 1 ? '' : `-${n}`}.json`);
       try {
-        await copyFile(this.#file, kept, constants.COPYFILE_EXCL);
-        return kept;
+        await copyFile(this.#file, backup, constants.COPYFILE_EXCL);
+        return backup;
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw unusable(this.#file, error);
       }
     }
   }
 
-  /** Beside it first and then in its place: whoever reads it, also after a crash, finds a whole file. */
+  /** Writes a temporary file and renames it, so that readers never see a partial file, even after a crash. */
   async #write(progress: Progress, hasExtras = false): Promise<void> {
-    if (hasExtras) this.#setAside(extrasDropped(await this.#backUp('edited')));
+    if (hasExtras) this.#onBackup(extrasDropped(await this.#backUp('edited')));
     const next = `${this.#file}.${randomBytes(4).toString('hex')}`;
     try {
       await mkdir(exerciseFolder(this.#workspace), { recursive: true });
@@ -115,12 +122,12 @@ function labOf({ labs }: Progress, lab: string): LabProgress {
   return (Object.hasOwn(labs, lab) && labs[lab]) || untouched;
 }
 
-function damaged(kept: string, why: Text): HumanError {
+function damaged(backup: string, why: Text): HumanError {
   return new HumanError(
     'damaged-progress',
     text(
-      `progress.json was damaged (${why.en}). The original is kept as ${kept}.`,
-      `progress.json 已损坏（${why['zh-cn']}），原文件保留为 ${kept}。`,
+      `progress.json was damaged (${why.en}). The original was saved as ${backup}.`,
+      `progress.json 已损坏（${why['zh-cn']}），原文件保留为 ${backup}。`,
     ),
     text(
       'The readable entries were recovered. If any are missing, copy them from the original.',
@@ -129,12 +136,12 @@ function damaged(kept: string, why: Text): HumanError {
   );
 }
 
-function extrasDropped(kept: string): HumanError {
+function extrasDropped(backup: string): HumanError {
   return new HumanError(
     'edited-progress',
     text(
-      `progress.json is saved as UTF-8, without comments or duplicate keys. Your version is kept as ${kept}.`,
-      `progress.json 以 UTF-8 编码保存，不保留注释和重复的键。你编辑的版本保留为 ${kept}。`,
+      `progress.json is saved as UTF-8, without comments or duplicate keys. Your version is kept as ${backup}.`,
+      `progress.json 以 UTF-8 编码保存，不保留注释和重复的键。你编辑的版本保留为 ${backup}。`,
     ),
     text('To keep a note in the file, add a field such as "note".', '如需在文件中保留备注，请添加字段，例如 "note"。'),
   );
@@ -144,8 +151,8 @@ function unusable(file: string, cause: unknown): HumanError {
   const why = errorMessage(cause);
   return new HumanError(
     'no-progress',
-    text(`Your progress cannot be kept in ${file}: ${why}.`, `无法把进度保存到 ${file}：${why}。`),
-    text('Make it a file that can be read and written.', '请确认它是可以读写的文件。'),
+    text(`Cannot save your progress to ${file}: ${why}.`, `无法把进度保存到 ${file}：${why}。`),
+    text('Check that it is a readable and writable file.', '请确认它是可以读写的文件。'),
     { cause },
   );
 }

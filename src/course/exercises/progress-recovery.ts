@@ -34,7 +34,10 @@ function combine(parts: readonly Progress[]): Progress {
   return Object.assign({}, ...parts, { labs });
 }
 
-/** The text with one side of each conflict. @param marker the character of the line that starts that side */
+/**
+ * Returns the text with only one side of each merge conflict.
+ * @param marker the conflict marker character that starts that side
+ */
 function conflictSide(json: string, marker: '<' | '='): string {
   let section = '>';
   const lines = json.split('\n').filter((line) => {
@@ -72,7 +75,7 @@ function recoverDocument(json: string): Recovered {
   return { hasExtras: contentLength(json) > contentLength(JSON.stringify(value)), ...validEntries(value) };
 }
 
-/** Makes a document of each lab, so that a missing or extra brace cannot affect the labs after it. */
+/** Splits the text into one document per lab, so that a missing or extra brace cannot affect later labs. */
 function splitByLab(json: string): string[] {
   const plain = json.slice(0, maxRepairLength).replace(token, (found) => {
     if (found.startsWith('/')) return ' ';

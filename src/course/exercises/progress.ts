@@ -1,5 +1,5 @@
 /**
- * What the learner has done, as it stands in `distributed-lab/progress.json`:
+ * The learner's progress, as stored in `.distributed-lab/progress.json`:
  *
  *     {
  *       "labs": {
@@ -12,13 +12,13 @@
  *       }
  *     }
  *
- * The file is the learner's: it can be committed and changed by hand, and what is not ours in it is kept.
+ * Learners can commit this file and edit it by hand. Unknown fields are preserved.
  */
 import * as v from 'valibot';
 
 export const byHand = 'marked by hand';
 
-/** Only the presence of a date matters, so any numeric spelling is accepted and kept as written. */
+/** Only the presence of a date matters, so any numeric format is accepted and kept as written. */
 const datePattern = /^(?:\d{1,4}[-/.年] ?\d{1,2}[-/.月] ?\d{1,4}|\d{8})/;
 const date = v.pipe(v.string(), v.trim(), v.regex(datePattern));
 const dateOrMark = v.pipe(
@@ -37,11 +37,11 @@ const unquoted = v.pipe(
 const notArray = v.custom<object>((json) => !Array.isArray(json));
 
 const labProgress = v.looseObject({
-  /** By the scene's id: when it first passed with the learner's code (ISO 8601), or that it was marked. */
+  /** For each scene ID, the time when the learner's code first passed (ISO 8601), or {@link byHand}. */
   scenes: v.optional(v.pipe(notArray, v.record(v.string(), dateOrMark)), {}),
-  /** When the code first held at every place between two commands. */
+  /** The time when the code first passed at every injection point. */
   places: v.optional(date),
-  /** How many hints were asked for. */
+  /** Number of hints revealed. */
   hints: v.optional(v.pipe(unquoted, v.number(), v.integer(), v.minValue(0)), 0),
   solutionSeen: v.optional(v.pipe(unquoted, v.boolean()), false),
 });
@@ -53,26 +53,26 @@ export const progressSchema = v.pipe(
 );
 export type Progress = v.InferOutput<typeof progressSchema>;
 
-/** Of a lab that nothing was done in. */
+/** The progress of a lab that the learner has not started. */
 export const untouched: LabProgress = { scenes: {}, hints: 0, solutionSeen: false };
 
 export function formatProgress(progress: Progress): string {
   return `${JSON.stringify(progress, null, 2)}\n`;
 }
 
-/** With the scene passed at a time; the first time stays. */
+/** Returns the progress with the scene recorded as passed. The time of an earlier pass is preserved. */
 export function withPass(lab: LabProgress, scene: string, at: Date): LabProgress {
   const known = lab.scenes[scene];
   if (known !== undefined && known !== byHand) return lab;
   return { ...lab, scenes: { ...lab.scenes, [scene]: at.toISOString() } };
 }
 
-/** With the code having held at every place at a time; the first time stays. */
+/** Returns the progress with the fault search recorded as passed. The time of an earlier pass is preserved. */
 export function withSearchPass(lab: LabProgress, at: Date): LabProgress {
   return lab.places === undefined ? { ...lab, places: at.toISOString() } : lab;
 }
 
-/** With the scene marked as done by hand, or, where it is, without the mark. A scene that passed stays as it is. */
+/** Toggles whether the scene is manually marked as done. A scene that has passed is unaffected. */
 export function withMark(lab: LabProgress, scene: string): LabProgress {
   const { [scene]: known, ...others } = lab.scenes;
   if (known === undefined) return { ...lab, scenes: { ...lab.scenes, [scene]: byHand } };

@@ -1,16 +1,19 @@
 /**
- * An exercise in Go, Java or Python, as one file that runs. It is made of the task, which is the first comment of the lab's
- * `exercise.ts`; of the lab's own code in that language; and of the frames that a line `//use redis lock` names there, which
- * connect and speak the protocol, and are the same in all labs.
+ * Assembles a Go, Java or Python exercise into one runnable file. The file combines the task (the first comment in the
+ * lab's `exercise.ts`), the lab's code in that language, and the frames listed on a line such as `//use redis lock`.
+ * Frames are boilerplate shared by all labs, which connects to the servers and implements the protocol.
  */
 import { readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 
 interface Syntax {
   readonly comment: string;
-  /** Between two declarations. */
+  /** Separator between declarations. */
   readonly gap: string;
-  /** What stands between the task and the code. @param imports a line each, sorted */
+  /**
+   * Returns the header that goes between the task and the code.
+   * @param imports sorted import lines
+   */
   head(imports: readonly string[]): string;
 }
 
@@ -24,19 +27,19 @@ const syntaxes: Readonly<Record<string, Syntax>> = {
   '.py': {
     comment: '#',
     gap: '\n\n\n',
-    head: (imports) => grouped(lastly(imports, /^from/).flat(), /kazoo|psycopg|redis/),
+    head: (imports) => grouped(partition(imports, /^from/).flat(), /kazoo|psycopg|redis/),
   },
 };
 
-/** The extension of each language that exercises are given in, by the name that people call it by. */
+/** File extensions of the languages that have starter code, by language name. */
 export const starterLanguages = { go: '.go', java: '.java', python: '.py' } as const;
 
 const importLine = /^(?:import|from) .*\n/gm;
 
 /**
- * With the comments of both languages. A file that uses no frame is whole as it is.
- * @param file the lab's `exercise.go`
- * @param labs the folder of our labs
+ * Returns the starter code with both English and Chinese comments. A file that uses no frames is returned unchanged.
+ * @param file the lab's exercise file, such as `exercise.go`
+ * @param labs the built-in labs folder
  */
 export function starterOf(file: string, labs: string): string {
   const extension = extname(file);
@@ -58,14 +61,14 @@ export function starterOf(file: string, labs: string): string {
 const read = (file: string): string => readFileSync(file, 'utf8');
 const codeOf = (source: string): string => source.replace(importLine, '').trim();
 
-/** The other lines, and those that match. */
-function lastly(lines: readonly string[], pattern: RegExp): string[][] {
+/** Splits the lines into those that do not match the pattern, followed by those that do. */
+function partition(lines: readonly string[], pattern: RegExp): string[][] {
   return [false, true].map((matches) => lines.filter((line) => pattern.test(line) === matches));
 }
 
-/** The language's own, an empty line, then libraries. */
+/** Lists standard library imports, then a blank line, then third-party imports. */
 function grouped(imports: readonly string[], library: RegExp): string {
-  return lastly(imports, library)
+  return partition(imports, library)
     .map((lines) => lines.join('\n'))
     .join('\n\n');
 }

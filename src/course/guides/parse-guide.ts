@@ -9,13 +9,13 @@ export interface Guide {
   readonly title: string;
   /** The first paragraph under the title. */
   readonly summary: string;
-  /** Why the reference holds: the line that is quoted, with `>`, before the first scene. */
+  /** The explanation of why the reference passes, from the block quote before the first scene. */
   readonly why?: string;
-  /** By the scene's id, from headings such as `## The wrong release {#wrong-release look=A,redis}`. */
+  /** Scenes by ID, from headings such as `## Lock holder crash {#crash look=A,redis}`. */
   readonly scenes: ReadonlyMap<string, GuideScene>;
-  /** The section `{#exercise}`: its first paragraph, and each of its `###` parts as a hint. */
+  /** The `{#exercise}` section. Its first paragraph is the task, and each `###` subsection is a hint. */
   readonly exercise: { readonly text: string; readonly hints: readonly string[] };
-  /** The section `{#interview}`; absent: this guide has none. */
+  /** The `{#interview}` section, if the guide has one. */
   readonly card?: Card;
   readonly words: number;
 }
@@ -26,38 +26,44 @@ interface GuideScene {
   readonly look?: string[];
 }
 
-/** What is asked in an interview: the question (quoted, with `>`), the answer below it, and each `###` part as a question that follows. */
+/**
+ * An interview card: a question in a block quote, the answer below it, and a follow-up question in each `###`
+ * subsection.
+ */
 export interface Card {
   readonly question: string;
   readonly answer: string;
   readonly next: readonly FollowUp[];
 }
 
-/** Its heading ends with the scene that shows the answer: `{scene=crash}`, `{lab=redis-lock scene=crash client=naive}`. */
+/**
+ * A follow-up question. Its heading ends with the scene that demonstrates the answer, such as `{scene=crash}` or
+ * `{lab=redis-lock scene=crash client=naive}`.
+ */
 export interface FollowUp {
   readonly question: string;
   readonly answer: string;
-  /** Absent: the guide's own. */
+  /** Defaults to the guide's own lab. */
   readonly lab?: string;
   readonly scene: string;
-  /** Absent: the lab's first. */
+  /** Defaults to the lab's first client, or to 'naive' for a scene in another lab. */
   readonly client?: string;
 }
 
 const files: Readonly<Record<Language, string>> = { en: 'guide.md', 'zh-cn': 'guide.zh-cn.md' };
 
-/** Name of a lab's guide in a language, relative to the lab's folder. */
+/** Returns the file name of the guide in a language, relative to the lab's folder. */
 export function guideFile(language: Language): string {
   return files[language];
 }
 
 /**
- * Takes a guide apart. A scene's text for the panel is the first paragraph below its heading.
- * @throws HumanError 'bad-guide' when there is no title or a scene has no text
+ * Parses a guide. The first paragraph under a scene's heading becomes its text in the panel.
+ * @throws HumanError 'bad-guide' if the title is missing or a scene has no text.
  */
 export function parseGuide(markdown: string, name: string): Guide {
   const title = /^# +(.+?) *$/m.exec(markdown)?.[1];
-  if (!title) throw badGuide(`${name}: no title`, `${name}：没有标题`);
+  if (!title) throw badGuide(`${name}: the title is missing`, `${name}：没有标题`);
   const [head = '', ...sections] = markdown.split(/^## /m);
   const scenes = new Map<string, GuideScene>();
   let exercise = { text: '', hints: [] as string[] };
@@ -91,37 +97,40 @@ export function parseGuide(markdown: string, name: string): Guide {
 }
 
 function parseCard(section: string, name: string): Card {
-  const [asked = '', ...parts] = section.split(/^### /m);
-  const question = /^> *(.+)$/m.exec(asked)?.[1];
-  if (!question) throw badGuide(`${name}: no question`, `${name}：没有问题`);
+  const [main = '', ...parts] = section.split(/^### /m);
+  const question = /^> *(.+)$/m.exec(main)?.[1];
+  if (!question) throw badGuide(`${name}: the question is missing`, `${name}：缺少面试题`);
   const next = parts.map((part): FollowUp => {
-    const [, words, given = ''] = /^(.+?) *\{([^}]*)\} *$/.exec(part.split('\n', 1)[0] ?? '') ?? [];
-    const { lab, scene, client } = Object.fromEntries(given.split(/ +/).map((pair) => pair.split('=', 2)));
+    const [, words, attributes = ''] = /^(.+?) *\{([^}]*)\} *$/.exec(part.split('\n', 1)[0] ?? '') ?? [];
+    const { lab, scene, client } = Object.fromEntries(attributes.split(/ +/).map((pair) => pair.split('=', 2)));
     if (!words || !scene) {
-      throw badGuide(`${name}: a question without a {scene=…}`, `${name}：有个追问没有写 {scene=…}`);
+      throw badGuide(`${name}: a follow-up question has no {scene=…} attribute`, `${name}：有个追问没有写 {scene=…}`);
     }
     const answer = firstParagraph(part, `${name}: ${words}`);
     return { question: words, answer, ...(lab ? { lab } : {}), scene, ...(client ? { client } : {}) };
   });
-  return { question, answer: firstParagraph(asked.slice(asked.indexOf(question)), name), next };
+  return { question, answer: firstParagraph(main.slice(main.indexOf(question)), name), next };
 }
 
-/** @throws HumanError 'bad-guide', also when there is none; 'not-unicode', 'file-too-large' */
+/**
+ * @throws HumanError 'bad-guide' if the guide is missing or invalid.
+ * @throws HumanError 'not-unicode' or 'file-too-large' if the file is rejected.
+ */
 export async function readGuide(folder: string, language: Language): Promise<Guide> {
   const file = join(folder, guideFile(language));
   const markdown = await readUserFile(file).catch((error: NodeJS.ErrnoException) => {
     if (error instanceof HumanError) throw error;
     throw badGuide(`${file} cannot be read (${error.code})`, `无法读取 ${file}（${error.code}）`);
   });
-  // A Mac's Option and space give one that does not break, and behind '#' it makes no heading.
+  // Option+Space on a Mac types a non-breaking space, which is not valid after the '#' of a heading.
   return parseGuide(decodeText(markdown, file).replaceAll('\u00a0', ' '), file);
 }
 
-/** What is wrong with a guide; neither text ends with a full stop. */
+/** Returns the error for an invalid guide. Pass both messages without a final period. */
 export function badGuide(en: string, zhCn: string): HumanError {
   const next = text(
-    'Both guides need a title, each scene with a text, and an exercise with the same hints.',
-    '两份指南都要有标题、每个场景的文字，以及提示数目相同的练习。',
+    'Both guides need a title, a description for each scene, and an exercise with the same number of hints.',
+    '两份指南都要有标题、每个场景的说明，以及提示数目相同的练习。',
   );
   return new HumanError('bad-guide', text(`${en}.`, `${zhCn}。`), next);
 }
@@ -133,7 +142,7 @@ function firstParagraph(section: string, name: string): string {
     .join('\n')
     .trim()
     .split(/\n\s*\n/, 1)[0];
-  if (!paragraph) throw badGuide(`${name}: no text`, `${name}：没有文字`);
-  // A line break inside a Chinese paragraph is no space.
+  if (!paragraph) throw badGuide(`${name}: the heading has no text below it`, `${name}：标题下没有正文`);
+  // A line break between Chinese characters must not become a space.
   return paragraph.replace(/([\u2e80-\uffef])\n(?=[\u2e80-\uffef])/g, '$1').replace(/\n/g, ' ');
 }

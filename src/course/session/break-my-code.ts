@@ -1,4 +1,7 @@
-/** Break My Code: searches a lab's plan, then replays the failure so that the learner can watch it and has its history. */
+/**
+ * Break My Code: runs a lab's fault search, then replays any failure so that the learner can watch it and open its
+ * history.
+ */
 import { rm } from 'node:fs/promises';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { PlanRunner } from '../../engine/run/plan-runner.ts';
@@ -67,7 +70,7 @@ async function replay(
   const scene = scheduledScene(search, minimized);
   options.onFound(scene, failureSceneInfo(namesOf(scene.processes), result.shrunk));
   for (let of = 1; of <= times; of++) {
-    progress?.(text(`Playback ${of}.`, `第 ${of} 次重放。`), 1);
+    progress?.(text(`Replaying the failure (attempt ${of}).`, `第 ${of} 次重放。`), 1);
     const { verdict, file } = await presenter.runLive({ ...runRequestOf(lab, scene, code), signal });
     if (!isFailure(verdict)) await rm(file, { force: true });
     signal.throwIfAborted();

@@ -1,4 +1,4 @@
-/** The servers of a lab session. Starts them as the settings say, and replaces them when the settings change. */
+/** The servers of a lab session. Starts them according to the settings, and replaces them when the settings change. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { PlanRunner } from '../../engine/run/plan-runner.ts';
@@ -20,7 +20,7 @@ export class LabServers {
   readonly runner: PlanRunner;
   /** Changes take effect at the next {@link start}. */
   settings: Settings = parseSettings({});
-  /** The settings that the running servers follow. */
+  /** The settings that the running servers were started with. */
   #applied: Settings = this.settings;
   readonly #options: LabServersOptions;
   readonly #servers: ServerSet;
@@ -34,12 +34,12 @@ export class LabServers {
     this.#servers = this.runner.servers;
   }
 
-  /** Whether external servers are in use that the settings no longer name. They must not be touched. */
+  /** Whether the external servers in use no longer match the settings. Such servers must not be touched. */
   get outdated(): boolean {
     return this.#servers.runtime?.kind === 'external' && !sameServers(this.#applied, this.settings);
   }
 
-  /** Starts those of the lab's servers that are not running. */
+  /** Starts any of the lab's servers that are not running. */
   async start({ services }: Lab, signal: AbortSignal, progress: (progress: Progress) => void): Promise<void> {
     if (!sameServers(this.#applied, this.settings)) await this.runner.close();
     this.#applied = this.settings;

@@ -1,4 +1,6 @@
-/** A lab session, as used by the editor and the CLI: the open lab, its runs and searches, and the view of them. */
+/**
+ * A lab session, as used by the editor and the CLI. It manages the open lab, its runs and searches, and the view state.
+ */
 
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { RunRequest } from '../../engine/run/run.ts';
@@ -70,7 +72,8 @@ export class LabSession {
   }
 
   /**
-   * Takes new settings; the next `open` replaces servers that no longer match them. Runs on such external servers end at once.
+   * Stores new settings. The next `open` replaces servers that no longer match them. If those servers are external,
+   * their runs are canceled immediately.
    * @throws HumanError 'bad-setting'
    */
   configure(raw: unknown): void {
@@ -105,8 +108,8 @@ export class LabSession {
 
   /**
    * Aborts all runs, opens a lab and starts its servers.
-   * @param results from the last time that the lab was open
-   * @throws HumanError 'unknown-lab', 'server-too-old', or the runtime's; the signal's reason when aborted
+   * @param results the results from the last time that the lab was open
+   * @throws HumanError 'unknown-lab' or 'server-too-old', an error from the runtime, or the signal's abort reason.
    */
   async open(
     id: string,
@@ -143,22 +146,23 @@ export class LabSession {
     const { lab, scene, code } = this.#resolve(choice);
     const names = namesOf(scene.processes);
     if (debug && !names.includes(debug.process)) throw unknownId('client', debug.process, names);
-    return this.#start(code, signal, (runnable, ends) =>
-      this.#presenter.runLive({ ...runRequestOf(lab, scene, runnable, choice.faultless), signal: ends, debug }),
+    return this.#start(code, signal, (runnable, runSignal) =>
+      this.#presenter.runLive({ ...runRequestOf(lab, scene, runnable, choice.faultless), signal: runSignal, debug }),
     );
   }
 
   /**
-   * Aborts a live run, then runs a scene in parallel with other background runs. The first unexpected result is shown.
-   * @throws HumanError as {@link run}, and 'cancelled' when aborted; the signal's reason
+   * Aborts any live run, then runs a scene in parallel with other background runs. The first unexpected result is
+   * shown.
+   * @throws the same errors as {@link run}, and HumanError 'cancelled' or the signal's reason if aborted.
    */
   async runInBackground(choice: RunChoice, signal: AbortSignal): Promise<SavedRun> {
     if (this.#presenter.busy) await this.abort();
     const { lab, scene, code } = this.#resolve(choice);
-    return this.#startInBackground(code, signal, async (runnable, ends) => {
+    return this.#startInBackground(code, signal, async (runnable, runSignal) => {
       const request = runRequestOf(lab, scene, runnable, choice.faultless);
-      const run = await this.#servers.runner.run({ ...request, signal: ends });
-      ends.throwIfAborted();
+      const run = await this.#servers.runner.run({ ...request, signal: runSignal });
+      runSignal.throwIfAborted();
       if (!run.verdict.expected && !this.#shown) {
         this.#shown = true;
         this.#presenter.show(run);
@@ -168,8 +172,10 @@ export class LabSession {
   }
 
   /**
-   * Aborts all runs, then searches for faults that break the code. A failure is replayed live and becomes a scene of the lab.
-   * @throws HumanError 'no-search' if the lab has none; as {@link run}; if the code cannot run at all
+   * Aborts all runs, then searches for faults that break the code. A failure is replayed live and becomes a scene of
+   * the lab.
+   * @throws HumanError 'no-search' if the lab has no fault search.
+   * @throws HumanError if the code cannot run at all, or for the same reasons as {@link run}.
    */
   async search(
     { client, mine, program = mine }: CodeChoice,
@@ -189,8 +195,8 @@ export class LabSession {
       if (open) open.map = map;
     };
     const options = { ...limits, lab, search, progress, onStart, onFound: this.#addScene.bind(this) };
-    return this.#startInBackground(codeOf(lab, client, program), signal, (code, ends) =>
-      breakMyCode(this.#servers.runner, this.#presenter, { ...options, code, signal: ends }),
+    return this.#startInBackground(codeOf(lab, client, program), signal, (code, runSignal) =>
+      breakMyCode(this.#servers.runner, this.#presenter, { ...options, code, signal: runSignal }),
     );
   }
 
@@ -209,7 +215,7 @@ export class LabSession {
 
   /** Aborts all runs and searches, and waits until they have ended. */
   async abort(): Promise<void> {
-    this.#cancel(new HumanError('cancelled', text('The run was stopped before its end.', '运行在结束前被停止。')));
+    this.#cancel(new HumanError('cancelled', text('The run was stopped before it finished.', '运行在结束前被停止。')));
     await Promise.allSettled(this.#pending);
     await this.#servers.runner.stopIdleProcesses();
   }
@@ -226,12 +232,18 @@ export class LabSession {
     this.#publisher.update({ results: [], run: null });
   }
 
-  /** A digest of the data in the open lab's servers. @throws HumanError 'no-lab' */
+  /**
+   * Returns a digest of the data in the open lab's servers.
+   * @throws HumanError 'no-lab' if no lab is open.
+   */
   async fingerprint(): Promise<string> {
     return this.#servers.fingerprint(this.#lab());
   }
 
-  /** The connection URL of a running server, including its password. @throws HumanError 'not-ready' */
+  /**
+   * Returns a server's connection URL, including its password.
+   * @throws HumanError 'not-ready' if the server is not running.
+   */
   url(server: string): string {
     return this.#servers.url(server);
   }
@@ -256,15 +268,18 @@ export class LabSession {
     return resolved;
   }
 
-  /** Starts a task that `abort` cancels and waits for. It starts at once, unless the code needs an interpreter first. */
+  /**
+   * Starts a task that `abort` cancels and waits for. The task starts immediately, unless an interpreter has to be
+   * found first.
+   */
   async #start<T>(code: Code, signal: AbortSignal, task: Task<T>): Promise<T> {
     const { withInterpreter } = this.#options;
-    const ends = AbortSignal.any([signal, this.#cancellation.signal]);
+    const runSignal = AbortSignal.any([signal, this.#cancellation.signal]);
     const run = async (): Promise<T> => {
-      if (!withInterpreter || !languages.includes(extensionOf(code.file))) return task(code, ends);
-      const file = await withInterpreter(code.file, ends);
-      ends.throwIfAborted();
-      return task({ ...code, file }, ends);
+      if (!withInterpreter || !languages.includes(extensionOf(code.file))) return task(code, runSignal);
+      const file = await withInterpreter(code.file, runSignal);
+      runSignal.throwIfAborted();
+      return task({ ...code, file }, runSignal);
     };
     const running = run();
     this.#pending.add(running);
@@ -299,7 +314,7 @@ export class LabSession {
     this.#publisher.flush();
   }
 
-  /** The open lab, including the scene that a search added. */
+  /** Returns the open lab, including the scene that a search added. */
   #lab(): Lab {
     if (!this.#open) throw noLab();
     const { lab, found } = this.#open;

@@ -15,18 +15,18 @@ export interface SavedRun {
   readonly verdict: Verdict;
   /** Absolute path of the history. */
   readonly file: string;
-  /** ms */
+  /** Duration in milliseconds. */
   readonly duration: number;
-  /** What its clients have written. */
+  /** The clients' log output. */
   readonly output: readonly LogLine[];
 }
 
 export interface PresenterOptions extends Pick<RunOptions, 'services' | 'log'> {
-  /** Where histories are kept: a setting. */
+  /** Returns the configured history folder. */
   historyFolder(): string;
 }
 
-/** The maximum number of attempts at a live run that the machine is too busy for. */
+/** Maximum number of attempts at a live run when the machine is overloaded. */
 const attempts = 3;
 
 export class RunPresenter {
@@ -44,12 +44,15 @@ export class RunPresenter {
     return this.#run !== undefined;
   }
 
-  /** The live run's clock in nanoseconds, or -1 if there is none. */
+  /** Returns the live run's clock in nanoseconds, or -1 if there is no live run. */
   now(): number {
     return this.#run?.now() ?? -1;
   }
 
-  /** Injects or heals a fault in the live run. @throws HumanError 'no-such-fault' */
+  /**
+   * Injects or heals a fault in the live run.
+   * @throws HumanError 'no-such-fault'
+   */
   async fault(fault: FaultKind, target: string, on: boolean): Promise<void> {
     await this.#run?.fault(fault, target, on);
   }
@@ -120,7 +123,7 @@ export class RunPresenter {
     this.#publisher.flush();
   }
 
-  /** Latest result of each scene with each client, this one among them. */
+  /** Returns the latest result for each scene and client, including this new result. */
   #results(
     { scene, client }: RunRequest['label'],
     { outcome, reason, expected, figures }: Verdict,

@@ -1,4 +1,4 @@
-/** Servers that run and answer, and are too old for a lab. */
+/** Checks that the running servers are recent enough for a lab. */
 
 import type { ServerSet } from '../../engine/servers/server-set.ts';
 import type { LabInfo } from '../../protocol/catalogue.ts';
@@ -12,7 +12,7 @@ import { servers } from '../../servers/registry.ts';
 const newer: Record<RuntimeKind, (kind: ServerKind) => Text> = {
   processes: (kind) =>
     text(
-      `Install a newer one from ${servers[kind].executable.origin.home}, or choose the runtime "containers".`,
+      `Install a newer version from ${servers[kind].executable.origin.home}, or choose the "containers" runtime.`,
       `请从 ${servers[kind].executable.origin.home} 安装更新的版本，或把运行方式改为“containers”。`,
     ),
   containers: (kind) =>
@@ -22,19 +22,19 @@ const newer: Record<RuntimeKind, (kind: ServerKind) => Text> = {
     ),
   external: (kind) =>
     text(
-      `Give the address of a newer one in distributedLab.external.${kind}, or choose another runtime.`,
+      `Set distributedLab.external.${kind} to the address of a newer server, or choose another runtime.`,
       `请在 distributedLab.external.${kind} 中填写更新版本的地址，或换一种运行方式。`,
     ),
 };
 
-/** @throws HumanError 'server-too-old', when one of a lab's servers lacks what the lab uses */
+/** @throws HumanError 'server-too-old' if a server is older than the lab requires. */
 export function requireServerVersions(wanted: LabInfo['services'], services: ServerSet): void {
   for (const { id, node, version: needed = '' } of services.pick(wanted).values()) {
     if (!services.runtime || !isOlder(node.version, needed)) continue;
     throw new HumanError(
       'server-too-old',
       text(
-        `${id} is ${node.kind} ${node.version}, and this lab needs ${needed} or later.`,
+        `${id} is running ${node.kind} ${node.version}, but this lab needs ${needed} or later.`,
         `${id} 是 ${node.kind} ${node.version}，而这个实验需要 ${needed} 或更新版本。`,
       ),
       newer[services.runtime.kind](node.kind),

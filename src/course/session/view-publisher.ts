@@ -1,4 +1,4 @@
-/** Sends the view to whoever shows it: a snapshot on request, then numbered batches of changes. */
+/** Publishes the view state as a snapshot on request, followed by numbered batches of changes. */
 
 import type { HistoryEvent, RunHeader } from '../../protocol/history.ts';
 import {
@@ -11,8 +11,11 @@ import {
   type ViewMessage,
 } from '../../protocol/panel-state.ts';
 
-/** Between two batches, ms: two frames of a 60 Hz screen, since each is drawn when it comes, and drawing takes one. */
-const gap = 33;
+/**
+ * Minimum interval between batches in milliseconds. This is two frames at 60 Hz, because each batch is rendered on
+ * arrival and rendering takes one frame.
+ */
+const batchInterval = 33;
 
 export class ViewPublisher {
   readonly #send: (message: ViewMessage) => void;
@@ -21,10 +24,10 @@ export class ViewPublisher {
   #changes: Change[] = [];
   #seq = 0;
   #timer: NodeJS.Timeout | undefined;
-  /** When the last batch left, ms. */
-  #left = 0;
+  /** The time when the last batch was sent, in milliseconds. */
+  #lastSent = 0;
 
-  /** @param now the run's clock, ns; -1 when no run is under way */
+  /** @param now returns the run's clock in nanoseconds, or -1 if no run is in progress */
   constructor(now: () => number, send: (message: ViewMessage) => void) {
     this.#now = now;
     this.#send = send;
@@ -43,22 +46,22 @@ export class ViewPublisher {
   }
 
   events(events: readonly HistoryEvent[]): void {
-    // Its own array: the view keeps the events, the batch leaves with them.
+    // Copy the array, because the view and the pending batch keep the events after this call.
     this.#change({ type: 'events', events: [...events] });
   }
 
-  /** Sends the whole view; what was about to leave in a batch is in it. */
+  /** Sends the whole view, which includes any pending changes. */
   snapshot(): void {
     this.#discard();
     this.#send({ type: 'snapshot', seq: this.#seq, now: this.#now(), view: this.#view });
   }
 
-  /** Sends what has not left yet. */
+  /** Sends the pending changes. */
   flush(): void {
     const changes = this.#changes;
     this.#discard();
     if (changes.length === 0) return;
-    this.#left = performance.now();
+    this.#lastSent = performance.now();
     this.#send({ type: 'batch', seq: ++this.#seq, now: this.#now(), changes });
   }
 
@@ -71,7 +74,8 @@ export class ViewPublisher {
   #change(change: Change): void {
     this.#view = applyChange(this.#view, change);
     this.#changes.push(change);
-    // After a quiet moment it need not wait; what is changed in the same turn leaves with it.
-    this.#timer ??= setTimeout(() => this.flush(), Math.max(0, this.#left + gap - performance.now()));
+    // After an idle period, the batch is sent without delay. Changes made in the same event loop turn are sent
+    // together.
+    this.#timer ??= setTimeout(() => this.flush(), Math.max(0, this.#lastSent + batchInterval - performance.now()));
   }
 }

@@ -1,4 +1,4 @@
-/** What the proof of a lab is made of. */
+/** The claims that lab verification checks. */
 import { HumanError } from '../../protocol/errors.ts';
 import { type Text, text } from '../../protocol/text.ts';
 
@@ -14,13 +14,18 @@ export const claims = [
   'reset',
 ] as const;
 
-/** One thing that a lab says of itself, and whether it is so. */
+/** A claim about a lab, and whether verification confirmed it. */
 export interface Claim {
   /**
-   * readable: its files are in order. guides: both say the same. exercise: as given, it breaks a scene.
-   * solution: it holds. outcome: a client does what is said of it. cause: without its faults a scene is not violated.
-   * answer: a right one holds in every scene, a wrong one breaks in some.
-   * places: a search breaks no right code, and each answer that is kept for it. reset: the servers are as they were.
+   * - readable: The lab's files are valid.
+   * - guides: The English and Chinese guides match.
+   * - exercise: The starter code fails at least one scene.
+   * - solution: The solution passes.
+   * - outcome: A client has its expected outcome.
+   * - cause: A scene has no violation when its faults are disabled.
+   * - answer: A correct sample solution passes every scene, and an incorrect one fails at least one.
+   * - places: Correct code passes the fault search, and every sample solution in `answers/searched` fails it.
+   * - reset: A reset restores the servers to their initial state.
    */
   readonly claim: (typeof claims)[number];
   readonly scene?: string;
@@ -30,11 +35,13 @@ export interface Claim {
   readonly complete?: boolean;
   readonly seed?: number;
   readonly sentence: Text;
-  /** Absolute path of the history that shows it. */
+  /** Absolute path of the history that supports the result. */
   readonly history?: string;
 }
 
-/** A claim of an answer, which is refuted where that is no change of the solution. */
+/**
+ * Awaits a claim about a sample solution, and marks it as refuted if the sample's patch does not apply to the solution.
+ */
 export async function refuteIfPatchFails(
   about: Pick<Claim, 'claim' | 'client'>,
   claim: Promise<Claim>,

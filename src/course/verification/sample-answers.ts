@@ -1,6 +1,6 @@
 /**
- * What learners might hand in, kept in a lab's `answers/right`, `wrong` and `searched`: whole files (`.ts`), or changes of the
- * solution (`.diff`, as `diff -u` writes them).
+ * Sample solutions that learners might write, stored in a lab's `answers/right`, `answers/wrong` and
+ * `answers/searched`. Each is a complete file (`.ts`) or a patch against the solution (`.diff`, in `diff -u` format).
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join, parse, resolve } from 'node:path';
@@ -13,7 +13,7 @@ import { text } from '../../protocol/text.ts';
 import type { Lab } from '../lab.ts';
 
 export interface Answer {
-  /** 'wrong/fixed-value' */
+  /** The group and file name, such as 'wrong/fixed-value'. */
   readonly id: string;
   readonly kind: 'right' | 'wrong';
   /** Absolute path. */
@@ -24,7 +24,7 @@ export function answersOf(lab: Lab): Answer[] {
   return (['right', 'wrong'] as const).flatMap((kind) => answersIn(lab, kind, kind));
 }
 
-/** Wrong ones that a search has to find; no scene need. */
+/** Returns the incorrect sample solutions that the fault search must catch. They may pass every scene. */
 export function searchedAnswersOf(lab: Lab): Answer[] {
   return answersIn(lab, 'searched', 'wrong');
 }
@@ -35,50 +35,53 @@ function answersIn(lab: Lab, group: string, kind: Answer['kind']): Answer[] {
   return names.sort().map((name) => ({ id: `${group}/${parse(name).name}`, kind, file: join(folder, name) }));
 }
 
-/** The code of a file, or that of the solution with this change. @throws HumanError 'unfit-answer' */
+/**
+ * Returns the file's source code or, for a patch, the patched solution.
+ * @throws HumanError 'unfit-answer' if the patch does not apply or changes nothing.
+ */
 export function sourceOf(lab: Lab, file: string): string {
-  if (!isChange(file)) return read(file);
+  if (!isPatch(file)) return read(file);
   const solution = solutionOf(lab);
   const before = read(solution);
-  const after = changed(before, read(file));
+  const after = tryPatch(before, read(file));
   if (after !== false && after !== before) return after;
   const command = `diff -u ${basename(solution)} answer.ts`;
   throw new HumanError(
     'unfit-answer',
-    text(`${file} is no change of the solution as it is now.`, `${file} 无法应用到现在的参考答案上。`),
-    text(`Make it anew: ${command}`, `请重新生成：${command}`),
+    text(`The patch ${file} does not apply to the current solution.`, `${file} 无法应用到现在的参考答案上。`),
+    text(`Regenerate it: ${command}`, `请重新生成：${command}`),
   );
 }
 
 /**
- * Calls `use` with a runnable file. Patched solutions and built-in answers are written to a hidden file beside the solution,
- * so that their imports resolve and recordings contain no absolute paths.
+ * Calls `use` with a runnable file. Patched solutions and built-in sample solutions are written to a hidden file next
+ * to the solution, so that their imports resolve and recordings contain no absolute paths.
  * @throws HumanError 'unfit-answer'
  */
 export async function withAnswerFile<T>(lab: Lab, file: string, use: (file: string) => Promise<T>): Promise<T> {
-  if (!isChange(file) && !file.startsWith(labFixturesFolder)) return use(file);
+  if (!isPatch(file) && !file.startsWith(labFixturesFolder)) return use(file);
   const solution = solutionOf(lab);
-  const whole = join(dirname(solution), `.${basename(dirname(file))}.${parse(file).name}${extname(solution)}`);
+  const runnable = join(dirname(solution), `.${basename(dirname(file))}.${parse(file).name}${extname(solution)}`);
   const source = sourceOf(lab, file);
-  // What is there already may be a link that leads elsewhere.
-  rmSync(whole, { force: true });
-  writeFileSync(whole, source, { flag: 'wx' });
+  // Remove any existing file first, because it could be a symbolic link.
+  rmSync(runnable, { force: true });
+  writeFileSync(runnable, source, { flag: 'wx' });
   try {
-    return await use(whole);
+    return await use(runnable);
   } finally {
-    rmSync(whole, { force: true });
+    rmSync(runnable, { force: true });
   }
 }
 
-const isChange = (file: string): boolean => file.endsWith('.diff');
+const isPatch = (file: string): boolean => file.endsWith('.diff');
 const solutionOf = ({ exercise }: Lab): string => resolve(labsFolder, exercise.solution);
 const read = (file: string): string => decodeText(readUserFileSync(file), file).replaceAll('\r\n', '\n');
 
-function changed(source: string, change: string): string | false {
+function tryPatch(source: string, patch: string): string | false {
   try {
-    return applyPatch(source, change);
+    return applyPatch(source, patch);
   } catch {
-    // It is no diff, or one of several files.
+    // The patch is malformed or covers several files.
     return false;
   }
 }

@@ -1,4 +1,4 @@
-/** Proves a lab: that each of the things it says of itself is so, on real servers. */
+/** Verifies a lab by checking each of its claims against real servers. */
 
 import { resolve } from 'node:path';
 import { labsFolder } from '../../platform/package-paths.ts';
@@ -14,9 +14,9 @@ import { type Claim, refuteIfPatchFails } from './claim.ts';
 import { type Answer, answersOf, withAnswerFile } from './sample-answers.ts';
 import { verifySearch } from './verify-search.ts';
 
-/** What the code of an exercise may come to, besides a violation: it was not finished. */
+/** Verdict reasons that indicate incomplete code. Like a violation, they count as a failure. */
 const unfinished = ['threw', 'hung', 'operation-failed', 'scene-stuck'];
-/** How a scene ends that waits for what only its fault brings about. */
+/** Verdict reasons for a scene that waits for an event that only its fault would cause. */
 const stuck = ['scene-stuck', 'hung', 'operation-failed', 'timeout'];
 
 interface VerifyOptions extends Partial<Pick<SearchLimits, 'seed' | 'onAborted'>> {
@@ -24,10 +24,11 @@ interface VerifyOptions extends Partial<Pick<SearchLimits, 'seed' | 'onAborted'>
 }
 
 /**
- * Plays the lab with all code that it has, side by side, and tells claim by claim what came of it.
- * @param session one that offers the lab; it is opened here, and left open
- * @param seconds so long at the most each code is struck between its commands, where the lab can be searched; 0: not at all
- * @throws HumanError when the lab cannot be opened at all; the signal's reason when aborted
+ * Runs the lab's scenes in parallel with its clients, starter code, solution and sample solutions, and yields the
+ * result of each claim.
+ * @param session a session that includes the lab; this function opens the lab and leaves it open
+ * @param seconds time limit for each fault search, or 0 to skip the searches
+ * @throws HumanError if the lab cannot be opened, or the signal's reason if aborted.
  */
 export async function* verifyLab(
   lab: Lab,
@@ -39,29 +40,29 @@ export async function* verifyLab(
 ): AsyncGenerator<Claim> {
   yield guides(info);
   await session.open(lab.id, signal, (step) => progress(step.text));
-  // The servers may be those of the lab before.
+  // The servers may still contain data from the previous lab.
   await session.reset();
   const before = await session.fingerprint();
-  const over = new AbortController();
-  const ends = AbortSignal.any([signal, over.signal]);
+  const cancellation = new AbortController();
+  const runSignal = AbortSignal.any([signal, cancellation.signal]);
   const run = (scene: Scene, code: { client: string; mine?: string; faultless?: boolean }): Promise<SavedRun> =>
-    session.runInBackground({ scene: scene.id, ...code }, ends);
+    session.runInBackground({ scene: scene.id, ...code }, runSignal);
   const refuted = new Set<string | undefined>();
   try {
     const claims = claimsOf(lab, run);
     for (const claim of claims) claim.catch(() => {});
-    for (const coming of claims) {
-      const claim = await coming;
+    for (const pending of claims) {
+      const claim = await pending;
       // An aborted run neither proves nor refutes anything.
       signal.throwIfAborted();
       if (!claim.proven) refuted.add(claim.client);
       yield claim;
     }
-    // By itself, so on the servers that are looked at: what it leaves there a reset has to take.
+    // Run one scene alone, so that it uses the fingerprinted servers and leaves data for the reset to remove.
     const [scene, client] = [lab.scenes.at(-1), lab.clients.at(-1)];
     if (scene && client) await run(scene, { client: client.id });
   } finally {
-    over.abort();
+    cancellation.abort();
   }
   if (lab.search && seconds > 0) {
     const limits = { seconds, seed, onAborted, extent: 'brief' } as const;
@@ -73,24 +74,21 @@ export async function* verifyLab(
     claim: 'reset',
     proven: same,
     sentence: same
-      ? text(
-          'After a reset the servers hold what they held before the first run.',
-          '重置之后，服务器的内容与首次运行之前一致。',
-        )
+      ? text('A reset restores the servers to their initial state.', '重置之后，服务器的内容与首次运行之前一致。')
       : text(
-          'After a reset the servers hold something else than before the first run.',
+          'A reset does not restore the servers to their initial state.',
           '重置之后，服务器的内容与首次运行之前不一致。',
         ),
   };
 }
 
-/** All that is proven by playing; each begins at once, and is played in its turn. */
+/** Starts checking every claim that requires running scenes. The runs are queued until the runner has capacity. */
 function claimsOf(
   lab: Lab,
   run: (scene: Scene, code: { client: string; mine?: string; faultless?: boolean }) => Promise<SavedRun>,
 ): Promise<Claim>[] {
   const own = (file: string): { client: string; mine: string } => ({ client: mine, mine: resolve(labsFolder, file) });
-  const given = exercise(lab, (scene) => run(scene, own(lab.exercise.file)));
+  const starter = exercise(lab, (scene) => run(scene, own(lab.exercise.file)));
   const solved = lab.scenes
     .filter(isInExercise)
     .map(async (scene) => solution(scene, await run(scene, own(lab.exercise.solution))));
@@ -98,16 +96,16 @@ function claimsOf(
     lab.clients.flatMap(({ id: client }) => {
       const expected = scene.expect[client];
       if (expected === undefined) return [];
-      const told = run(scene, { client }).then((result) => outcome(scene, client, expected, result));
-      if (expected !== 'violated' || scene.faults === false) return [told];
-      return [told, run(scene, { client, faultless: true }).then((result) => cause(scene, client, result))];
+      const withFaults = run(scene, { client }).then((result) => outcome(scene, client, expected, result));
+      if (expected !== 'violated' || scene.faults === false) return [withFaults];
+      return [withFaults, run(scene, { client, faultless: true }).then((result) => cause(scene, client, result))];
     }),
   );
   const answers = answersOf(lab).map((one) => answer(lab, one, (scene, file) => run(scene, own(file))));
-  return [given, ...solved, ...outcomes, ...answers];
+  return [starter, ...solved, ...outcomes, ...answers];
 }
 
-/** That a lab has an info at all proves it: `describeLab` compares its guides. */
+/** Checks that the guides have hints. `describeLab` has already verified that the two guides match. */
 function guides({ scenes, exercise: { hints } }: LabInfo): Claim {
   const [n, m] = [scenes.length, hints.length];
   if (m > 0) {
@@ -120,107 +118,114 @@ function guides({ scenes, exercise: { hints } }: LabInfo): Claim {
   return { claim: 'guides', proven: false, sentence: text('The guides have no hints.', '指南里没有提示。') };
 }
 
-/** Played until it breaks: first where the lab says that its clients do. */
+/** Runs the starter code until it fails, beginning with the scenes that the lab's clients are expected to fail. */
 async function exercise(lab: Lab, run: (scene: Scene) => Promise<SavedRun>): Promise<Claim> {
   for (const scene of hardestFirst(lab)) {
     const { verdict, file } = await run(scene);
-    const { outcome: came, reason = '', sentence } = verdict;
+    const { outcome: actual, reason = '', sentence } = verdict;
     const about = { claim: 'exercise', scene: scene.id, history: file } as const;
-    if (came === 'violated' || unfinished.includes(reason)) {
-      const words = text(
-        `The exercise as given breaks ${scene.id}: ${sentence.en}`,
+    if (actual === 'violated' || unfinished.includes(reason)) {
+      const explanation = text(
+        `The starter code fails ${scene.id}: ${sentence.en}`,
         `练习的初始代码在 ${scene.id} 里没守住：${sentence['zh-cn']}`,
       );
-      return { ...about, proven: true, sentence: words };
+      return { ...about, proven: true, sentence: explanation };
     }
-    if (came === 'aborted') {
-      const words = text(
-        `The exercise as given cannot be run: ${sentence.en}`,
+    if (actual === 'aborted') {
+      const explanation = text(
+        `The starter code cannot run: ${sentence.en}`,
         `练习的初始代码无法运行：${sentence['zh-cn']}`,
       );
-      return { ...about, proven: false, sentence: words };
+      return { ...about, proven: false, sentence: explanation };
     }
   }
   const nothing = text(
-    'The exercise as given breaks no scene: there is nothing to do.',
+    'The starter code does not fail any scene, so the learner has nothing to fix.',
     '练习的初始代码在所有场景里都守住了：没有什么可改的。',
   );
   return { claim: 'exercise', proven: false, sentence: nothing };
 }
 
-/** Played until it does not hold. */
+/** Runs a sample solution through the scenes, stopping at the first failure. */
 async function answer(
   lab: Lab,
   { id, kind, file }: Answer,
   run: (scene: Scene, file: string) => Promise<SavedRun>,
 ): Promise<Claim> {
   const about = { claim: 'answer', client: id } as const;
-  const running = withAnswerFile(lab, file, async (whole): Promise<Claim> => {
+  const running = withAnswerFile(lab, file, async (runnable): Promise<Claim> => {
     for (const scene of hardestFirst(lab)) {
-      const { verdict, file: history } = await run(scene, whole);
+      const { verdict, file: history } = await run(scene, runnable);
       if (verdict.outcome === 'holds' || (kind === 'wrong' && verdict.outcome === 'unknown')) continue;
-      const broke = verdict.outcome === 'violated' || unfinished.includes(verdict.reason ?? '');
-      return { ...about, scene: scene.id, proven: kind === 'wrong' && broke, sentence: told(verdict), history };
+      const failed = verdict.outcome === 'violated' || unfinished.includes(verdict.reason ?? '');
+      return { ...about, scene: scene.id, proven: kind === 'wrong' && failed, sentence: summarize(verdict), history };
     }
-    return { ...about, proven: kind === 'right', sentence: text('No scene breaks it.', '每个场景它都守住了。') };
+    return {
+      ...about,
+      proven: kind === 'right',
+      sentence: text('The sample solution does not fail any scene.', '每个场景它都守住了。'),
+    };
   });
   return refuteIfPatchFails(about, running);
 }
 
 function solution(scene: Scene, { verdict, file }: SavedRun): Claim {
   const proven = verdict.outcome === 'holds';
-  const words = proven
-    ? text(`The solution holds: ${verdict.sentence.en}`, `答案守住了：${verdict.sentence['zh-cn']}`)
-    : text(`The solution does not hold: ${told(verdict).en}`, `答案没有守住：${told(verdict)['zh-cn']}`);
-  return { claim: 'solution', scene: scene.id, proven, sentence: words, history: file };
+  const explanation = proven
+    ? text(`The solution passes: ${verdict.sentence.en}`, `答案守住了：${verdict.sentence['zh-cn']}`)
+    : text(`The solution does not pass: ${summarize(verdict).en}`, `答案没有守住：${summarize(verdict)['zh-cn']}`);
+  return { claim: 'solution', scene: scene.id, proven, sentence: explanation, history: file };
 }
 
 function outcome(scene: Scene, client: string, expected: 'holds' | 'violated', { verdict, file }: SavedRun): Claim {
   const proven = verdict.outcome === expected;
-  const should = expected === 'violated' ? text('break', '守不住') : text('hold', '守住');
-  const words = proven
+  const should = expected === 'violated' ? text('fail', '守不住') : text('pass', '守住');
+  const explanation = proven
     ? verdict.sentence
     : text(
-        `It should ${should.en}, and it did not: ${told(verdict).en}`,
-        `应当${should['zh-cn']}，实际没有：${told(verdict)['zh-cn']}`,
+        `The client was expected to ${should.en}, but did not: ${summarize(verdict).en}`,
+        `应当${should['zh-cn']}，实际没有：${summarize(verdict)['zh-cn']}`,
       );
-  return { claim: 'outcome', scene: scene.id, client, proven, sentence: words, history: file };
+  return { claim: 'outcome', scene: scene.id, client, proven, sentence: explanation, history: file };
 }
 
-/** A scene that cannot come to its end without its faults has shown no violation; one that could not be judged has shown nothing. */
+/**
+ * Checks a run with faults disabled. A scene that cannot finish without its faults counts as having no violation, but a
+ * run that was aborted for another reason proves nothing.
+ */
 function cause(scene: Scene, client: string, { verdict, file }: SavedRun): Claim {
-  const { outcome: came, reason = '' } = verdict;
+  const { outcome: actual, reason = '' } = verdict;
   const about = { claim: 'cause', scene: scene.id, client, history: file } as const;
-  if (scene.brokenAnyway && came === 'violated') {
-    const words = text(
-      'It breaks without the faults, too, as the scene says.',
-      '不施加故障也守不住，与场景的说明一致。',
+  if (scene.brokenAnyway && actual === 'violated') {
+    const explanation = text(
+      'The client also fails without faults, as the scene declares.',
+      '不注入故障也守不住，与场景的说明一致。',
     );
-    return { ...about, proven: true, sentence: words };
+    return { ...about, proven: true, sentence: explanation };
   }
-  if (came === 'violated') {
-    const words = text(
-      `It breaks without the faults, too, so they are not what breaks it: ${verdict.sentence.en}`,
-      `不施加故障也守不住，可见原因不是故障：${verdict.sentence['zh-cn']}`,
+  if (actual === 'violated') {
+    const explanation = text(
+      `The client also fails without faults, so they are not the cause: ${verdict.sentence.en}`,
+      `不注入故障也守不住，可见原因不是故障：${verdict.sentence['zh-cn']}`,
     );
-    return { ...about, proven: false, sentence: words };
+    return { ...about, proven: false, sentence: explanation };
   }
-  if (came === 'aborted' && !stuck.includes(reason)) {
-    const words = text(
-      `Without the faults it could not be judged: ${told(verdict).en}`,
-      `不施加故障时无法判定：${told(verdict)['zh-cn']}`,
+  if (actual === 'aborted' && !stuck.includes(reason)) {
+    const explanation = text(
+      `The run without faults could not be checked: ${summarize(verdict).en}`,
+      `不注入故障时无法判定：${summarize(verdict)['zh-cn']}`,
     );
-    return { ...about, proven: false, sentence: words };
+    return { ...about, proven: false, sentence: explanation };
   }
   return {
     ...about,
     proven: true,
-    sentence: text('Without the faults nothing is violated.', '不施加故障就不会出问题。'),
+    sentence: text('No invariant is violated when faults are disabled.', '不注入故障就不会出问题。'),
   };
 }
 
-/** The verdict's sentence, with the outcome where that is not in it. */
-function told({ outcome: came, sentence }: Verdict): Text {
-  if (came !== 'unknown') return sentence;
-  return text(`nothing was proven. ${sentence.en}`, `什么也没能证明。${sentence['zh-cn']}`);
+/** Returns the verdict's sentence, with a prefix if the run was inconclusive. */
+function summarize({ outcome: actual, sentence }: Verdict): Text {
+  if (actual !== 'unknown') return sentence;
+  return text(`The run was inconclusive. ${sentence.en}`, `本次运行无法得出结论。${sentence['zh-cn']}`);
 }

@@ -1,4 +1,4 @@
-/** The part of a lab's proof that is a search: right code survives it, and what is kept for it to find is found. */
+/** Verifies a lab's fault search: correct code must pass, and the sample solutions in `answers/searched` must fail. */
 import { resolve } from 'node:path';
 import { labsFolder } from '../../platform/package-paths.ts';
 import { mine } from '../../protocol/catalogue.ts';
@@ -9,8 +9,9 @@ import { type Claim, refuteIfPatchFails } from './claim.ts';
 import { answersOf, searchedAnswersOf, withAnswerFile } from './sample-answers.ts';
 
 /**
- * One search after the other: each has the machine to itself. A wrong answer that a scene has to break is not searched.
- * @param refuted answers that have been found wanting already, by their ids
+ * Runs the searches one at a time, so that they do not compete for the machine. Skips `answers/wrong`, which the scenes
+ * must catch.
+ * @param refuted IDs of the sample solutions that have already failed verification
  */
 export async function* verifySearch(
   lab: Lab,

@@ -1,6 +1,6 @@
 /**
- * Starts a client from what was packaged of it, as V8 had compiled it when a client like it had run before. Node's own cache
- * has no function in it that runs later than its file, and nearly all do.
+ * Starts a client from the packaged bundle, using a V8 code cache saved by a similar client after it had run. Node's
+ * own compile cache omits functions that first run after their file has loaded, which is nearly all of them.
  */
 import { isAscii } from 'node:buffer';
 import { createHash } from 'node:crypto';
@@ -19,42 +19,48 @@ type Code = (
   folder: string,
 ) => void;
 
-/** What is still to be kept, once most of it has run. */
-const unkept: (() => void)[] = [];
+/** Pending code cache writes, deferred until most of the code has run. */
+const pendingSaves: (() => void)[] = [];
 
 process.once('message', (first: ToClient) => {
-  // A client of Redis runs other functions than one of Postgres.
+  // Redis and Postgres clients run different functions, so each combination of server types has its own cache.
   const kinds = first.type === 'load' ? Object.values(first.links).map(({ kind }) => kind) : [];
   const { runClientProcess } = load('./client-code.cjs', [...new Set(kinds)].sort().join('-')) as typeof client;
   const warm = (): void => {
-    for (const keepIt of unkept.splice(0)) setImmediate(keepIt);
+    for (const save of pendingSaves.splice(0)) setImmediate(save);
   };
   runClientProcess({ importFile: (url) => import(url), warm });
   process.emit('message', first, undefined);
 });
 
 /**
- * Runs a bundle beside this one, and those that it requires; returns what it exports.
- * @param use clients with the same share what was compiled
+ * Runs a bundle in this folder, along with the bundles that it requires, and returns its exports.
+ * @param cacheKey clients with the same key share a code cache
  */
-function load(bundle: string, use: string): unknown {
+function load(bundle: string, cacheKey: string): unknown {
   const file = join(import.meta.dirname, bundle);
   const bytes = readFileSync(file);
-  // ASCII is read faster so.
+  // Decoding ASCII as Latin-1 is faster.
   const source = bytes.toString(isAscii(bytes) ? 'latin1' : 'utf8');
   const cache = getCompileCacheDir();
-  const compiled = cache && join(cache, `${createHash('sha1').update(bytes).digest('hex')}-${use}`);
+  const compiled = cache && join(cache, `${createHash('sha1').update(bytes).digest('hex')}-${cacheKey}`);
   const cachedData = compiled === undefined ? undefined : read(compiled);
   const script = new Script(`(function (module, exports, require, __filename, __dirname) {${source}\n})`, {
     filename: file,
     ...(cachedData ? { cachedData } : {}),
   });
   if (compiled !== undefined && (cachedData === undefined || script.cachedDataRejected))
-    unkept.push(() => keep(compiled, script.createCachedData()));
+    pendingSaves.push(() => saveCache(compiled, script.createCachedData()));
   const module: Parameters<Code>[0] = { exports: {} };
-  const ofNode = createRequire(file);
-  const required = (id: string): unknown => (/^\.\/client-\w+\.cjs$/.test(id) ? load(id, use) : ofNode(id));
-  (script.runInThisContext() as Code)(module, module.exports, Object.assign(required, ofNode), file, dirname(file));
+  const nodeRequire = createRequire(file);
+  const required = (id: string): unknown => (/^\.\/client-\w+\.cjs$/.test(id) ? load(id, cacheKey) : nodeRequire(id));
+  (script.runInThisContext() as Code)(
+    module,
+    module.exports,
+    Object.assign(required, nodeRequire),
+    file,
+    dirname(file),
+  );
   return module.exports;
 }
 
@@ -66,12 +72,12 @@ function read(path: string): Buffer | undefined {
   }
 }
 
-/** Whole or not at all: others may read it now. */
-function keep(path: string, data: Buffer): void {
+/** Writes the file atomically, because other clients may be reading it. */
+function saveCache(path: string, data: Buffer): void {
   try {
     writeFileSync(`${path}.${process.pid}`, data);
     renameSync(`${path}.${process.pid}`, path);
   } catch {
-    // It is compiled again then.
+    // The next client will compile the bundle again.
   }
 }

@@ -1,4 +1,4 @@
-/** The process that participants of a scene run in. It loads the code of each and does what the lab process asks. */
+/** The process that hosts a scene's clients. It loads each client's code and handles messages from the lab process. */
 import { readSync, writeSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { pathToFileURL } from 'node:url';
@@ -20,37 +20,37 @@ import { serveCalls } from './rpc/serve.ts';
 import { registerTypeScriptLoader } from './typescript/loader.ts';
 import { waitUntilIdle } from './wait-until-idle.ts';
 
-/** How the process was started. */
+/** Hooks provided by the entry point that started the process. */
 export interface ClientHost {
-  /** As `import()` of a module that Node has loaded: compiled from a cache, this one has none. */
+  /** Calls `import()` on behalf of this module, which cannot do so itself when it is loaded from a code cache. */
   importFile(url: string): Promise<unknown>;
-  /** Called when an operation or a command is over: most of what a client runs has run then. */
+  /** Called after an operation or command completes, by which time most of the client's code has run. */
   warm?(): void;
 }
 let start: ClientHost;
 
-/** For the watchdog: whether the main thread is frozen, and a count that grows with its turns. */
+/** State shared with the watchdog: whether the main thread is frozen, and its heartbeat counter. */
 const shared = new Int32Array(new SharedArrayBuffer(8));
 if (process.argv.includes(watchdogFlags.inside)) {
   const { Worker } = process.getBuiltinModule('node:worker_threads');
   new Worker(watchdogEntry, { workerData: { shared, descriptor: descriptors.watchdog } }).unref();
   setInterval(() => Atomics.add(shared, 1, 1), 20).unref();
 } else if (process.argv.includes(watchdogFlags.outside)) {
-  const turn = (): unknown => writeSync(descriptors.watchdog, '.');
-  turn();
-  setInterval(turn, sampleInterval).unref();
+  const heartbeat = (): unknown => writeSync(descriptors.watchdog, '.');
+  heartbeat();
+  setInterval(heartbeat, sampleInterval).unref();
 }
 
-/** Whether code runs here that is not ours. */
+/** Whether this process runs code other than the built-in clients. */
 const isWatched = Object.values(watchdogFlags).some((how) => process.argv.includes(how));
-/** Clients that it has had, in all runs. */
+/** Number of clients that this process has loaded across all runs. */
 let loads = 0;
 
-/** The clients of this process, by name: mostly one. */
+/** The clients in this process, by name. There is usually only one. */
 const members = new Map<string, { readonly tracer: Tracer; role: Role }>();
 
-// Whoever writes without end is to wait for its reader, not to fill its memory with what was not read yet.
-// Most never write: a stream is made when it is asked for.
+// Make writes blocking, so that code that prints endlessly waits for the reader instead of filling memory with buffered
+// output. The streams are created lazily, because most clients never print.
 for (const name of ['stdout', 'stderr'] as const) {
   const { get } = Object.getOwnPropertyDescriptor(process, name) ?? {};
   const open = (): unknown => {
@@ -62,7 +62,7 @@ for (const name of ['stdout', 'stderr'] as const) {
   if (get) Object.defineProperty(process, name, { get: open });
 }
 
-// Kept, so that code which puts something else in their place does not break ours.
+// Save the originals in case the code under test replaces them.
 const toLab = process.send?.bind(process);
 const exit = process.exit.bind(process);
 
@@ -71,13 +71,16 @@ function send(message: FromClient, sent?: () => void): void {
   if (message.type === 'done' || (message.type === 'event' && message.event.type === 'ok')) start.warm?.();
 }
 
-/** From the beginning of the run. */
-let turns: LagMonitor | undefined;
+/** Monitors event loop lag once the run has begun. */
+let lagMonitor: LagMonitor | undefined;
 
-/** Of the process, before the first of its clients is loaded. */
+/** One-time process setup, which completes before the first client is loaded. */
 let prepared: Promise<void> | undefined;
 
-/** Loads ours first: what is loaded after it has the places of its source maps, and would be taken for the client's code. */
+/**
+ * Loads the connectors, then registers the TypeScript loader. Modules loaded later report source-mapped locations, so
+ * the connectors would otherwise be mistaken for the client's code.
+ */
 async function prepare(links: RoleContext['links']): Promise<void> {
   await Promise.all(Object.values(links).map(({ kind }) => loadConnector(kind)));
   registerTypeScriptLoader();
@@ -90,7 +93,8 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
     send,
   );
   const member = { tracer, role: {} as Role };
-  // What a file keeps outside its function is one client's own: each has the file to itself. Ours keep nothing from run to run.
+  // Each client gets its own module instance, so that module-level state is not shared. Built-in clients keep no state
+  // between runs, so their instances can be reused.
   const before = isWatched ? loads++ : members.size;
   const instance = before === 0 ? '' : `?${before}`;
   members.set(name, member);
@@ -105,21 +109,22 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
     member.role = await roleOf(message.runs, { ...context, ...loaded });
     const port = calling.serves ? await serveCalls(member.role, calling.token, tracer) : undefined;
     send({ type: 'loaded', client: name, ...(port === undefined ? {} : { port }) });
-    // Now, since most clients are killed. It does nothing where no cache is asked for, by NODE_COMPILE_CACHE.
+    // Flush early, because most clients are killed before they can exit. This has no effect unless NODE_COMPILE_CACHE
+    // is set.
     flushCompileCache();
   } catch (error) {
-    const why = error instanceof InvalidClientError ? 'shape' : isOfTheCompiler(error) ? 'compile' : 'threw';
+    const why = error instanceof InvalidClientError ? 'shape' : isCompileError(error) ? 'compile' : 'threw';
     send({ type: 'unfit', client: name, why, ...describe(error) });
   }
 }
 
 function roleOf(runs: ClientEntry, context: RoleContext): Promise<Role> {
   if ('part' in runs) return partRole(context, runs);
-  if (runs.role !== 'lock') throw new InvalidClientError(`There is no role '${runs.role}'.`);
+  if (runs.role !== 'lock') throw new InvalidClientError(`Unknown role '${runs.role}'.`);
   return lockRole(context);
 }
 
-/** Stands still until a debugger is there: a breakpoint in the first line is met, too. */
+/** Blocks until a debugger attaches, so that even a breakpoint on the first line is hit. */
 function waitForDebugger(client: string): void {
   const inspector = process.getBuiltinModule('node:inspector');
   inspector.open(0, '127.0.0.1');
@@ -127,45 +132,45 @@ function waitForDebugger(client: string): void {
   inspector.waitForDebugger();
 }
 
-function isOfTheCompiler(error: unknown): boolean {
+function isCompileError(error: unknown): boolean {
   const { code } = (error ?? {}) as { code?: string };
   return (
     error instanceof SyntaxError || /^ERR_(INVALID_TYPESCRIPT|UNSUPPORTED_TYPESCRIPT|MODULE_NOT_FOUND)/.test(`${code}`)
   );
 }
 
-/** In one line, with the place where a file cannot be parsed; and in full. */
+/** Returns an error's stack trace and a one-line summary, which includes the location of a syntax error. */
 function describe(error: unknown): Pick<Extract<FromClient, { type: 'crashed' }>, 'error' | 'stack' | 'line'> {
   const stack = error instanceof Error ? String(error.stack ?? '') : '';
-  // What cannot be parsed has its place before all else.
-  const place = /^\S.*[/\\]([^/\\\n]+:\d+)\n/.exec(stack)?.[1];
+  // The stack trace of a syntax error starts with its location.
+  const location = /^\S.*[/\\]([^/\\\n]+:\d+)\n/.exec(stack)?.[1];
   const line = [...members.values()][0]?.tracer.lineOf(error);
   return {
-    error: place ? `${place}: ${describeThrown(error)}` : describeThrown(error),
+    error: location ? `${location}: ${describeThrown(error)}` : describeThrown(error),
     stack,
     ...(line ? { line } : {}),
   };
 }
 
-/** A pause like a garbage collector's: the main thread waits for a line of the lab process, and runs nothing meanwhile. */
+/** Simulates a garbage collection pause by blocking the main thread until the lab process sends a line. */
 function freeze(): void {
   Atomics.store(shared, 0, 1);
   signalPrograms('SIGSTOP');
   writeSync(descriptors.control, `${controlLine.frozen}\n`);
-  // At the end of the channel the lab process is gone.
+  // End of file means that the lab process has exited.
   if (readSync(descriptors.control, Buffer.alloc(64)) === 0) process.kill(process.pid, 'SIGKILL');
   signalPrograms('SIGCONT');
   Atomics.store(shared, 0, 0);
-  turns?.reset();
+  lagMonitor?.reset();
   send({ type: 'thawed' });
 }
 
-/** Ends all that belongs to the run, and tells when that is done: then other clients can be loaded. */
+/** Cleans up after a run and notifies the lab process, which can then load new clients. */
 async function leave(): Promise<void> {
   for (const { tracer } of members.values()) tracer.end();
   members.clear();
-  turns?.end();
-  turns = undefined;
+  lagMonitor?.end();
+  lagMonitor = undefined;
   setClockSkew(0);
   await waitUntilIdle();
   send({ type: 'left' });
@@ -178,7 +183,7 @@ function receive(message: ToClient): void {
       break;
     case 'begin':
       for (const { tracer } of members.values()) tracer.begin(BigInt(message.epoch));
-      turns ??= new LagMonitor((late) => send({ type: 'late', late }), threadCpuTime);
+      lagMonitor ??= new LagMonitor((late) => send({ type: 'late', late }), threadCpuTime);
       break;
     case 'invoke': {
       const { op, operation, key, value, name } = message;
@@ -208,7 +213,7 @@ function receive(message: ToClient): void {
   }
 }
 
-/** Does what the lab process asks, from now on. */
+/** Starts handling messages from the lab process. */
 export function runClientProcess(started: ClientHost): void {
   start = started;
   process.on('message', receive);

@@ -1,16 +1,20 @@
-/** The clock of this process, which can be wrong as that of any machine; what measures how long something takes goes on as before. */
-const Right = Date;
+/** Simulates clock skew in this process. Only the wall clock changes; monotonic clocks and timers are unaffected. */
+const RealDate = Date;
 let ahead = 0;
 
-/** What this process takes for the time, ms since 1970. */
-const now = (): number => Right.now() + ahead;
+/** Returns the skewed time in milliseconds since the Unix epoch. */
+const now = (): number => RealDate.now() + ahead;
 
-/** Has all code that asks for the time hear another. @param ms how far ahead of the right one; less than 0: behind */
+/**
+ * Shifts the time that `Date` reports to all code in this process.
+ * @param ms offset from the real time; a negative value sets the clock back
+ */
 export function setClockSkew(ms: number): void {
   ahead = ms;
-  globalThis.Date = new Proxy(Right, {
-    construct: (date, given, made) => Reflect.construct(date, given.length === 0 ? [now()] : given, made) as object,
-    apply: () => new Right(now()).toString(),
+  globalThis.Date = new Proxy(RealDate, {
+    construct: (date, args, newTarget) =>
+      Reflect.construct(date, args.length === 0 ? [now()] : args, newTarget) as object,
+    apply: () => new RealDate(now()).toString(),
     get: (date, name) => (name === 'now' ? now : Reflect.get(date, name)),
   });
 }

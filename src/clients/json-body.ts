@@ -1,21 +1,23 @@
-/** What processes tell one another: JSON, and not too much of it. */
+/** Size-limited JSON bodies for calls between processes. */
 
-/** Longest request, and longest reply, bytes. */
+/** Maximum size of a request or response, in bytes. */
 export const maxBodyBytes = 65_536;
 
 /**
- * What JSON makes of a value; null of none.
- * @throws Error `complaint` when it is too long; TypeError when it cannot be JSON
+ * Returns the value after a round trip through JSON. Undefined becomes null.
+ * @throws Error with `tooLargeMessage` if the JSON exceeds the size limit.
+ * @throws TypeError if the value cannot be serialized.
  */
-export function toBoundedJson(value: unknown, complaint: string): unknown {
+export function toBoundedJson(value: unknown, tooLargeMessage: string): unknown {
   const text = JSON.stringify(value) ?? 'null';
-  if (Buffer.byteLength(text) > maxBodyBytes) throw new Error(complaint);
+  if (Buffer.byteLength(text) > maxBodyBytes) throw new Error(tooLargeMessage);
   return JSON.parse(text);
 }
 
 /**
- * Reads a body to its end.
- * @throws Error when it is too long, or broken off; SyntaxError when it is no JSON
+ * Reads and parses a whole body.
+ * @throws Error if the body is too large or the stream ends prematurely.
+ * @throws SyntaxError if the body is not valid JSON.
  */
 export async function readJson(body: AsyncIterable<Buffer>): Promise<unknown> {
   const chunks: Buffer[] = [];

@@ -6,13 +6,13 @@ import type { ClientLink } from '../protocol/client-messages.ts';
 
 export type Connect = (link: ClientLink, tracer: Tracer, service: string) => Promise<unknown>;
 
-/** Loads what connects to a kind of server: `connect` of its folder's `connector.ts`. */
+/** Loads the `connect` function from a server type's `connector.ts`. */
 export async function loadConnector(kind: string): Promise<Connect> {
-  // The bundler takes in every file that this can name.
+  // The bundler includes every file that matches this pattern.
   return (await import(`../servers/${kind}/connector.ts`)).connect;
 }
 
-/** Loads the wire protocol of a server type. Undefined if it has none. */
+/** Loads the wire protocol of a server type, or returns undefined if it has none. */
 export async function loadWireProtocol(kind: string): Promise<WireProtocol | undefined> {
   try {
     return await import(`../servers/${kind}/connector/wire.ts`);

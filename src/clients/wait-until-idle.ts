@@ -1,12 +1,14 @@
-/** Whether a process has anything left to do. */
+/** Detects when this process has no pending work. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** What its channels to the lab process are, which stay. */
+/** Resource types of the channels to the lab process, which stay open. */
 const channels = /^(PipeWrap|TTYWrap)$/;
 
-/** Resolves when no timer, socket or request keeps this process alive any more; never, when one does for good. */
+/**
+ * Resolves once no timer, socket or request keeps this process alive. It never resolves if such a resource stays open.
+ */
 export async function waitUntilIdle(): Promise<void> {
-  // This timer does not count.
+  // An unreferenced timer does not count as an active resource.
   do await pause(5, undefined, { ref: false });
   while (process.getActiveResourcesInfo().some((kind) => !channels.test(kind)));
 }

@@ -2,7 +2,7 @@
 import { HumanError } from '../protocol/errors.ts';
 import { type Text, text } from '../protocol/text.ts';
 
-/** Signs in the output of Go, javac, npm and pip, each with its next step. The first match wins. */
+/** Patterns in the output of Go, javac, npm and pip, each with its next step. The first match wins. */
 const causes: readonly (readonly [RegExp, Text])[] = [
   [
     /no space left|ENOSPC/i,
@@ -48,14 +48,14 @@ export function buildError(name: string, program: string, output: readonly strin
       text('Fix that line and run it again.', '请改正这一行，再重新运行。'),
     );
   }
-  for (const [sign, next] of causes) {
-    const line = output.find((each) => sign.test(each));
+  for (const [pattern, next] of causes) {
+    const line = output.find((each) => pattern.test(each));
     if (line) return failed(line, next);
   }
   return failed(
     output.slice(-4).join(' ') || exit,
     text(
-      `${program} reported this. Check its version and configuration.`,
+      `This error came from ${program}. Check its version and configuration.`,
       `该错误来自 ${program}，请检查它的版本和配置。`,
     ),
   );

@@ -1,4 +1,4 @@
-/** Fetches a library and builds its client, once: what is made lies in the cache. */
+/** Downloads a library, builds its client and caches the result. */
 
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -18,24 +18,24 @@ import { type Build, builders, clientJdk, type Run } from './builders.ts';
 import { findPythonWithPip, type PythonChoice } from './find-python.ts';
 import { filesOf, versionOf } from './library-files.ts';
 
-/** The file that says which one is the program. */
-const made = 'program.txt';
+/** The file that records the name of the built program. */
+const programRecord = 'program.txt';
 
-/** What installs a program that builds. */
+/** Download pages for the build tools. */
 const sources: Readonly<Record<string, string>> = {
   go: 'https://go.dev/dl',
   npm: 'https://nodejs.org',
 };
 
 /**
- * The program that is a lock of this library, as `--client` takes it. The first time it is fetched and built, which takes a
- * network and the library's own tools.
- * @param report what is done now
- * @throws HumanError 'no-builder', 'not-built', 'not-fetched'; the signal's reason
+ * Returns the path of the library's client program, in a form that `--client` accepts. The first call downloads and
+ * builds it, which requires network access and the library's toolchain.
+ * @param report receives progress messages
+ * @throws HumanError 'no-builder', 'not-built' or 'not-fetched', or the signal's abort reason.
  */
 export async function buildLibraryClient(
   library: Library,
-  report: (words: Text) => void,
+  report: (message: Text) => void,
   signal: AbortSignal,
   python: PythonChoice = {},
 ): Promise<string> {
@@ -47,11 +47,11 @@ export async function buildLibraryClient(
 }
 
 interface Plan {
-  /** How its folder's name begins. */
+  /** Prefix of the build folder's name. */
   readonly id: string;
-  /** For people. */
+  /** Display name. */
   readonly name: string;
-  /** All that it is made of. */
+  /** Contents of all input files, by name. */
   readonly files: ReadonlyMap<string, string>;
   /** The Python or Java to use. A different one causes a new build. */
   readonly tool?: { readonly path: string; readonly version?: number };
@@ -60,10 +60,13 @@ interface Plan {
   readonly build: Build;
 }
 
-/** The path of what these files make. @throws as {@link buildLibraryClient} */
+/**
+ * Builds the files unless the result is cached, and returns the path of the result.
+ * @throws the same errors as {@link buildLibraryClient}.
+ */
 export async function buildCached(
   { id, name, files, tool, kept = 10, build }: Plan,
-  report: (words: Text) => void,
+  report: (message: Text) => void,
   signal: AbortSignal,
 ): Promise<string> {
   const digest = createHash('sha256')
@@ -73,35 +76,35 @@ export async function buildCached(
   const folder = join(all, `${id}-${digest.slice(0, 12)}`);
   if (!existsSync(folder)) {
     await mkdir(all, { recursive: true });
-    await makeRoom(all, id, kept);
-    const site = await mkdtemp(join(all, 'new-'));
+    await evictOldBuilds(all, id, kept);
+    const staging = await mkdtemp(join(all, 'new-'));
     try {
-      for (const [file, content] of files) await writeFile(join(site, file), content);
+      for (const [file, content] of files) await writeFile(join(staging, file), content);
       report(text(`Preparing ${name}`, `正在准备 ${name}`));
-      const run = runIn(site, name, report, signal);
+      const run = runIn(staging, name, report, signal);
       await writeFile(
-        join(site, made),
-        await build({ folder: site, home: folder, tool: tool?.path ?? '', run, signal }),
+        join(staging, programRecord),
+        await build({ folder: staging, home: folder, tool: tool?.path ?? '', run, signal }),
       );
-      await rename(site, folder);
+      await rename(staging, folder);
     } catch (error) {
       signal.throwIfAborted();
-      // Another call was as fast.
+      // A concurrent build may have finished first.
       if (!existsSync(folder)) throw error;
     } finally {
-      await rm(site, { recursive: true, force: true });
+      await rm(staging, { recursive: true, force: true });
     }
   }
   // Marks the build as recently used, so that it is not removed while it runs. A read-only cache removes nothing.
   await utimes(folder, new Date(), new Date()).catch(() => {});
-  return join(folder, await readFile(join(folder, made), 'utf8'));
+  return join(folder, await readFile(join(folder, programRecord), 'utf8'));
 }
 
-async function makeRoom(all: string, id: string, kept: number): Promise<void> {
+async function evictOldBuilds(all: string, id: string, kept: number): Promise<void> {
   const folders = (await readdir(all))
     .filter((name) => name.replace(/-\w+$/, '') === id)
     .map((name) => join(all, name));
-  // Another window may be making room, too.
+  // Another window may be removing old builds at the same time.
   const aged = await Promise.all(
     folders.map(async (folder) => ({ folder, made: (await stat(folder).catch(() => undefined))?.mtimeMs ?? 0 })),
   );
@@ -109,9 +112,9 @@ async function makeRoom(all: string, id: string, kept: number): Promise<void> {
     await rm(folder, { recursive: true, force: true });
 }
 
-function runIn(folder: string, name: string, report: (words: Text) => void, signal: AbortSignal): Run {
+function runIn(folder: string, name: string, report: (message: Text) => void, signal: AbortSignal): Run {
   return async (program, ...args) => {
-    // npm hands the folder that it was called in to what it runs, and that is not where this is to be installed.
+    // npm passes its project folder to child processes, which would make them install packages in the wrong folder.
     const { npm_config_local_prefix: _, ...env } = downloadEnvironment();
     const child = spawn(program, args, {
       cwd: folder,
@@ -120,19 +123,19 @@ function runIn(folder: string, name: string, report: (words: Text) => void, sign
       stdio: ['ignore', 'pipe', 'pipe'],
       windowsHide: true,
     });
-    const said: string[] = [];
+    const output: string[] = [];
     for (const stream of [child.stdout, child.stderr]) {
       createInterface({ input: stream }).on('line', (raw) => {
         const line = redactOutput(raw.trim());
         if (line === '') return;
-        said.push(line);
+        output.push(line);
         report(text(`${name}: ${line}`, `${name}：${line}`));
       });
     }
     const [code, killedBy] = await once(child, 'close').catch((error: NodeJS.ErrnoException) => {
       throw error.code === 'ENOENT' ? noBuilder(name, program) : error;
     });
-    if (code !== 0) throw buildError(name, program, said, killedBy ?? `exit code ${code}`);
+    if (code !== 0) throw buildError(name, program, output, killedBy ?? `exit code ${code}`);
   };
 }
 
@@ -141,7 +144,7 @@ function noBuilder(name: string, program: string): HumanError {
   return new HumanError(
     'no-builder',
     text(
-      `${name} is built with ${program}, which is not on the PATH.`,
+      `Building ${name} requires ${program}, which is not on the PATH.`,
       `构建 ${name} 需要 ${program}，但 PATH 里没有。`,
     ),
     text(`Install it: ${source}`, `请先安装：${source}`),

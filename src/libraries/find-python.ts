@@ -19,14 +19,16 @@ export interface PythonChoice {
 
 const settingName = 'distributedLab.pythonPath';
 
-/** The executables that a path may stand for: itself, or the interpreter of a venv or conda environment. */
+/**
+ * Returns the executables that a path may refer to: the path itself, or the interpreter of a venv or conda environment.
+ */
 export function interpretersAt(path: string, platform: NodeJS.Platform = process.platform): string[] {
   return platform === 'win32'
     ? [path, `${path}.exe`, win32.join(path, 'Scripts', 'python.exe'), win32.join(path, 'python.exe')]
     : [path, posix.join(path, 'bin', 'python3'), posix.join(path, 'bin', 'python')];
 }
 
-/** Where Python, or the given command, may be on the PATH. */
+/** Returns the possible locations of Python, or of the given command, on the PATH. */
 export function interpretersOnPath(
   command?: string,
   path: string = process.env.PATH ?? '',
@@ -45,7 +47,7 @@ export function interpretersOnPath(
 /** Unless Python came from the Microsoft Store, this alias only offers to install it. */
 const isStoreAlias = (path: string): boolean => /\\WindowsApps\\[^\\]+\.exe$/i.test(path);
 
-/** The folders from the file up to the workspace. Other ancestors, such as /tmp, may belong to someone else. */
+/** Returns the folders from the file up to the workspace. Other ancestors, such as /tmp, may belong to another user. */
 function projectFolders(workspace: string, file: string | undefined): string[] {
   if (file === undefined) return [workspace];
   const folders = [dirname(file)];
@@ -66,7 +68,10 @@ async function executables(paths: readonly string[]): Promise<string[]> {
   return found;
 }
 
-/** All interpreters in order of preference. Links are not resolved: a virtual environment is recognized by the link's location. */
+/**
+ * Returns all interpreters in order of preference. Symbolic links are not resolved, because Python detects a virtual
+ * environment from the link's location.
+ */
 async function interpreters(
   { setting, selected, workspace = process.cwd() }: PythonChoice,
   file?: string,
@@ -112,8 +117,9 @@ async function interpreters(
 }
 
 /**
- * The first of: the setting, the editor's selection, the active virtual environment, the nearest `.venv` or `venv`, the PATH.
- * @throws HumanError 'bad-setting', 'bad-path', 'no-builder'
+ * Returns the first interpreter found in the setting, the editor's selection, the active virtual environment, the
+ * nearest `.venv` or `venv`, or the PATH.
+ * @throws HumanError 'bad-setting', 'bad-path' or 'no-builder'
  */
 export async function findPython(choice: PythonChoice, file: string): Promise<string> {
   return (await interpreters(choice, file))[0];

@@ -1,4 +1,4 @@
-/** What the folder of a library has. */
+/** Reads the files in a library's folder. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { librariesFolder } from '../platform/package-paths.ts';
@@ -8,14 +8,14 @@ export function folderOf({ id }: Library): string {
   return join(librariesFolder, id);
 }
 
-/** '4.7.0' */
+/** Returns the library's pinned version, such as '4.7.0'. */
 export function versionOf(library: Library): string {
   const pinned = readFileSync(join(folderOf(library), library.manifest), 'utf8');
   const at = pinned.indexOf(library.package) + library.package.length;
   return /^\d+(\.\d+)*(-[a-z.\d]+)?/.exec(pinned.slice(at))?.[0] ?? '';
 }
 
-/** The files of its folder, by their names. */
+/** Returns the contents of the library's files, by name. */
 export function filesOf(library: Library): ReadonlyMap<string, string> {
   const folder = folderOf(library);
   return new Map(

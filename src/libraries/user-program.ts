@@ -17,16 +17,17 @@ import { buildCached } from './build.ts';
 import { type Build, builders, clientJdk, compileJava, writeCommand } from './builders.ts';
 import { findPython, type PythonChoice } from './find-python.ts';
 
-type ProgressListener = (words: Text) => void;
+type ProgressListener = (message: Text) => void;
 
 const pinned = (name: string): [string, string] => [name, readFileSync(join(librariesFolder, 'usual', name), 'utf8')];
 
-/** Scenes that are asked for at once wait for one another here, and all but the first find it built. */
+/** Serializes builds, so that when several scenes start together, only the first compiles the file. */
 const serially = serialQueue();
 
 /**
- * What is run in the place of a file: the file itself, where there is nothing to compile.
- * @throws HumanError 'does-not-compile', 'no-builder', 'not-built', 'not-fetched', 'not-unicode', 'bad-setting'; the signal's reason
+ * Returns the program to run for a file, or the file itself if it needs no preparation.
+ * @throws HumanError 'does-not-compile', 'no-builder', 'not-built', 'not-fetched', 'not-unicode' or 'bad-setting', or
+ * the signal's abort reason.
  */
 export function prepareProgram(
   file: string,
@@ -64,8 +65,9 @@ async function prepare(
     );
   });
   const source = decodeSource(bytes);
-  if (extension === '.java') return (await ofJava(name, source, report, signal)) ?? javaLauncher(file, bytes, signal);
-  const compiled = extension === '.go' && ofGo(name, source, report, signal);
+  if (extension === '.java')
+    return (await buildJava(name, source, report, signal)) ?? javaLauncher(file, bytes, signal);
+  const compiled = extension === '.go' && buildGo(name, source, report, signal);
   if (compiled) return compiled;
 
   // The remaining files are run in place, so their interpreter has to be able to read them.
@@ -94,13 +96,13 @@ async function javaLauncher(file: string, bytes: Buffer, signal: AbortSignal): P
   return buildCached({ id: 'own', name, files: new Map([[name, decodeSource(bytes)]]), tool, build }, () => {}, signal);
 }
 
-function ofGo(
+function buildGo(
   name: string,
   source: string,
   report: ProgressListener,
   signal: AbortSignal,
 ): Promise<string> | undefined {
-  // With any other library it belongs to a module of the learner's own.
+  // A file that imports an unpinned library is assumed to belong to the learner's own Go module.
   const libraries = [...source.matchAll(/^\s*(?:import\s+)?(?:\w+\s+)?"(\w+\.\w+\/[^"]+)"\s*$/gm)].map(
     ([, path]) => path,
   );
@@ -109,14 +111,14 @@ function ofGo(
   return buildCached({ id: 'own', name, files, build: builders['go.mod'] }, report, signal);
 }
 
-/** What is brought along for a file in Java that names it. */
+/** Libraries that are provided automatically when a Java file refers to them. */
 const javaLibraries = [
   { name: 'Jedis', used: /\bredis\.clients\./, pins: 'jedis.json' },
   { name: 'JDBC', used: /\bjava\.sql\./, pins: 'jdbc.json' },
   { name: 'Curator', used: /\borg\.apache\.(curator|zookeeper)\./, pins: '../curator/jars.json' },
 ];
 
-/** Paths of the jars that it needs. */
+/** Downloads the JARs that the source needs and returns their paths. */
 async function jarsFor(source: string, report: ProgressListener, signal: AbortSignal): Promise<string[]> {
   const paths = new Map<string, string>();
   for (const { name, pins } of javaLibraries.filter(({ used }) => used.test(source))) {
@@ -129,7 +131,7 @@ async function jarsFor(source: string, report: ProgressListener, signal: AbortSi
   return [...paths.values()];
 }
 
-async function ofJava(
+async function buildJava(
   name: string,
   source: string,
   report: ProgressListener,
@@ -137,7 +139,7 @@ async function ofJava(
 ): Promise<string | undefined> {
   const classPath = await jarsFor(source, report, signal);
   if (classPath.length === 0) return undefined;
-  // As with `java File.java`: the first class is run, and may be public whatever its file is called.
+  // As with `java File.java`, run the first class and allow it to be public regardless of the file name.
   const [, inPackage] = /^package\s+([\w.]+)/m.exec(source) ?? [];
   const [, first] = /^(?:\w+ +)*class\s+([^\s{]+)/m.exec(source) ?? [];
   const files = new Map([
@@ -151,18 +153,18 @@ async function ofJava(
       name,
       files,
       tool: await clientJdk(name),
-      build: (site) => compileJava(site, 'lock.java', main, classPath),
+      build: (context) => compileJava(context, 'lock.java', main, classPath),
     },
     report,
     signal,
   );
 }
 
-/** A file that stands for a command, where a client's file is asked for. */
-export function programOfCommand(words: readonly string[], signal: AbortSignal): Promise<string> {
-  const files = new Map([[commandFile, JSON.stringify(words)]]);
+/** Returns a command file for a command line, which can be used wherever a client file is expected. */
+export function programOfCommand(argv: readonly string[], signal: AbortSignal): Promise<string> {
+  const files = new Map([[commandFile, JSON.stringify(argv)]]);
   return buildCached(
-    { id: 'command', name: words.join(' '), files, kept: 200, build: async () => commandFile },
+    { id: 'command', name: argv.join(' '), files, kept: 200, build: async () => commandFile },
     () => {},
     signal,
   );

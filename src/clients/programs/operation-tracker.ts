@@ -1,4 +1,7 @@
-/** Which operation a program's command belongs to. The bytes do not say, so it is told by the connection. */
+/**
+ * Attributes a program's commands to operations. Wire traffic does not identify the operation, so it is inferred from
+ * the connection.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 interface Task {
@@ -8,10 +11,10 @@ interface Task {
 
 export class OperationTracker {
   readonly #open = new Map<number, Task>();
-  /** What is sent while nothing is asked, as by a watchdog, is this one's. */
+  /** The latest operation. Commands sent between operations, such as a watchdog's renewals, are attributed to it. */
   #last: Task = { within: (act) => act(), connections: new Set() };
 
-  /** The program is asked for what is done now. */
+  /** Associates a request to the program with the current operation. */
   begin(id: number): void {
     this.#last = { within: AsyncLocalStorage.snapshot(), connections: new Set() };
     this.#open.set(id, this.#last);
@@ -25,7 +28,10 @@ export class OperationTracker {
     return (this.#open.get(id) ?? this.#last).within(act);
   }
 
-  /** Runs `act` as a part of the operation that has used this connection; else of one that has none yet; else of the latest. */
+  /**
+   * Runs `act` in the context of the operation that has used this connection. Falls back to an operation that has no
+   * connection yet, and then to the latest operation.
+   */
   within<T>(connection: object, act: () => T): T {
     const open = [...this.#open.values()];
     const task =

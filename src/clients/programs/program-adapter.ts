@@ -1,4 +1,4 @@
-/** Stands in for a file of TypeScript where a client's code is a program in any language. See docs/programs.md. */
+/** Adapts a program in any language to the interface of a TypeScript client module. See docs/programs.md. */
 
 import { openTracingRelay } from '../../instrumentation/wire/tracing-relay.ts';
 import type { RedisMastersTools, WritingLock } from '../../learner-api/api.ts';
@@ -12,8 +12,8 @@ import { ProgramProcess } from './program-process.ts';
 
 /**
  * Starts the program and waits until it is ready.
- * @returns what such a file exports, and the links that its role is to connect by
- * @throws InvalidClientError when it cannot be started, or does not speak as it should
+ * @returns the exports of an equivalent TypeScript module, and the links that its role should connect through
+ * @throws InvalidClientError if the program cannot be started or does not follow the protocol.
  */
 export async function adaptProgram(
   file: string,
@@ -24,7 +24,8 @@ export async function adaptProgram(
   const environment: Record<string, string> = { CLIENT_NAME: name };
   for (const [service, link] of Object.entries(links)) {
     const wire = await loadWireProtocol(link.kind);
-    if (!wire) throw new InvalidClientError(`Only TypeScript can reach ${serverName(link.kind)} in a lab.`);
+    if (!wire)
+      throw new InvalidClientError(`In a lab, only TypeScript clients can connect to ${serverName(link.kind)}.`);
     const port = await openTracingRelay({
       link,
       wire,
@@ -34,9 +35,9 @@ export async function adaptProgram(
       log: console.error,
     });
     const isAlone = Object.values(links).filter(({ kind }) => kind === link.kind).length === 1;
-    for (const [ending, address] of Object.entries(wire.addresses({ ...link, port }, name))) {
-      for (const called of isAlone ? [service, link.kind] : [service])
-        environment[`${called.toUpperCase().replaceAll('-', '_')}_${ending}`] = address;
+    for (const [suffix, address] of Object.entries(wire.addresses({ ...link, port }, name))) {
+      for (const prefix of isAlone ? [service, link.kind] : [service])
+        environment[`${prefix.toUpperCase().replaceAll('-', '_')}_${suffix}`] = address;
     }
   }
   if ('part' in runs) environment.CALL_URL = await startCallGateway(call, tasks);
@@ -47,7 +48,8 @@ export async function adaptProgram(
       'part' in runs
         ? { [runs.part]: () => partOf(program, runs.operations) }
         : { default: (tools: RedisMastersTools) => lockOf(program, tracer, tools) },
-    // Scenes wait until a Redis that was down can be reached again. Ours finds out; most libraries only when they are used.
+    // After an outage, scenes wait until Redis is reachable again. The built-in connector detects this on its own,
+    // whereas most libraries only reconnect on their next command.
     links: Object.fromEntries(Object.entries(links).filter(([, { kind }]) => kind === 'redis')),
   };
 }
@@ -56,8 +58,9 @@ function lockOf(program: ProgramProcess, tracer: RoleContext['tracer'], { refusa
   return {
     async acquire(key, ttl) {
       const { ok, refused, token, fence, valid, lost } = await program.ask({ op: 'acquire', key, ttl });
-      if (typeof refused === 'string' || ok === false) throw refusal(refused ?? 'it answered "ok":false');
-      // Its word may have waited for us, who are frozen with it: no lease is younger than the last request.
+      if (typeof refused === 'string' || ok === false) throw refusal(refused ?? 'the program returned "ok":false');
+      // The response may be stale, because this process is frozen together with the program. Cap the remaining time,
+      // since the lease counts from the last request at the latest.
       const left = ttl - (tracer.now() - tracer.lastSent) / 1e6;
       return {
         lost,

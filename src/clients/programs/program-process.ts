@@ -1,4 +1,4 @@
-/** The process of a program in any language, which is asked in lines of JSON. */
+/** Runs a program in any language as a child process and exchanges JSON lines with it. */
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
@@ -9,23 +9,23 @@ import type { OperationTracker } from './operation-tracker.ts';
 import { runningPrograms, signalPrograms } from './signals.ts';
 import { invalidLineError, type ProgramRequest, type ProgramResponse, protocol, readLine } from './stdio-protocol.ts';
 
-/** As long as a program may take until it says that it is ready, ms: less than the lab waits for a client. */
-const toBegin = 90_000;
-/** Bytes. */
-const longestLine = 2 ** 20;
-/** Between two looks at its memory, ms. */
-const lookEvery = 200;
+/** Time allowed for a program to become ready, in milliseconds. It is shorter than the lab's client startup timeout. */
+const startupTimeout = 90_000;
+/** Maximum length of an output line, in bytes. */
+const maxLineBytes = 2 ** 20;
+/** Interval between memory checks, in milliseconds. */
+const memoryCheckInterval = 200;
 
-/** `lost` aborts when the program says, after this answer, that its lock is lost. */
-type Answered = ProgramResponse & { readonly lost: AbortSignal };
+/** A response with a `lost` signal, which is aborted if the program later reports that it has lost its lock. */
+type TrackedResponse = ProgramResponse & { readonly lost: AbortSignal };
 
 export class ProgramProcess {
   readonly #child: ChildProcessByStdio<Writable, Readable, Readable>;
   readonly #tasks: OperationTracker;
-  readonly #waiting = new Map<number, PromiseWithResolvers<Answered>>();
+  readonly #waiting = new Map<number, PromiseWithResolvers<TrackedResponse>>();
   readonly #watch: NodeJS.Timeout;
   #ids = 0;
-  #lastWords = '';
+  #lastOutput = '';
   #lost = new AbortController();
   #ended: Error | undefined;
 
@@ -34,50 +34,56 @@ export class ProgramProcess {
     this.#tasks = tasks;
     this.#child = spawn(program, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
-      // A group of its own: what strikes it strikes all that it has started.
+      // Use a separate process group, so that signals also reach the program's children.
       detached: process.platform !== 'win32',
       windowsHide: true,
-      // Python keeps back what it writes to a pipe until there is much of it, and on Windows reads it in the system's code page.
+      // By default, Python buffers output to a pipe, and on Windows it decodes input with the system code page.
       env: { ...process.env, PYTHONUNBUFFERED: '1', PYTHONUTF8: '1', ...environment },
     });
     runningPrograms.add(this.#child);
     this.#child.stdin.on('error', () => {
-      // It has ended, which tells.
+      // The program has exited, which the 'close' handler reports.
     });
     this.#read(this.#child.stdout, (line) => this.#receive(line));
     this.#read(this.#child.stderr, (line) => this.#log(line));
     this.#child.once('error', (error) => this.#end(new InvalidClientError(notStarted(program, file, error))));
-    // Not before all that it has written is read.
+    // Unlike 'exit', 'close' fires only after all output has been read.
     this.#child.once('close', (code, signal) =>
-      this.#end(new Error(`The program has ended (${signal ?? `exit code ${code}`}). ${this.#lastWords}`.trim())),
+      this.#end(new Error(`The program has ended (${signal ?? `exit code ${code}`}). ${this.#lastOutput}`.trim())),
     );
     this.#watch = setInterval(() => {
       if (memoryOf(this.#child.pid ?? 0) > memoryLimit)
-        this.#end(new Error(`The program took more than ${memoryLimit / 2 ** 20} MB of memory, and was ended.`));
-    }, lookEvery);
+        this.#end(new Error(`The program took more than ${memoryLimit / 2 ** 20} MB of memory and was killed.`));
+    }, memoryCheckInterval);
   }
 
-  /** @throws as {@link ask}; InvalidClientError when it is not ready in time */
-  async begin(who: { readonly name: string; readonly part?: string }): Promise<void> {
+  /**
+   * Sends the `init` request and waits for the response.
+   * @throws InvalidClientError if the program is not ready in time, or any error from {@link ask}.
+   */
+  async begin(identity: { readonly name: string; readonly part?: string }): Promise<void> {
     const late = new InvalidClientError(
-      `The program has not answered {"id":0,"op":"init"} in ${toBegin / 1000} s with a line {"id":0,"ok":true}. Is what it writes flushed?`,
+      `The program did not respond to {"id":0,"op":"init"} with the line {"id":0,"ok":true} within ${startupTimeout / 1000} s. Check that it flushes its output.`,
     );
-    const timer = setTimeout(() => this.#end(late), toBegin);
-    await this.ask({ op: 'init', protocol, ...who }).finally(() => clearTimeout(timer));
+    const timer = setTimeout(() => this.#end(late), startupTimeout);
+    await this.ask({ op: 'init', protocol, ...identity }).finally(() => clearTimeout(timer));
   }
 
-  /** @throws Error what it says in its `error`; why it has ended */
-  async ask(request: ProgramRequest): Promise<Answered> {
+  /**
+   * Sends a request and returns the response.
+   * @throws Error if the response has an `error` field or the program has exited.
+   */
+  async ask(request: ProgramRequest): Promise<TrackedResponse> {
     if (this.#ended) throw this.#ended;
     const id = this.#ids++;
-    const waiting = Promise.withResolvers<Answered>();
+    const waiting = Promise.withResolvers<TrackedResponse>();
     this.#waiting.set(id, waiting);
     this.#tasks.begin(id);
     this.#child.stdin.write(`${JSON.stringify({ id, ...request })}\n`);
     try {
-      const answer = await waiting.promise;
-      if (answer.error) throw new Error(answer.error);
-      return answer;
+      const response = await waiting.promise;
+      if (response.error) throw new Error(response.error);
+      return response;
     } finally {
       this.#waiting.delete(id);
       this.#tasks.end(id);
@@ -85,31 +91,33 @@ export class ProgramProcess {
   }
 
   #read(stream: Readable, onLine: (line: string) => void): void {
-    let unended = 0;
+    let pendingBytes = 0;
     stream.on('data', (bytes: Buffer) => {
-      unended = bytes.includes('\n') ? 0 : unended + bytes.length;
-      if (unended > longestLine) this.#end(new Error('The program wrote more than 1 MB in one line, and was ended.'));
+      pendingBytes = bytes.includes('\n') ? 0 : pendingBytes + bytes.length;
+      if (pendingBytes > maxLineBytes)
+        this.#end(new Error('The program wrote more than 1 MB on one line and was killed.'));
     });
     createInterface({ input: stream }).on('line', onLine);
   }
 
-  /** What is no answer is a word of the program's to its reader, as what it writes to stderr. */
+  /** Handles a line from stdout. Lines that are not protocol messages are logged like stderr output. */
   #receive(line: string): void {
     try {
-      const said = readLine(line);
-      if (said === undefined) this.#log(line);
-      else if (said === 'lost') {
+      const parsed = readLine(line);
+      if (parsed === undefined) this.#log(line);
+      else if (parsed === 'lost') {
         this.#lost.abort();
         this.#lost = new AbortController();
-      } else if (this.#waiting.has(said.id)) this.#waiting.get(said.id)?.resolve({ ...said, lost: this.#lost.signal });
-      else throw invalidLineError(line, 'but nothing with that id is asked');
+      } else if (this.#waiting.has(parsed.id))
+        this.#waiting.get(parsed.id)?.resolve({ ...parsed, lost: this.#lost.signal });
+      else throw invalidLineError(line, 'but no pending request has that id');
     } catch (error) {
       this.#end(error as Error);
     }
   }
 
   #log(line: string): void {
-    if (line.trim() !== '') this.#lastWords = line.trim();
+    if (line.trim() !== '') this.#lastOutput = line.trim();
     process.stderr.write(`${line}\n`);
   }
 
@@ -124,8 +132,8 @@ export class ProgramProcess {
 }
 
 function notStarted(program: string, file: string, { code, message }: NodeJS.ErrnoException): string {
-  if (program !== file && code === 'ENOENT') return `It is run with ${program}, which is not on the PATH.`;
+  if (program !== file && code === 'ENOENT') return `This file requires ${program}, which is not on the PATH.`;
   if (code === 'EACCES')
-    return 'It may not be run: make it executable (chmod +x), or name it after its language (lock.py).';
-  return `It could not be started: ${message}`;
+    return 'The file is not executable. Run chmod +x on it, or give it the extension of its language (such as lock.py).';
+  return `The program could not be started: ${message}`;
 }

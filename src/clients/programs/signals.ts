@@ -1,4 +1,4 @@
-/** The programs of this process, for what strikes it to strike them. */
+/** Tracks the programs that this process has started, so that they are frozen or killed along with it. */
 import type { ChildProcess } from 'node:child_process';
 
 export const runningPrograms = new Set<ChildProcess>();
@@ -6,7 +6,7 @@ export const runningPrograms = new Set<ChildProcess>();
 const isWindows = process.platform === 'win32';
 
 /**
- * Stops all of them, has them go on, or ends them. Windows can only end them, and takes SIGCONT for that as well.
+ * Pauses, resumes or kills the programs. Windows can only kill them, and would treat SIGCONT as a kill too.
  * Source: https://nodejs.org/api/process.html#signal-events
  */
 export function signalPrograms(
@@ -16,10 +16,10 @@ export function signalPrograms(
   if (isWindows && signal !== 'SIGKILL') return;
   for (const { pid } of programs) {
     try {
-      // With all that it has started.
+      // A negative PID signals the whole process group.
       if (pid !== undefined) process.kill(isWindows ? pid : -pid, signal);
     } catch {
-      // It has ended, or cannot be stopped here.
+      // The program has already exited or cannot be signaled.
     }
   }
 }

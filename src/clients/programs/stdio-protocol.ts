@@ -1,8 +1,10 @@
-/** What the lab and a program say to each other, a line of JSON each: `api.ts`, as far as JSON can carry it. See docs/programs.md. */
+/**
+ * The JSON Lines protocol between a lab and a program. It mirrors `api.ts` as far as JSON allows. See docs/programs.md.
+ */
 import * as v from 'valibot';
 import type { LockLease } from '../../learner-api/api.ts';
 
-/** Grows when a program of the version before would not work any more. */
+/** Protocol version. Increment it when a change would break existing programs. */
 export const protocol = 1;
 
 export type ProgramRequest =
@@ -17,43 +19,44 @@ const lease = {
   fence: v.nullish(v.union([v.number(), v.string()])),
 } satisfies { [Field in Exclude<keyof LockLease, 'validUntil' | 'lost'>]: v.GenericSchema<LockLease[Field] | null> };
 
-const answer = v.object({
+const responseSchema = v.object({
   id: v.number(),
   ok: v.nullish(v.boolean()),
   error: v.nullish(v.string()),
-  /** It does not have the lock, and has left nothing behind. */
+  /** The reason why the program did not acquire the lock. A refusal means that it left nothing on the server. */
   refused: v.nullish(v.string()),
   ...lease,
-  /** So long the lease is valid yet, ms. */
+  /** Remaining lease time in milliseconds. */
   valid: v.nullish(v.number()),
-  /** Of a part. */
+  /** The return value of a part's operation. */
   reply: v.optional(v.unknown()),
 });
-export type ProgramResponse = v.InferOutput<typeof answer>;
+export type ProgramResponse = v.InferOutput<typeof responseSchema>;
 
 /**
- * 'lost': its lock is; undefined: it is the program's own talk.
- * @throws Error when it is meant for an answer, and is none
+ * Parses a line of the program's output.
+ * @returns the response, 'lost' if the program has lost its lock, or undefined for ordinary log output
+ * @throws Error if the line looks like a response but is invalid.
  */
 export function readLine(line: string): ProgramResponse | 'lost' | undefined {
   const json = v.safeParse(v.pipe(v.string(), v.parseJson(), v.record(v.string(), v.unknown())), line);
   if (!json.success) {
-    if (/^\s*\{\s*["']?(id|ok)\b/.test(line)) throw invalidLineError(line, 'which is no JSON');
+    if (/^\s*\{\s*["']?(id|ok)\b/.test(line)) throw invalidLineError(line, 'which is not valid JSON');
     return undefined;
   }
   if (json.output.lost === true) return 'lost';
   if (!['id', 'ok', 'reply'].some((field) => field in json.output)) return undefined;
-  const read = v.safeParse(answer, json.output);
+  const read = v.safeParse(responseSchema, json.output);
   if (read.success) return read.output;
   const [issue] = read.issues;
   const field = `"${v.getDotPath(issue)}"`;
   throw invalidLineError(
     line,
-    issue.input === undefined ? `without ${field}` : `where ${field} is no ${issue.expected}`,
+    issue.input === undefined ? `which is missing ${field}` : `but ${field} must be of type ${issue.expected}`,
   );
 }
 
 export function invalidLineError(line: string, why: string): Error {
   const shown = line.length > 100 ? `${line.slice(0, 100)}…` : line;
-  return new Error(`The program answered ${shown}, ${why}. What is no answer belongs on standard error.`);
+  return new Error(`The program answered ${shown}, ${why}. Write log output to standard error.`);
 }

@@ -1,8 +1,8 @@
-/** What a client's code is handed: a connection to each of the lab's servers, through the lab's links. */
+/** The tools passed to a lock client: a connection to each of the lab's servers, through its link. */
 import { loadConnector } from '../load-connector.ts';
 import { InvalidClientError, type RoleContext } from './role.ts';
 
-/** Servers of one kind: the first is handed over as `one`, all of them as `all`. */
+/** Tool names for a server type: `one` for the first connection, and `all` for the array of all connections. */
 interface ToolNames {
   readonly one: string;
   readonly all?: string;
@@ -15,38 +15,43 @@ const toolNamesByKind: Readonly<Record<string, ToolNames>> = {
 };
 
 /**
- * Connects to all servers of the lab, side by side.
- * @throws the error of the connection that fails first
+ * Connects to all of the lab's servers in parallel.
+ * @throws the first connection error.
  */
 export async function connectTools({
   links,
   tracer,
 }: Pick<RoleContext, 'links' | 'tracer'>): Promise<Readonly<Record<string, unknown>>> {
-  const made = await Promise.all(
+  const connections = await Promise.all(
     Object.entries(links).map(async ([service, link]) => {
-      const handing = toolNamesByKind[link.kind];
+      const names = toolNamesByKind[link.kind];
       const connect = await loadConnector(link.kind);
-      if (!handing) throw new Error(`A client cannot connect to ${service}, a ${link.kind}.`);
-      return { handing, connection: await connect(link, tracer, service) };
+      if (!names) throw new Error(`A lock client cannot connect to ${service} (server type ${link.kind}).`);
+      return { handing: names, connection: await connect(link, tracer, service) };
     }),
   );
   const tools: Record<string, unknown> = {};
-  for (const { handing, connection } of made) {
-    tools[handing.one] ??= connection;
-    if (handing.all) tools[handing.all] = [...((tools[handing.all] as unknown[] | undefined) ?? []), connection];
+  for (const { handing: names, connection } of connections) {
+    tools[names.one] ??= connection;
+    if (names.all) tools[names.all] = [...((tools[names.all] as unknown[] | undefined) ?? []), connection];
   }
   return tools;
 }
 
-/** The same tools; who takes one that other labs hand out and this one does not is told so, and not left to fail with it. */
+/**
+ * Wraps the tools so that accessing a tool that only other labs provide throws a clear error instead of returning
+ * undefined.
+ */
 export function guardMissingTools<T extends Readonly<Record<string, unknown>>>(tools: T): T {
   const known = Object.values(toolNamesByKind).flatMap(({ one, all = [] }) => [one, all].flat());
   return new Proxy(tools, {
-    get(handed, name) {
-      if (typeof name === 'string' && known.includes(name) && !(name in handed)) {
-        throw new InvalidClientError(`This lab hands out no '${name}'. There are: ${Object.keys(handed).join(', ')}.`);
+    get(provided, name) {
+      if (typeof name === 'string' && known.includes(name) && !(name in provided)) {
+        throw new InvalidClientError(
+          `This lab does not provide '${name}'. Available tools: ${Object.keys(provided).join(', ')}.`,
+        );
       }
-      return Reflect.get(handed, name);
+      return Reflect.get(provided, name);
     },
   });
 }

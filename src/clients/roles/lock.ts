@@ -1,16 +1,17 @@
-/** The role 'lock': a client whose code is a lock, and that does what the scene asks: acquire, work, write, release. */
+/** The 'lock' role. The client's code implements a lock, and the scene invokes acquire, work, write and release. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Outcome } from '../../instrumentation/tracer.ts';
 import type { LockFactory, LockLease, Tools, WritingLock } from '../../learner-api/api.ts';
 import { connectTools, guardMissingTools } from './lock-tools.ts';
 import { InvalidClientError, type Role, type RoleContext } from './role.ts';
 
-/** What a client's code rejects with when it says itself that it did not get the lock. */
+/** The error that a client throws to report that it definitely did not acquire the lock. */
 class Refusal extends Error {}
 
 export async function lockRole({ code, links, name, tracer }: RoleContext): Promise<Role> {
   const factory = code.default as LockFactory<Tools>;
-  if (typeof factory !== 'function') throw new InvalidClientError('The file has no default export that is a function.');
+  if (typeof factory !== 'function')
+    throw new InvalidClientError('The file must have a function as its default export.');
   const tools = await connectTools({ links, tracer });
   const own = { name, pause: tracer.pause, refusal: (why: string) => new Refusal(why) };
   const lock = factory(guardMissingTools({ ...tools, ...own })) as WritingLock;
@@ -19,7 +20,7 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
     if (typeof lock?.[method] !== 'function') throw new InvalidClientError(`The lock has no method ${method}().`);
   }
 
-  /** Tells that the lock which was won last is lost. */
+  /** Aborted when the most recently acquired lock is lost. */
   let lost: AbortSignal | undefined;
 
   return {
@@ -35,7 +36,8 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
         throw error;
       }
       if (lease?.lost instanceof AbortSignal) lost = lease.lost;
-      // What the client says of its lease, or else the lease of the last request it sent: the one that was granted.
+      // Use the expiration time that the client reports. Otherwise, the lease starts at its last request, which is the
+      // one that succeeded.
       const from =
         lease?.validUntil === undefined
           ? Math.max(began, tracer.lastSent)
@@ -56,7 +58,7 @@ export async function lockRole({ code, links, name, tracer }: RoleContext): Prom
         await pause(Number(ms), undefined, lost ? { signal: lost } : {});
         return { type: 'ok' };
       } catch {
-        // Stopped, for the lock is lost.
+        // The work was interrupted because the lock was lost.
         return { type: 'ok', value: false };
       }
     },

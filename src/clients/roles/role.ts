@@ -4,16 +4,16 @@ import type { ClientLink } from '../../protocol/client-messages.ts';
 
 export interface RoleContext {
   readonly name: string;
-  /** The namespace of the client's file. */
+  /** The exports of the client's file. */
   readonly code: Readonly<Record<string, unknown>>;
   readonly links: Readonly<Record<string, ClientLink>>;
   readonly tracer: Tracer;
-  /** Asks the other processes that it may call. */
+  /** Calls an operation on another process that this client has a link to. */
   readonly call: Call;
 }
 
-/** What a client can be asked to do, by name of the operation. */
+/** The operations that a client supports, by name. */
 export type Role = Readonly<Record<string, (key: string, value: unknown) => Promise<Outcome>>>;
 
-/** The code exports something else than its role asks for. */
+/** Thrown when the code does not provide what its role requires. */
 export class InvalidClientError extends Error {}

@@ -1,4 +1,7 @@
-/** Asks other processes for their operations: a POST over HTTP on the loopback, through the lab's link, sent once. */
+/**
+ * Calls operations on other processes. Each call is an HTTP POST through a link on the loopback interface, and is never
+ * retried.
+ */
 
 import type { Tracer } from '../../instrumentation/tracer.ts';
 import type { Call, CallFailure } from '../../learner-api/api.ts';
@@ -14,7 +17,7 @@ class CallError extends Error implements CallFailure {
   }
 }
 
-/** Names the command that asks, so that what is done for it can be told as its doing. */
+/** The header that identifies the calling command, so that the receiver's work can be attributed to it. */
 export const parentHeader = 'x-distributed-lab-parent';
 
 interface Post {
@@ -23,20 +26,20 @@ interface Post {
   readonly operation: string;
   readonly body: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** ms */
+  /** Timeout in milliseconds. */
   readonly limit: number;
 }
 
 export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer): Call {
   return async <Reply>(to: string, operation: string, request: unknown): Promise<Reply> => {
     const port = ports[to];
-    if (port === undefined) throw new Error(`${tracer.name} has no link to a process ${to}.`);
-    const asked = toBoundedJson(request, `The request to ${to} is longer than ${maxBodyBytes} bytes.`);
+    if (port === undefined) throw new Error(`${tracer.name} has no link to a process named ${to}.`);
+    const payload = toBoundedJson(request, `The request to ${to} is longer than ${maxBodyBytes} bytes.`);
     const reply = await tracer.command<unknown>(
       {
         operation: `call ${operation}`,
         service: to,
-        args: asked,
+        args: payload,
         refused: (error) => error instanceof CallError && error.answered,
       },
       (_notice, op) => {
@@ -44,32 +47,33 @@ export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer): 
           authorization: `Bearer ${token}`,
           ...(op === undefined ? {} : { [parentHeader]: String(op) }),
         };
-        return post({ to, port, operation, body: JSON.stringify(asked), headers, limit });
+        return post({ to, port, operation, body: JSON.stringify(payload), headers, limit });
       },
     );
     return reply as Reply;
   };
 }
 
-/** @throws CallError */
+/** @throws CallError if the receiver returns an error or does not respond. */
 function post({ to, port, operation, body, headers, limit }: Post): Promise<unknown> {
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-  const unanswered = ({ message }: Error): void =>
-    reject(new CallError(`${to} did not answer '${operation}' (${message}): nobody knows whether it was done.`, false));
-  // An import of it would load all that it offers, WebSockets too, which takes longer than all the rest of a client.
+  const onNoResponse = ({ message }: Error): void =>
+    reject(new CallError(`${to} did not respond to '${operation}' (${message}), so the outcome is unknown.`, false));
+  // Importing node:http would load all of its exports, including WebSocket, which takes longer than the rest of client
+  // startup.
   const { request: open } = process.getBuiltinModule('node:http');
   const options = { host: '127.0.0.1', port, method: 'POST', path: `/${encodeURIComponent(operation)}` };
-  // A connection for each: one that is kept may be closed by the other side just when it is used again.
-  const asking = open({ ...options, agent: false, headers: { ...headers, 'content-type': 'application/json' } });
-  const timer = setTimeout(() => asking.destroy(new Error(`no reply within ${limit} ms`)), limit);
-  asking.once('error', unanswered);
-  asking.once('response', (response) => {
+  // Use a new connection for each call, because the server could close a keep-alive connection just as it is reused.
+  const outgoing = open({ ...options, agent: false, headers: { ...headers, 'content-type': 'application/json' } });
+  const timer = setTimeout(() => outgoing.destroy(new Error(`no reply within ${limit} ms`)), limit);
+  outgoing.once('error', onNoResponse);
+  outgoing.once('response', (response) => {
     readJson(response).then((reply) => {
       if (response.statusCode === 200) resolve(reply);
-      else reject(new CallError(`${to} answered '${operation}' with an error: ${errorOf(reply)}`, true));
-    }, unanswered);
+      else reject(new CallError(`${to} responded to '${operation}' with an error: ${errorOf(reply)}`, true));
+    }, onNoResponse);
   });
-  asking.end(body);
+  outgoing.end(body);
   return promise.finally(() => clearTimeout(timer));
 }
 

@@ -1,4 +1,6 @@
-/** Answers other processes of the run: each request is one operation, and several are served side by side. */
+/**
+ * Serves calls from the other processes in a run. Each request is one operation, and requests are handled concurrently.
+ */
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { describeThrown, type Tracer } from '../../instrumentation/tracer.ts';
@@ -17,14 +19,14 @@ class Refused extends Error {
 }
 
 /**
- * Serves the operations of a role on a port of 127.0.0.1 to whoever has the token.
+ * Serves a role's operations on 127.0.0.1. Callers must present the token.
  * @returns the port
  */
 export async function serveCalls(role: Role, token: string, tracer: Tracer): Promise<number> {
-  // An import would load more than is needed.
+  // Importing node:http would also load exports that are not needed.
   const { createServer } = process.getBuiltinModule('node:http');
   const server = createServer((request, response) => {
-    answer(request, role, token, tracer).then(
+    handleRequest(request, role, token, tracer).then(
       (reply) => response.end(JSON.stringify(reply ?? null)),
       (error) => {
         response.statusCode = error instanceof Refused ? error.status : 500;
@@ -33,28 +35,28 @@ export async function serveCalls(role: Role, token: string, tracer: Tracer): Pro
     );
   });
   const port = await listenOnLoopback(server);
-  // It keeps nobody alive: a client ends with the lab process.
+  // The server must not keep the client alive after the lab process exits.
   server.unref();
   tracer.onEnd(() => server.close());
   return port;
 }
 
-/** @throws Refused; what the operation throws */
-async function answer(request: IncomingMessage, role: Role, token: string, tracer: Tracer): Promise<unknown> {
+/** @throws Refused if the request is invalid, or any error from the operation. */
+async function handleRequest(request: IncomingMessage, role: Role, token: string, tracer: Tracer): Promise<unknown> {
   const { method, headers, url = '' } = request;
-  // No page of a browser has any business here.
-  if (headers.origin !== undefined) throw new Refused(403, 'Requests of web pages are refused.');
-  if (!isSame(headers.authorization, `Bearer ${token}`)) throw new Refused(401, 'The token is not this run’s.');
-  if (method !== 'POST') throw new Refused(405, 'Only POST is understood.');
+  // Reject requests from browsers, which send an Origin header.
+  if (headers.origin !== undefined) throw new Refused(403, 'Requests from web pages are not allowed.');
+  if (!isSame(headers.authorization, `Bearer ${token}`)) throw new Refused(401, 'The token is not valid for this run.');
+  if (method !== 'POST') throw new Refused(405, 'Only POST is supported.');
   const operation = decodeURIComponent(url.slice(1));
   const act = Object.hasOwn(role, operation) ? role[operation] : undefined;
-  if (!act) throw new Refused(404, `There is no operation '${operation}'.`);
-  const asked = await readJson(request).catch((error) => {
+  if (!act) throw new Refused(404, `Unknown operation '${operation}'.`);
+  const payload = await readJson(request).catch((error) => {
     throw new Refused(400, describeThrown(error));
   });
   const parent = Number(headers[parentHeader]);
-  return tracer.served({ operation, request: asked, parent: Number.isInteger(parent) ? parent : undefined }, () =>
-    act('', asked),
+  return tracer.served({ operation, request: payload, parent: Number.isInteger(parent) ? parent : undefined }, () =>
+    act('', payload),
   );
 }
 

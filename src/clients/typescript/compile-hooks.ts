@@ -7,7 +7,10 @@ import { fileURLToPath } from 'node:url';
 import { transformSync } from 'amaro';
 import { readModule } from './read-module.ts';
 
-/** @returns JavaScript with an inline source map @throws SyntaxError whose stack starts with the location, as Node's does */
+/**
+ * Returns JavaScript with an inline source map.
+ * @throws SyntaxError if the source cannot be parsed. As in Node, its stack trace starts with the location.
+ */
 export function compile(source: string, url: string): string {
   try {
     const { code, map = '' } = transformSync(source, {

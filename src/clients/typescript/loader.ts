@@ -8,9 +8,10 @@ import { typeScriptHooks } from '../../platform/package-paths.ts';
 import type * as hooks from './compile-hooks.ts';
 import { readModule } from './read-module.ts';
 
-/** Applies to the files that this process imports from now on. */
+/** Registers the loader for all later imports in this process. */
 export function registerTypeScriptLoader(): void {
-  // Node strips no types before 22.18. Source: https://nodejs.org/api/typescript.html#type-stripping
+  // Node does not strip types by default before 22.18.
+  // Source: https://nodejs.org/api/typescript.html#type-stripping
   if (!process.features.typescript) {
     process.setSourceMapsEnabled(true);
     module.register(pathToFileURL(typeScriptHooks));
@@ -23,7 +24,7 @@ export function registerTypeScriptLoader(): void {
       const { source, format, isTypeScript, isPlain } = file;
       if (isTypeScript && needsCompiling(source)) {
         const { compile } = module.createRequire(typeScriptHooks)(typeScriptHooks) as typeof hooks;
-        // Enabled late, because reading the source maps of other modules slows a client's start.
+        // Source maps are enabled late, because reading those of other modules slows client startup.
         module.setSourceMapsSupport(true);
         return { format, source: compile(source, url), shortCircuit: true };
       }
@@ -33,11 +34,11 @@ export function registerTypeScriptLoader(): void {
   });
 }
 
-/** A space or a comment. */
+/** Whitespace or a comment. */
 const gap = /(?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)/.source;
 const identifier = /[\w$\u00c0-\uffdc]+/.source;
-/** What syntax that is more than types looks like. */
-const looks = new RegExp(
+/** Matches syntax that type stripping cannot handle. */
+const nonErasableSyntax = new RegExp(
   [
     `\\benum\\s+${identifier}${gap}*\\{`,
     `\\b(?:namespace|module)\\s+${identifier}(?:\\.${identifier})*${gap}*\\{`,
@@ -49,14 +50,17 @@ const looks = new RegExp(
 );
 
 /**
- * Whether a source may have syntax that is more than types. Only then is the compiler asked, which takes longer to load than
- * all else that a client needs.
+ * Returns whether the source might need more than type stripping. This quick check avoids loading the compiler, which
+ * takes longer than the rest of client startup.
  */
 export function mayNeedCompiling(source: string): boolean {
-  return looks.test(source);
+  return nonErasableSyntax.test(source);
 }
 
-/** Whether stripping refuses it. What cannot be parsed at all is left to Node, whose message names the place. */
+/**
+ * Returns whether type stripping rejects the source as unsupported. Syntax errors are left to Node, which reports their
+ * location.
+ */
 function needsCompiling(source: string): boolean {
   if (!mayNeedCompiling(source)) return false;
   try {

@@ -7,11 +7,11 @@ export interface ModuleSource {
   readonly source: string;
   readonly format: 'module' | 'commonjs';
   readonly isTypeScript: boolean;
-  /** Whether Node understands the file's encoding and extension. */
+  /** Whether Node supports the file's encoding and extension. */
   readonly isPlain: boolean;
 }
 
-/** Undefined for built-in modules, installed packages and other file types. */
+/** Returns undefined for built-in modules, installed packages and other file types. */
 export function readModule(url: string): ModuleSource | undefined {
   const extension = /^file:[^?#]*\.([cm]?[jt]sx?)(?:[?#]|$)/i.exec(url)?.[1];
   if (extension === undefined) return undefined;

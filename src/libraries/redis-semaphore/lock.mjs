@@ -1,4 +1,4 @@
-/** The mutex of redis-semaphore, as a client of a lab. */
+/** A lab client that uses the redis-semaphore mutex. */
 import { createInterface } from 'node:readline';
 import { Redis } from 'ioredis';
 import { Mutex } from 'redis-semaphore';
@@ -9,7 +9,7 @@ let isLost = false;
 
 async function acquire({ key, ttl }) {
   isLost = false;
-  // Without a listener the loss of a lock ends the process.
+  // Without this listener, losing the lock crashes the process.
   const onLockLost = () => {
     isLost = true;
   };
@@ -19,7 +19,7 @@ async function acquire({ key, ttl }) {
       await mutex.acquire();
       return {};
     } catch {
-      // It has given up after 10 s: it is asked once more.
+      // The library times out after 10 s, so retry.
     }
   }
 }

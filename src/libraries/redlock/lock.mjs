@@ -1,9 +1,9 @@
-/** The lock of redlock, as a client of a lab. */
+/** A lab client that uses the redlock library. */
 import { createInterface } from 'node:readline';
 import { Redis } from 'ioredis';
 import Redlock from 'redlock';
 
-// It tries until it has the lock.
+// Retry until the lock is acquired.
 const redlock = new Redlock([new Redis(process.env.REDIS_URL)], { retryCount: -1 });
 let lock;
 
@@ -12,7 +12,7 @@ async function acquire({ key, ttl }) {
   return {};
 }
 
-/** It does not tell a lock that is not its own any more from one that it could not release. */
+/** Releases the lock. The library does not distinguish a lost lock from a failed release. */
 function release() {
   return lock.unlock().then(
     () => ({ ok: true }),

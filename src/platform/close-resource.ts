@@ -1,4 +1,4 @@
-/** Closing connections and other resources reliably. */
+/** Functions for closing connections and other resources reliably. */
 
 /** Waits for the setup of a resource, and closes the resource if the setup fails. */
 export async function closeOnError<T>(setup: Promise<T>, close: () => unknown): Promise<T> {

@@ -1,4 +1,4 @@
-/** In which languages a client's code may be, and what runs it. */
+/** The languages that clients can be written in, and the commands that run them. */
 import { readFileSync } from 'node:fs';
 import { basename, extname } from 'node:path';
 
@@ -8,7 +8,7 @@ const isWindows = process.platform === 'win32';
 const interpreters: Readonly<Record<string, readonly [program: string, ...args: string[]]>> = {
   '.go': ['go', 'run'],
   '.jar': ['java', '-jar'],
-  // Java compiles a single file by itself, from 11 on. Source: https://openjdk.org/jeps/330
+  // Java 11 and later can run a single source file directly. Source: https://openjdk.org/jeps/330
   '.java': ['java'],
   '.php': ['php'],
   '.py': [isWindows ? 'python' : 'python3'],
@@ -16,29 +16,29 @@ const interpreters: Readonly<Record<string, readonly [program: string, ...args: 
   '.sh': ['sh'],
 };
 
-/** Extensions of the files that are run with something: '.py'. */
+/** Extensions of the files that need an interpreter or launcher, such as '.py'. */
 export const languages: readonly string[] = Object.keys(interpreters);
 
-/** In lower case, so that `lock.PY` is Python too. */
+/** Returns the extension in lowercase, so that `lock.PY` is recognized as Python. */
 export function extensionOf(file: string): string {
   return extname(file).toLowerCase();
 }
 
-/** Whether people can read the file: a .jar is run with something, too, and has no code to show. */
+/** Returns whether the file is source code that can be displayed. A .jar file can be run but not displayed. */
 export function isReadable(file: string): boolean {
   const extension = extensionOf(file);
   return isModule(file) || (languages.includes(extension) && extension !== '.jar');
 }
 
-/** Whether Node runs it as it is. */
+/** Returns whether the file is a JavaScript or TypeScript module, which the client process imports directly. */
 export function isModule(file: string): boolean {
   return /\.[cm]?[jt]sx?$/i.test(file);
 }
 
-/** A file of this name stands for a command: its words, as a list in JSON. */
+/** The name of a file that holds a command line as a JSON array. */
 export const commandFile = 'command.json';
 
-/** What runs a file that is no module: what its language is run with, or the file itself. */
+/** Returns the command line for a file that is not a module. A file with no known interpreter is executed directly. */
 export function commandOf(file: string): readonly [program: string, ...args: string[]] {
   if (basename(file) === commandFile) return JSON.parse(readFileSync(file, 'utf8'));
   const [program, ...args] = interpreters[extensionOf(file)] ?? [];

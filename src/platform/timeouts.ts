@@ -1,35 +1,35 @@
 /** Timeouts, cancellation and retries for promises. */
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** A server has not answered the lab in time. By the name that `AbortSignal.timeout` has for it. */
+/** Thrown when a server does not respond in time. It has the same name as the error from `AbortSignal.timeout`. */
 export class NoResponseError extends Error {
   override readonly name = 'TimeoutError';
 
-  constructor(message = 'no answer') {
+  constructor(message = 'no response') {
     super(message);
   }
 }
 
 /**
- * The promise's outcome, or a rejection with `late()` after `ms` milliseconds, or with the signal's reason when it aborts.
- * The promise itself is not stopped; what it rejects with later is ignored.
+ * Waits for the promise, but rejects with `timeoutError()` after `ms` milliseconds, or with the signal's reason if it
+ * is aborted. The underlying work is not canceled, and a later rejection is ignored.
  */
 export async function within<T>(
   ms: number,
   promise: Promise<T>,
-  late: () => Error = () => new NoResponseError(),
+  timeoutError: () => Error = () => new NoResponseError(),
   signal?: AbortSignal,
 ): Promise<T> {
-  const over = new AbortController();
-  const timer = setTimeout(() => over.abort(late()), ms);
+  const deadline = new AbortController();
+  const timer = setTimeout(() => deadline.abort(timeoutError()), ms);
   try {
-    return await unlessAborted(signal ? AbortSignal.any([over.signal, signal]) : over.signal, promise);
+    return await unlessAborted(signal ? AbortSignal.any([deadline.signal, signal]) : deadline.signal, promise);
   } finally {
     clearTimeout(timer);
   }
 }
 
-/** The promise's outcome, or a rejection with the signal's reason as soon as it aborts. */
+/** Waits for the promise, but rejects with the signal's reason as soon as the signal is aborted. */
 export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
   const { promise: aborted, reject } = Promise.withResolvers<never>();
   const abort = (): void => reject(signal.reason);
@@ -44,10 +44,10 @@ export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>)
 }
 
 /**
- * Makes attempts, `pause` milliseconds apart, until one resolves. There is no event to wait for when a foreign server
- * becomes ready, so it has to be asked.
+ * Retries until an attempt succeeds, waiting `pause` milliseconds between attempts. Servers have to be polled, because
+ * they emit no event when they become ready.
  * @param fatal returns the error to throw for a failure that retrying cannot fix
- * @throws the signal's reason when it aborts
+ * @throws the signal's reason if it is aborted.
  */
 export async function retryUntilReady<T>(
   signal: AbortSignal,

@@ -1,4 +1,4 @@
-/** Which runtime a window uses. */
+/** Selects the runtime for an editor window or CLI command. */
 
 import { dockerPackages as engineOrigin, installHint } from '../platform/executables/install-hints.ts';
 import { requireWritableFolders } from '../platform/files/writable-folders.ts';
@@ -16,21 +16,22 @@ import { ExternalRuntime } from './external/external-runtime.ts';
 import { ProcessRuntime } from './processes/process-runtime.ts';
 import type { Runtime } from './runtime.ts';
 
-/** An engine that takes longer is not one to start a lab on, ms. */
+/** Container engine ping timeout in milliseconds. A slower engine is not suitable for labs. */
 const engineLimit = 1500;
-/** How long the registry may take to say whether it has an image, ms. */
+/** Timeout for checking whether the registry has an image, in milliseconds. */
 const registryLimit = 4000;
 
-/** What `auto` comes to here, and why. */
+/** The runtime that `auto` selects on this machine. */
 export interface RuntimeChoice {
   readonly runtime: 'containers' | 'processes' | 'none';
-  /** Why not containers, where that is so. */
+  /** The reason why containers cannot be used, if any. */
   readonly because: HumanError | undefined;
 }
 
 /**
- * Containers if an engine answers and has the images, or can get them; else processes if the servers are installed. An
- * engine whose registry is out of reach is of no use, and neither is one that answers when nothing else could run.
+ * Chooses containers if an engine responds and either has the images or can pull them. Otherwise, chooses processes if
+ * the servers are installed. If they are not installed, a responsive engine is chosen even when its registry is
+ * unreachable.
  */
 export async function chooseAutomatically(
   settings: Settings,
@@ -40,14 +41,14 @@ export async function chooseAutomatically(
   let because: HumanError;
   try {
     const engine = await findContainerEngine(engineLimit);
-    const absent = await imagesOutOfReach(
+    const absent = await unavailableImages(
       engine,
       kinds.map((kind) => settings.images[kind]),
       installed,
     );
-    // With nothing installed the pull's own error is the best there is to tell.
+    // Without installed servers there is no fallback, so let the pull report its own, more specific error.
     if (absent.length === 0 || !(await installed)) return { runtime: 'containers', because: undefined };
-    because = outOfReach(absent);
+    because = cannotPull(absent);
   } catch (error) {
     if (!(error instanceof HumanError)) throw error;
     because = error;
@@ -55,14 +56,17 @@ export async function chooseAutomatically(
   return { runtime: (await installed) ? 'processes' : 'none', because };
 }
 
-/** Images that are not there; whether they could be pulled is asked only when there is something else to run. */
-async function imagesOutOfReach(
+/**
+ * Returns the images that are missing and cannot be pulled. If there are no installed servers to fall back on, skips
+ * the registry check and returns all missing images.
+ */
+async function unavailableImages(
   engine: DockerApi,
   images: readonly string[],
   installed: Promise<boolean>,
 ): Promise<string[]> {
-  const there = await Promise.all(images.map((image) => hasImage(engine, image)));
-  const absent = images.filter((_, i) => !there[i]);
+  const present = await Promise.all(images.map((image) => hasImage(engine, image)));
+  const absent = images.filter((_, i) => !present[i]);
   if (absent.length === 0 || !(await installed)) return absent;
   const pullable = await Promise.all(absent.map((image) => canPull(engine, image, registryLimit)));
   return absent.filter((_, i) => !pullable[i]);
@@ -73,11 +77,11 @@ async function areInstalled(kinds: readonly ServerKind[]): Promise<boolean> {
   return found.every(({ status }) => status === 'fulfilled');
 }
 
-function outOfReach(images: readonly string[]): HumanError {
+function cannotPull(images: readonly string[]): HumanError {
   return new HumanError(
     'image-refused',
     text(
-      `The container engine has not got ${images.join(', ')} and cannot get it from its registry.`,
+      `The container engine does not have ${images.join(', ')} and cannot pull ${images.length === 1 ? 'it' : 'them'} from the registry.`,
       `容器引擎中没有 ${images.join('、')}，也无法从镜像仓库获取。`,
     ),
     text(`Try \`docker pull ${images[0]}\`.`, `请尝试 \`docker pull ${images[0]}\`。`),
@@ -85,9 +89,10 @@ function outOfReach(images: readonly string[]): HumanError {
 }
 
 /**
- * The runtime that the settings ask for. For 'auto' it takes up to a few seconds when an engine is silent.
- * @param kinds the servers that 'auto' must be able to run
- * @throws HumanError 'no-runtime' when 'auto' finds neither an engine nor the servers; the errors of `requireWritableFolders`
+ * Creates the runtime that the settings specify. With 'auto', this can take a few seconds if an engine is unresponsive.
+ * @param kinds the server types that 'auto' must be able to run
+ * @throws HumanError 'no-runtime' if 'auto' finds neither an engine nor the servers, or an error from
+ * `requireWritableFolders`.
  */
 export async function chooseRuntime(
   settings: Settings,
@@ -116,12 +121,12 @@ function noRuntime(because: HumanError | undefined, kinds: readonly ServerKind[]
   return new HumanError(
     'no-runtime',
     text(
-      `There is nothing to run servers on: ${because?.text.en ?? 'no container engine answers.'} Not all required servers (${names.join(', ')}) are installed either.`,
+      `No runtime is available. Not all required servers (${names.join(', ')}) are installed locally. ${because?.text.en ?? 'No container engine is responding.'}`,
       `没有可用的运行环境：${because?.text['zh-cn'] ?? '没有可用的容器引擎。'}本机也没有装齐所需的服务器（${names.join('、')}）。`,
     ),
     text(
-      `For containers: ${engine.en} "Distributed Lab: Doctor" tells the rest.`,
-      `使用容器：${engine['zh-cn']}。其余请看“Distributed Lab: 环境诊断”。`,
+      `Run "Distributed Lab: Doctor" for details. To use containers, you need a running container engine. ${engine.en}`,
+      `详情请运行“Distributed Lab: 环境诊断”。使用容器需要正在运行的容器引擎。${engine['zh-cn']}`,
     ),
     { cause: because },
   );

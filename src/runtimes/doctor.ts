@@ -1,4 +1,4 @@
-/** What this machine has, what it lacks, and the command that mends it. */
+/** Checks which prerequisites this machine has, and suggests commands to fix any problems. */
 
 import { dockerPackages as engineOrigin, installCommand, startCommand } from '../platform/executables/install-hints.ts';
 import { unwritableFolders } from '../platform/files/writable-folders.ts';
@@ -19,27 +19,28 @@ import type { DockerApi } from './containers/docker-api.ts';
 import { engineName, findContainerEngine } from './containers/docker-api.ts';
 import { hasImage } from './containers/pull-image.ts';
 
-/** The longest that one examination may take, ms; they run side by side, and a busy machine is slow to start a JVM. */
-const examinationLimit = 20_000;
+/** Timeout for each check in milliseconds. The checks run in parallel, and a JVM starts slowly on a busy machine. */
+const checkTimeout = 20_000;
 /**
- * Examines this machine; takes up to 8 s when something is silent. Never throws: what fails is a finding.
- * @param labs those that are to run here, for what the installed servers are too old for
- * Findings have the ids 'node', 'engine', 'image', those of the kinds of servers, 'zookeeper-client', 'chosen', 'folder', 'leftovers'.
+ * Checks this machine, which takes at most {@link checkTimeout} milliseconds. Failures are reported as findings instead
+ * of thrown. A finding's ID is 'node', 'engine', 'image', 'zookeeper-client', 'chosen', 'folder', 'leftovers' or a
+ * server type.
+ * @param labs the labs whose version requirements the installed servers must meet
  */
 export async function diagnose(settings: Settings, labs: readonly LabInfo[] = []): Promise<DoctorFinding[]> {
-  const examinations: [id: string, examine: () => Promise<DoctorFinding[]>][] = [
-    // Whether one can start comes first; all else is what would add to it.
+  const checks: [id: string, check: () => Promise<DoctorFinding[]>][] = [
+    // Report first whether labs can start. The other findings add detail.
     ['chosen', () => readiness(settings)],
     ['node', () => Promise.resolve([node()])],
     ['engine', () => engineAndImages(settings)],
     ...allKinds.map((kind): [string, () => Promise<DoctorFinding[]>] => [kind, async () => [await server(kind, labs)]]),
     ['zookeeper-client', () => Promise.resolve([zooKeeperClient()])],
-    ['leftovers', async () => [await left()]],
+    ['leftovers', async () => [await leftovers()]],
   ];
   const found = await Promise.all(
-    examinations.map(async ([id, examine]) => {
+    checks.map(async ([id, check]) => {
       try {
-        return await within(examinationLimit, examine(), () => new Error('no answer'));
+        return await within(checkTimeout, check(), () => new Error('no response'));
       } catch (error) {
         return [broken(id, error)];
       }
@@ -55,7 +56,7 @@ function broken(id: string, error: unknown): DoctorFinding {
   return {
     id,
     status: 'broken',
-    text: text(`${id}: the examination failed: ${message}`, `${id}：检查失败：${message}`),
+    text: text(`The ${id} check failed: ${message}`, `${id}：检查失败：${message}`),
   };
 }
 
@@ -90,7 +91,7 @@ async function image(engine: DockerApi, name: string): Promise<DoctorFinding> {
     id: 'image',
     status: 'info',
     text: text(
-      `Image ${name} is not here yet; it is fetched when first needed.`,
+      `Image ${name} will be pulled when it is first needed.`,
       `镜像 ${name} 尚未拉取，首次使用时会自动拉取。`,
     ),
     mend: `docker pull ${name}`,
@@ -99,15 +100,15 @@ async function image(engine: DockerApi, name: string): Promise<DoctorFinding> {
 
 async function server(kind: ServerKind, labs: readonly LabInfo[]): Promise<DoctorFinding> {
   try {
-    const { path, version: ask, toFetch } = await servers[kind].executable.find();
-    const version = await ask();
+    const { path, version: readVersion, toFetch } = await servers[kind].executable.find();
+    const version = await readVersion();
     const full = `${serverKindInfo[kind].name} ${version}`.trim();
     if (toFetch) {
-      const words = text(
-        `${full} is fetched when its lab first starts (${toFetch} MB).`,
+      const description = text(
+        `${full} will be downloaded when its lab first starts (${toFetch} MB).`,
         `${full} 会在首次开始相应实验时下载（${toFetch} MB）。`,
       );
-      return { id: kind, status: 'info', text: words };
+      return { id: kind, status: 'info', text: description };
     }
     const [en, zh] = [`${full} at ${path}`, `${full}，位于 ${path}`];
     const old = tooOldFor(kind, version, labs);
@@ -116,13 +117,13 @@ async function server(kind: ServerKind, labs: readonly LabInfo[]): Promise<Docto
   } catch (error) {
     if (!(error instanceof HumanError) || error.code !== 'no-server-binary') throw error;
     const mend = installCommand(servers[kind].executable.origin);
-    // Nothing is broken without one that a single lab is about.
+    // Servers that only specific labs need are optional.
     const status = isCommon(kind) ? 'missing' : 'info';
     return { id: kind, status, text: error.text, ...(mend && { mend }) };
   }
 }
 
-/** What an installed server is too old for; undefined: for no lab. */
+/** Describes which labs need a newer version of an installed server. Returns undefined if none do. */
 export function tooOldFor(
   kind: ServerKind,
   version: string,
@@ -132,25 +133,28 @@ export function tooOldFor(
     const service = services.find((each) => each.kind === kind);
     return service ? [{ title, needed: service.version ?? '' }] : [];
   });
-  const without = users.filter(({ needed }) => isOlder(version, needed));
-  const [needed] = without.map((lab) => lab.needed).sort((a, b) => (isOlder(a, b) ? 1 : -1));
+  const unsupported = users.filter(({ needed }) => isOlder(version, needed));
+  const [needed] = unsupported.map((lab) => lab.needed).sort((a, b) => (isOlder(a, b) ? 1 : -1));
   if (needed === undefined) return undefined;
   const { home } = servers[kind].executable.origin;
-  if (without.length === users.length) {
-    const said = text(`Labs need ${needed} or later: ${home}`, `实验需要 ${needed} 或更新版本：${home}`);
-    return { status: 'broken', text: said };
+  if (unsupported.length === users.length) {
+    const statement = text(`Labs need ${needed} or later: ${home}`, `实验需要 ${needed} 或更新版本：${home}`);
+    return { status: 'broken', text: statement };
   }
-  const [en, zh] = (['en', 'zh-cn'] as const).map((language) => without.map(({ title }) => title[language]));
+  const [en, zh] = (['en', 'zh-cn'] as const).map((language) => unsupported.map(({ title }) => title[language]));
   return {
     status: 'info',
     text: text(
-      `Too old for ${en?.join(', ')}, which need ${needed} or later: ${home}`,
+      `Too old for ${en?.map((title) => `"${title}"`).join(', ')}. Install ${needed} or later: ${home}`,
       `版本过低，无法运行${zh?.map((title) => `“${title}”`).join('')}；这些实验需要 ${needed} 或更新版本：${home}`,
     ),
   };
 }
 
-/** Clients run on this Node, so what is made for it is what they have. */
+/**
+ * Reports which ZooKeeper client is in use. Clients run on the same Node version as this process, so they use the same
+ * addon.
+ */
 function zooKeeperClient(): DoctorFinding {
   if (addonPackage()) {
     const name = `zookeeper ${addonVersion}`;
@@ -158,7 +162,7 @@ function zooKeeperClient(): DoctorFinding {
       id: 'zookeeper-client',
       status: 'ok',
       text: text(
-        `Clients speak to ZooKeeper by its native client, ${name}.`,
+        `Clients connect to ZooKeeper with the native client, ${name}.`,
         `客户端通过原生库 ${name} 访问 ZooKeeper。`,
       ),
     };
@@ -167,25 +171,25 @@ function zooKeeperClient(): DoctorFinding {
     id: 'zookeeper-client',
     status: 'info',
     text: text(
-      'Clients speak to ZooKeeper by node-zookeeper-client, which is JavaScript; the native client is not compiled for this Node. Labs are the same with both.',
+      'Clients connect to ZooKeeper with the pure JavaScript node-zookeeper-client, because the native client has not been compiled for this Node version. Labs work the same with either.',
       '客户端通过纯 JavaScript 的 node-zookeeper-client 访问 ZooKeeper；当前 Node 没有编译好的原生客户端。两者做实验没有区别。',
     ),
   };
 }
 
 const reasons: Record<'containers' | 'processes' | 'none', Text> = {
-  containers: text('You can start: labs run in containers.', '可以开始了：实验将在容器中运行。'),
+  containers: text('Ready. Labs will run in containers.', '可以开始了：实验将在容器中运行。'),
   processes: text(
-    'You can start: labs run on the servers installed on this machine.',
+    'Ready. Labs will run on the servers installed on this machine.',
     '可以开始了：实验将使用本机安装的服务器。',
   ),
   none: text(
-    'Labs cannot run: there is neither an engine nor the servers.',
+    'Labs cannot run: no container engine is available, and some required servers are not installed.',
     '实验无法运行：既没有容器引擎，也没有装齐服务器。',
   ),
 };
 
-/** Whether labs can start, followed by each unwritable folder that prevents it. */
+/** Reports whether labs can start, followed by each unwritable folder that prevents it. */
 async function readiness(settings: Settings): Promise<DoctorFinding[]> {
   const { runtime, ...finding } = await chosen(settings);
   const errors = await unwritableFolders(runtime === 'none' ? settings : { ...settings, runtime });
@@ -210,25 +214,27 @@ async function chosen(settings: Settings): Promise<DoctorFinding & { runtime: Se
       runtime: name,
       id: 'chosen',
       status: 'info',
-      text: text(`Runtime: ${name} (by the settings)`, `运行方式：${name}（由设置指定）`),
+      text: text(`Runtime: ${name} (from your settings)`, `运行方式：${name}（由设置指定）`),
     };
   }
   const { runtime, because } = await chooseAutomatically(settings);
-  const said = reasons[runtime];
-  const all = because ? text(`${said.en} ${because.text.en}`, `${said['zh-cn']}${because.text['zh-cn']}`) : said;
+  const statement = reasons[runtime];
+  const all = because
+    ? text(`${statement.en} ${because.text.en}`, `${statement['zh-cn']}${because.text['zh-cn']}`)
+    : statement;
   return { runtime, id: 'chosen', status: runtime === 'none' ? 'broken' : 'ok', text: all };
 }
 
-async function left(): Promise<DoctorFinding> {
+async function leftovers(): Promise<DoctorFinding> {
   const count = await countStaleRecords();
   if (count === 0)
-    return { id: 'leftovers', status: 'ok', text: text('Nothing is left of earlier windows.', '没有之前窗口的残留。') };
+    return { id: 'leftovers', status: 'ok', text: text('No leftovers from earlier sessions.', '没有之前会话的残留。') };
   return {
     id: 'leftovers',
     status: 'info',
     text: text(
-      `${count} earlier ${count === 1 ? 'window' : 'windows'} ended without tidying up; the next lab does it.`,
-      `有 ${count} 个之前的窗口没有清理完，下次开始实验时会自动清理。`,
+      `${count} earlier ${count === 1 ? 'session' : 'sessions'} ended without cleaning up. The leftovers will be removed when the next lab starts.`,
+      `有 ${count} 个之前的会话没有清理完，下次开始实验时会自动清理。`,
     ),
   };
 }

@@ -1,4 +1,7 @@
-/** One server, whatever it runs in: the order of its operations, its readiness, and whether an end was meant. */
+/**
+ * Manages a server's lifecycle in a container or process: serializes operations, waits for readiness and detects
+ * unexpected exits.
+ */
 
 import { serialQueue } from '../platform/serial-queue.ts';
 import { within } from '../platform/timeouts.ts';
@@ -9,48 +12,54 @@ import { registerPassword } from '../redaction/process-secrets.ts';
 import type { Endpoint, ServerAdmin } from '../servers/core/admin.ts';
 import type { PeerNetwork, ServerNode, StartOptions } from './runtime.ts';
 
-/** What a runtime can do to one server. {@link ManagedNode} calls one at a time, `remove` also in the middle of `boot`. */
+/**
+ * The runtime-specific operations on a server. {@link ManagedNode} calls them one at a time, except that `remove` may
+ * interrupt a boot.
+ */
 export interface ServerInstance {
-  /** Where it listens; valid after `boot`. */
+  /** The server's address, available after `boot`. */
   readonly endpoint: Endpoint;
   readonly peers: PeerNetwork | undefined;
-  /** Starts it and resolves when it runs, which is not yet when it answers. */
+  /** Starts the server. Resolves once it is running, which may be before it accepts requests. */
   boot(signal: AbortSignal): Promise<Running>;
-  /** After an end during its start: whether another try can do better, for instance at another port. */
+  /** Returns whether a retry could succeed after the server exited during startup, for example on another port. */
   canRetry(): Promise<boolean>;
-  /** SIGKILL; resolves when it is gone. Its data stays. */
+  /** Sends SIGKILL and waits for the server to exit. Its data is preserved. */
   kill(): Promise<void>;
-  /** Throws its data away. It does not run. */
+  /** Deletes the server's data. The server must not be running. */
   clear(): Promise<void>;
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /** Ends it, whatever state it is in, and removes all it has left. */
+  /** Terminates the server, regardless of its state, and removes all of its resources. */
   remove(): Promise<void>;
-  /** The last lines it wrote. */
+  /** Returns the last lines of the server's output. */
   recentOutput(): Promise<string>;
 }
 
 export interface Running {
-  /** Resolves with the reason when the server ends, for whatever cause. Never rejects. */
+  /** Resolves with the reason when the server exits, whether expectedly or not. Never rejects. */
   readonly ended: Promise<string>;
 }
 
-/** From the start to the first answer, ms: a JVM that takes 5 s on an idle machine has taken a minute on a crowded one. */
+/**
+ * Readiness timeout in milliseconds. A JVM that starts in 5 s on an idle machine can take a minute on an overloaded
+ * one.
+ */
 const readyLimit = 120_000;
 const tries = 5;
 
-/** It runs, or did, and cannot be talked to. */
-class NotAnswered extends Error {}
-/** It ended before it answered. */
-class EndedEarly extends NotAnswered {}
+/** Thrown when a server was started but never responded. */
+class NotReadyError extends Error {}
+/** Thrown when a server exits before its first response. */
+class EarlyExitError extends NotReadyError {}
 
 export class ManagedNode implements ServerNode {
   readonly id: string;
   readonly kind: ServerKind;
   version = '';
   readonly #service: ServerAdmin;
-  readonly #body: ServerInstance;
-  /** Aborts when the node is stopped. */
+  readonly #instance: ServerInstance;
+  /** Aborted when the node is stopped. */
   readonly #life = new AbortController();
   readonly #listeners: ((reason: string) => void)[] = [];
   #running: Running | undefined;
@@ -58,64 +67,67 @@ export class ManagedNode implements ServerNode {
   readonly #queue = serialQueue();
   #stopped: Promise<void> | undefined;
 
-  private constructor(id: string, service: ServerAdmin, body: ServerInstance) {
+  private constructor(id: string, service: ServerAdmin, instance: ServerInstance) {
     this.id = id;
     this.kind = service.kind;
     this.#service = service;
-    this.#body = body;
+    this.#instance = instance;
   }
 
-  /** Boots the body and waits until it answers; if that fails or is aborted, nothing of it remains. */
+  /** Boots the instance and waits until it responds. If startup fails or is aborted, the instance is removed. */
   static async start(
     id: string,
     service: ServerAdmin,
-    body: ServerInstance,
+    instance: ServerInstance,
     options: StartOptions,
   ): Promise<ManagedNode> {
-    const node = new ManagedNode(id, service, body);
+    const node = new ManagedNode(id, service, instance);
     try {
       await node.#launch(options.signal);
-      // The answer and the cancellation may have come in the same moment.
+      // The signal may have been aborted just as the server became ready.
       options.signal.throwIfAborted();
       return node;
     } catch (error) {
-      // What cannot be removed now is swept later; the first error tells more.
+      // Report the original error. A later sweep removes anything that cannot be removed here.
       await node.stop().catch(() => {});
       throw error;
     }
   }
 
   get endpoint(): Endpoint {
-    return this.#body.endpoint;
+    return this.#instance.endpoint;
   }
 
-  /** Not one of the operations that wait for one another: a server that is cut off may be waiting for just that to end. */
+  /**
+   * The peer network. Its changes bypass the operation queue, because a queued operation may be waiting for a partition
+   * to heal.
+   */
   get peers(): PeerNetwork | undefined {
-    return this.#body.peers;
+    return this.#instance.peers;
   }
 
   kill(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       this.#running = undefined;
-      await this.#body.kill();
+      await this.#instance.kill();
     });
   }
 
   restart(options: { readonly empty?: boolean } = {}): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       this.#running = undefined;
-      await this.#body.kill();
-      if (options.empty) await this.#body.clear();
+      await this.#instance.kill();
+      if (options.empty) await this.#instance.clear();
       await this.#launch(this.#life.signal);
     });
   }
 
   pause(): Promise<void> {
-    return this.#inTurn(() => this.#body.pause());
+    return this.#enqueue(() => this.#instance.pause());
   }
 
   resume(): Promise<void> {
-    return this.#inTurn(() => this.#body.resume());
+    return this.#enqueue(() => this.#instance.resume());
   }
 
   stop(): Promise<void> {
@@ -132,11 +144,11 @@ export class ManagedNode implements ServerNode {
     this.#running = undefined;
     this.#life.abort(new Error(`${this.id} is stopped`));
     await this.#queue(() => {});
-    await this.#body.remove();
+    await this.#instance.remove();
   }
 
-  /** One operation after the other, so that a restart never meets a kill half done. */
-  #inTurn(operation: () => Promise<void>): Promise<void> {
+  /** Runs operations one at a time, so that a restart never overlaps a kill. */
+  #enqueue(operation: () => Promise<void>): Promise<void> {
     return this.#queue(() => {
       this.#life.signal.throwIfAborted();
       return operation();
@@ -150,25 +162,25 @@ export class ManagedNode implements ServerNode {
         return;
       } catch (error) {
         signal.throwIfAborted();
-        if (!(error instanceof NotAnswered)) throw error;
-        const again = left > 1 && error instanceof EndedEarly && (await this.#body.canRetry());
+        if (!(error instanceof NotReadyError)) throw error;
+        const again = left > 1 && error instanceof EarlyExitError && (await this.#instance.canRetry());
         if (!again) throw await this.#notReady(error.message);
       }
     }
   }
 
   async #launchOnce(signal: AbortSignal): Promise<void> {
-    const running = await this.#body.boot(signal);
-    registerPassword(this.#body.endpoint.password);
-    const over = new AbortController();
-    running.ended.then((reason) => over.abort(new EndedEarly(`it ended: ${reason}`)));
-    const attempt = AbortSignal.any([signal, over.signal]);
-    const answered = this.#service.ready(this.#body.endpoint, attempt);
-    const late = (): Error => new NotAnswered(`it did not answer within ${readyLimit / 1000} s`);
+    const running = await this.#instance.boot(signal);
+    registerPassword(this.#instance.endpoint.password);
+    const startup = new AbortController();
+    running.ended.then((reason) => startup.abort(new EarlyExitError(`it exited (${reason})`)));
+    const attempt = AbortSignal.any([signal, startup.signal]);
+    const readiness = this.#service.ready(this.#instance.endpoint, attempt);
+    const late = (): Error => new NotReadyError(`it did not respond within ${readyLimit / 1000} s`);
     try {
-      ({ version: this.version } = await within(readyLimit, answered, late, attempt));
+      ({ version: this.version } = await within(readyLimit, readiness, late, attempt));
     } catch (error) {
-      over.abort(error);
+      startup.abort(error);
       attempt.throwIfAborted();
       throw error;
     }
@@ -177,7 +189,10 @@ export class ManagedNode implements ServerNode {
     running.ended.then((reason) => this.#ended(running, reason));
   }
 
-  /** An end that `kill`, `restart` or `stop` have brought about is not told: they have let go of it first. */
+  /**
+   * Reports an unexpected exit. Exits caused by `kill`, `restart` or `stop` are ignored, because those methods clear
+   * `#running` first.
+   */
   #ended(running: Running, reason: string): void {
     if (this.#running !== running) return;
     this.#running = undefined;
@@ -186,8 +201,8 @@ export class ManagedNode implements ServerNode {
   }
 
   async #notReady(reason: string): Promise<HumanError> {
-    const words = (await this.#body.recentOutput()).trim();
-    const [en, zh] = words ? [` Its last words:\n${words}\n`, `它最后的输出：\n${words}\n`] : ['', ''];
+    const output = (await this.#instance.recentOutput()).trim();
+    const [en, zh] = output ? [` Last output:\n${output}\n`, `它最后的输出：\n${output}\n`] : ['', ''];
     return new HumanError(
       'not-ready',
       text(`${this.id} did not become ready: ${reason}.${en}`, `${this.id} 未能就绪：${reason}。${zh}`),

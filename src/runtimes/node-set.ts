@@ -1,4 +1,4 @@
-/** The servers of a runtime: those that are starting and those that run, so that closing misses none. */
+/** Tracks a runtime's starting and running servers, so that closing the runtime stops all of them. */
 import type { ServerNode } from './runtime.ts';
 
 export class NodeSet {
@@ -6,7 +6,7 @@ export class NodeSet {
   readonly #starting = new Set<Promise<unknown>>();
   readonly #closing = new AbortController();
 
-  /** Runs a start with a signal that `close` aborts too. */
+  /** Starts a server with a signal that is also aborted by `close`. */
   async start(signal: AbortSignal, begin: (signal: AbortSignal) => Promise<ServerNode>): Promise<ServerNode> {
     const either = AbortSignal.any([signal, this.#closing.signal]);
     either.throwIfAborted();
@@ -21,7 +21,7 @@ export class NodeSet {
     }
   }
 
-  /** Stops all; also those that are starting at the moment. Tries all before it throws. */
+  /** Stops all servers, including those that are still starting. Attempts every stop before throwing. */
   async close(): Promise<void> {
     this.#closing.abort(new Error('The runtime is closed'));
     await Promise.allSettled(this.#starting);

@@ -1,4 +1,4 @@
-/** A runtime starts servers: in containers, as processes of this machine, or it only knows where they are. */
+/** A runtime provides servers by starting containers, starting local processes or connecting to external servers. */
 
 import type { ServerKind } from '../protocol/server-kinds.ts';
 import type { RuntimeKind } from '../protocol/settings.ts';
@@ -8,66 +8,84 @@ import type { Purpose } from '../servers/core/executable.ts';
 
 export interface Progress {
   readonly text: Text;
-  /** 0 to 1, where it is known. */
+  /** Fraction completed, from 0 to 1, if known. */
   readonly fraction?: number;
 }
 
 export interface StartOptions {
-  /** Aborted: what was begun is undone and the promise rejects with the signal's reason. */
+  /** Cancels the startup, which then cleans up and rejects with the signal's reason. */
   readonly signal: AbortSignal;
   readonly progress: (progress: Progress) => void;
   readonly log: (line: string) => void;
-  /** A port of 127.0.0.1 that it has to have (HumanError 'port-taken'); otherwise a random free one. */
+  /**
+   * The required port on 127.0.0.1. Startup fails with HumanError 'port-taken' if it is in use. Defaults to a random
+   * free port.
+   */
   readonly port?: number;
-  /** Ids of the servers that work together with it, its own too, in the same order for each; absent: it stands alone. */
+  /**
+   * IDs of all cluster members, including this server, in the same order for every member. Omitted for a standalone
+   * server.
+   */
   readonly group?: readonly string[] | undefined;
-  /** Whether the lab makes logins of its own in it. */
+  /** Whether the lab creates login roles on the server. */
   readonly logins?: boolean;
   /** Defaults to 'lab'. */
   readonly purpose?: Purpose;
-  /** Replaces the random password of a server that receives its password at startup. Only base64url characters. */
+  /**
+   * Replaces the random password of a server that receives its password at startup. It must contain only base64url
+   * characters.
+   */
   readonly password?: string | undefined;
 }
 
-/** What lies between a server and the others of its group. Its clients are on another network. */
+/** The network between a server and its cluster peers. Clients use a separate network. */
 export interface PeerNetwork {
-  /** Nothing passes any more between it and the others, either way, whatever state it is in. */
+  /** Blocks peer traffic in both directions, regardless of the server's state. */
   cut(): Promise<void>;
   /** Undoes `cut`. */
   heal(): Promise<void>;
 }
 
-/** A server that was started (or found) and answers. */
+/** A managed or external server that has become ready. */
 export interface ServerNode {
-  /** Unique within the lab: 'redis', 'redis-2'. */
+  /** An ID that is unique within the lab, such as 'redis' or 'redis-2'. */
   readonly id: string;
   readonly kind: ServerKind;
   readonly version: string;
-  /** Where it listens now; changes when it restarts. */
+  /** The server's current address, which can change on restart. */
   readonly endpoint: Endpoint;
-  /** Absent: it stands alone. */
+  /** The cluster network, or undefined for a standalone server. */
   readonly peers: PeerNetwork | undefined;
-  /** SIGKILL, the data stays. Refused (HumanError 'not-ours') by external servers, as are the next four. */
+  /**
+   * Sends SIGKILL. The server's data is preserved.
+   * @throws HumanError 'not-ours' for an external server, as do `restart`, `pause` and `resume`.
+   */
   kill(): Promise<void>;
-  /** Starts it again after `kill`; `empty` throws its data away first. Resolves when ready. */
+  /** Restarts the server after `kill` and waits until it is ready. With `empty`, deletes its data first. */
   restart(options?: { readonly empty?: boolean }): Promise<void>;
-  /** Stops it answering without ending it (SIGSTOP, container pause); `resume` undoes it. */
+  /** Freezes the server with SIGSTOP or a container pause until `resume` is called. */
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /** Ends it and removes all it has left. */
+  /** Stops the server and removes its resources. An external server is released instead. */
   stop(): Promise<void>;
-  /** Called once for each unexpected end (not after kill or stop), with the reason: 'SIGSEGV', 'exit code 1', or 'no answer'. */
+  /**
+   * Registers a listener that is called once per unexpected exit (not after `kill` or `stop`), with a reason such as
+   * 'SIGSEGV', 'exit code 1' or 'no response'.
+   */
   onDown(listener: (reason: string) => void): void;
 }
 
 export interface Runtime {
   readonly kind: RuntimeKind;
   /**
-   * Starts one server and waits until it answers a real request. Those of a group have to be started side by side, since an
-   * ensemble answers when most of it is there.
-   * @throws HumanError that names the cause and the next step ('no-engine', 'engine-silent', 'image-refused', 'image-stalled', 'no-server-binary', 'port-taken', 'not-ready', 'no-group', 'no-logins'…)
+   * Starts a server and waits until it responds to a real request. Cluster members must be started in parallel, because
+   * an ensemble responds only once it has a quorum.
+   * @throws HumanError with the cause and next step. Codes include 'no-engine', 'engine-silent', 'image-refused',
+   * 'image-stalled', 'no-server-binary', 'port-taken', 'not-ready', 'no-group' and 'no-logins'.
    */
   start(id: string, kind: ServerKind, options: StartOptions): Promise<ServerNode>;
-  /** Stops all servers it started and removes networks and folders. Safe to call twice. */
+  /**
+   * Stops all servers that this runtime started, and removes their networks and folders. Safe to call more than once.
+   */
   close(): Promise<void>;
 }

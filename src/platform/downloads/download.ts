@@ -9,7 +9,7 @@ import { proxyFor } from './http-proxy.ts';
 const maxRedirects = 10;
 const maxMebibytes = 256;
 
-/** A URL without its credentials and query, for messages. */
+/** Returns a URL without its credentials and query, for use in messages. */
 export function displayUrl({ protocol, host, pathname }: URL): string {
   return `${protocol}//${host}${pathname === '/' ? '' : pathname}`;
 }
@@ -21,7 +21,7 @@ export function displayUrl({ protocol, host, pathname }: URL): string {
  */
 export function configuredUrl(value: string, source: string, protocols: RegExp = /^https?:$/): URL {
   const url = URL.canParse(value) ? new URL(value) : undefined;
-  // In http://user:12/34@host, the parser takes the password for a port and a path.
+  // In http://user:12/34@host, the parser mistakes the password for a port and a path.
   const isPasswordSplit = /^[^/]*\/\/[^/?#\\]*[:@][^/?#\\]*[/?#\\].*@/.test(value);
   if (url && protocols.test(url.protocol) && !isPasswordSplit) return url;
   throw new HumanError(
@@ -57,7 +57,7 @@ export async function download(url: URL, signal: AbortSignal, advice: Text): Pro
     throw new Error(`more than ${maxRedirects} redirects`);
   } catch (error) {
     if (error instanceof HumanError) throw error;
-    // The original error is not attached: those of SOCKS proxies hold the proxy's password.
+    // The original error is not attached, because SOCKS errors contain the proxy's password.
     const { message, code } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException;
     throw downloadFailed(url, target, proxy, message || String(code), advice);
   }
@@ -74,7 +74,7 @@ async function get(url: URL, proxy: URL | undefined, headers: object, signal: Ab
   const http = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http');
   signal.throwIfAborted();
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
-  // A request that still waits for its proxy does not report an abort.
+  // A request that is still waiting for its proxy does not report an abort.
   const abort = (): void => reject(signal.reason);
   signal.addEventListener('abort', abort);
   http

@@ -1,4 +1,4 @@
-/** Which HTTP proxy a download uses, and how traffic to lab servers avoids proxies. */
+/** Selects the HTTP proxy for downloads, and makes traffic to lab servers bypass proxies. */
 import { BlockList, isIP } from 'node:net';
 
 /** VS Code's `http.proxy` and `http.noProxy`. */
@@ -20,7 +20,10 @@ const read = (env: NodeJS.ProcessEnv, name: string): string => (env[name] || env
 const bothCases = (name: string, value: string): NodeJS.ProcessEnv => ({ [name]: value, [name.toUpperCase()]: value });
 const bypassList = (env: NodeJS.ProcessEnv): string[] => read(env, 'no_proxy').match(/[^\s,]+/g) ?? [];
 
-/** NO_PROXY with further hosts. Empty if no proxy is set, since Python ignores the system's proxy once NO_PROXY exists. */
+/**
+ * Returns NO_PROXY with the hosts added. Returns no variables if no proxy is set, because Python ignores the system
+ * proxy once NO_PROXY exists.
+ */
 function bypassing(env: NodeJS.ProcessEnv, hosts: readonly string[]): NodeJS.ProcessEnv {
   if (!['http_proxy', 'https_proxy', 'all_proxy'].some((name) => read(env, name))) return {};
   const all = new Set([...bypassList(env), ...hosts]);
@@ -36,14 +39,17 @@ export function bypassProxyForLoopback(): void {
   Object.assign(process.env, bypassing(process.env, loopback));
 }
 
-/** The environment for downloads, including those of pip, npm and Go. The editor's proxy overrides the variables. */
+/**
+ * Returns the environment for downloads, including those by pip, npm and Go. The editor's proxy overrides the
+ * variables.
+ */
 export function downloadEnvironment(): NodeJS.ProcessEnv {
   const url = editor?.url.trim();
   const env = { ...process.env, ...(url && { ...bothCases('http_proxy', url), ...bothCases('https_proxy', url) }) };
   return { ...env, ...bypassing(env, [...(editor?.bypass ?? []), ...loopback]) };
 }
 
-/** The URL of the proxy for a request, or undefined for a direct connection. */
+/** Returns the proxy URL for a request, or undefined for a direct connection. */
 export function proxyFor(url: URL, env: NodeJS.ProcessEnv = downloadEnvironment()): string | undefined {
   const proxy = read(env, url.protocol === 'https:' ? 'https_proxy' : 'http_proxy');
   if (!proxy || bypassList(env).some((entry) => matches(url, entry.toLowerCase()))) return undefined;

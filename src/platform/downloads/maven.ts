@@ -1,4 +1,4 @@
-/** Jars from Maven Central, or from the mirror that `DISTRIBUTED_LAB_MAVEN` names; each is the file that was pinned, or refused. */
+/** Downloads JARs from Maven Central or the mirror in `DISTRIBUTED_LAB_MAVEN`, and verifies their pinned checksums. */
 import { createHash } from 'node:crypto';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -6,23 +6,23 @@ import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import { configuredUrl, displayUrl, download } from './download.ts';
 
-/** SHA-256 of each, by its path in a repository. */
+/** SHA-256 checksums, by path in the repository. */
 export type Jars = Readonly<Record<string, string>>;
 
-/** Where Maven has what is published. */
+/** The Maven Central repository. */
 const central = 'https://repo1.maven.org/maven2/';
-/** A file of 20 MB may take so long, ms. */
+/** Download timeout per file in milliseconds. It allows for files of 20 MB. */
 const timeout = 10 * 60_000;
-const atOnce = 6;
+const concurrency = 6;
 const advice = text(
   'Check your network, or set DISTRIBUTED_LAB_MAVEN to the URL of a mirror, with valid credentials if it needs them.',
   '请检查网络，或把 DISTRIBUTED_LAB_MAVEN 设为镜像仓库的 URL；如果仓库需要登录，请在 URL 中填写有效的凭据。',
 );
 
 /**
- * Puts jars into a folder, each whole or not at all.
- * @param progress told how many of them are there, from 0 to 1
- * @throws HumanError 'not-fetched'; the signal's reason
+ * Downloads JARs into a folder. Each file is written atomically.
+ * @param progress receives the fraction of files downloaded, from 0 to 1
+ * @throws HumanError 'not-fetched', or the signal's abort reason.
  */
 export async function fetchJars(
   jars: Jars,
@@ -44,7 +44,7 @@ export async function fetchJars(
       progress(++done / length);
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, () => work().catch((error) => failed.abort(error))));
+  await Promise.all(Array.from({ length: concurrency }, () => work().catch((error) => failed.abort(error))));
   either.throwIfAborted();
 }
 

@@ -1,4 +1,4 @@
-/** Looking for programs: on the PATH, and where packages put those that are not on it. */
+/** Finds executables on the PATH and in common installation folders. */
 import { constants, existsSync } from 'node:fs';
 import { access, readdir } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
@@ -17,7 +17,7 @@ async function isExecutable(path: string): Promise<boolean> {
   }
 }
 
-/** The first of these that may be executed. Patterns ('*') stand for their matches, the highest version first. */
+/** Returns the first candidate that is executable. Patterns with '*' are expanded, highest version first. */
 export async function firstExecutable(
   candidates: readonly (string | undefined | false)[],
 ): Promise<string | undefined> {
@@ -28,17 +28,20 @@ export async function firstExecutable(
   return undefined;
 }
 
-/** Paths that a pattern stands for, the highest version first. One name in it may have '*' and sets as '[0-9]'. */
+/**
+ * Returns the paths that match a pattern, highest version first. One path segment may contain '*' and character classes
+ * such as '[0-9]'.
+ */
 export async function expandGlob(pattern: string): Promise<string[]> {
   const [, folder = '', part, rest = ''] = /^(.*[/\\])([^/\\]*\*[^/\\]*)(.*)$/.exec(pattern) ?? [];
   if (part === undefined) return [pattern];
-  const fits = new RegExp(`^${part.replace(/[.+^${}()|]/g, '\\$&').replaceAll('*', '.*')}$`);
+  const matcher = new RegExp(`^${part.replace(/[.+^${}()|]/g, '\\$&').replaceAll('*', '.*')}$`);
   const names = await readdir(folder).catch(() => []);
-  const found = names.filter((name) => fits.test(name)).map((name) => `${folder}${name}${rest}`);
+  const found = names.filter((name) => matcher.test(name)).map((name) => `${folder}${name}${rest}`);
   return found.filter((path) => existsSync(path)).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }));
 }
 
-/** Where the command would be in each folder of the PATH. */
+/** Returns the command's candidate path in each PATH folder. */
 export function onPath(command: string): string[] {
   const name = process.platform === 'win32' && !command.endsWith('.sh') ? `${command}.exe` : command;
   return (process.env.PATH ?? '')
@@ -47,18 +50,18 @@ export function onPath(command: string): string[] {
     .map((folder) => join(folder, name));
 }
 
-/** The path under each Homebrew prefix. An editor opened from the Dock may not have Homebrew on its PATH. */
+/** Returns the path under each Homebrew prefix. An editor opened from the Dock may not have Homebrew on its PATH. */
 export function inHomebrew(path: string): string[] {
   const prefixes = [process.env.HOMEBREW_PREFIX, '/opt/homebrew', '/usr/local', '/home/linuxbrew/.linuxbrew'];
   return [...new Set(prefixes)].flatMap((prefix) => (prefix ? `${prefix}/${path}` : []));
 }
 
-/** The path under the Windows Program Files folder, which is not always on drive C. */
+/** Returns the path under the Windows Program Files folder, which is not always on drive C. */
 export function inProgramFiles(path: string): string {
   return `${process.env.ProgramFiles || 'C:/Program Files'}/${path}`;
 }
 
-/** What a command prints, within `timeout` ms; '' when it fails. */
+/** Returns a command's output, or an empty string if it fails or takes longer than `timeout` milliseconds. */
 export async function outputOf(command: string, args: readonly string[], timeout = 5000): Promise<string> {
   try {
     const { stdout, stderr } = await runCommand(command, [...args], { timeout, windowsHide: true });
@@ -69,10 +72,10 @@ export async function outputOf(command: string, args: readonly string[], timeout
 }
 
 /** @returns HumanError 'no-server-binary' */
-export function notInstalled(name: string, what: InstallSource): HumanError {
+export function notInstalled(name: string, source: InstallSource): HumanError {
   return new HumanError(
     'no-server-binary',
     text(`${name} is not installed on this machine.`, `本机没有安装 ${name}。`),
-    installHint(what),
+    installHint(source),
   );
 }

@@ -15,12 +15,12 @@ export interface Jdk {
   readonly version: number;
 }
 
-/** Where Java may be, in order of preference. */
+/** Returns the possible locations of Java, in order of preference. */
 function candidates(): string[] {
   const home = process.env.JAVA_HOME;
   return [
     ...(home ? [resolve(join(expandHome(home), 'bin', process.platform === 'win32' ? 'java.exe' : 'java'))] : []),
-    // Before the PATH, where macOS has a stub that only reports that Java is missing.
+    // Try Homebrew before the PATH, where macOS has a stub that only reports that Java is missing.
     '/opt/homebrew/opt/openjdk/bin/java',
     '/usr/local/opt/openjdk/bin/java',
     ...onPath('java'),
@@ -28,7 +28,10 @@ function candidates(): string[] {
   ];
 }
 
-/** The preferred Java of any version. @throws HumanError 'no-server-binary' */
+/**
+ * Returns the preferred Java executable, regardless of its version.
+ * @throws HumanError 'no-server-binary' if Java is not installed.
+ */
 export async function findJava(): Promise<string> {
   const found = await firstExecutable(candidates());
   if (!found) throw notInstalled('Java', origin);
@@ -36,7 +39,7 @@ export async function findJava(): Promise<string> {
 }
 
 interface JdkSearch {
-  /** The code of the error. */
+  /** The error code to use if no JDK is found. */
   readonly code?: string;
   /** An older version to accept when no JDK reaches {@link oldestJava}. */
   readonly fallback?: number;
@@ -44,10 +47,10 @@ interface JdkSearch {
 }
 
 /**
- * The first Java that has a compiler and is recent enough. JAVA_HOME often stays at Java 8 for other projects, so an
- * unsuitable Java is skipped.
- * @param name what needs the JDK, for the error
- * @throws HumanError 'no-server-binary', or the given code
+ * Returns the first Java installation that has a compiler and is recent enough. JAVA_HOME often points to Java 8 for
+ * other projects, so unsuitable installations are skipped.
+ * @param name the program that needs the JDK, for the error message
+ * @throws HumanError with the given code, which defaults to 'no-server-binary'.
  */
 export async function findJdk(
   name: string,
@@ -74,6 +77,6 @@ export async function findJdk(
       `${name} needs JDK ${oldestJava} or later, but ${found.en}.`,
       `${name} 需要 JDK ${oldestJava} 或更高版本，但${found['zh-cn']}。`,
     ),
-    text(`Set JAVA_HOME to such a JDK. ${hint.en}`, `请把 JAVA_HOME 指向符合要求的 JDK。${hint['zh-cn']}`),
+    text(`Set JAVA_HOME to a suitable JDK. ${hint.en}`, `请把 JAVA_HOME 指向符合要求的 JDK。${hint['zh-cn']}`),
   );
 }

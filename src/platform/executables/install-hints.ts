@@ -1,4 +1,4 @@
-/** The command that installs what is missing, for this platform. */
+/** Suggests platform-specific commands for installing missing programs. */
 import { existsSync, readlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Text } from '../../protocol/text.ts';
@@ -6,13 +6,13 @@ import { text } from '../../protocol/text.ts';
 
 type Manager = 'apt' | 'dnf' | 'pacman' | 'apk' | 'brew' | 'winget';
 
-/** Where a program is to be had. */
+/** The sources from which a program can be installed. */
 export interface InstallSource {
-  /** The package that has it, by what installs packages. */
+  /** The package name for each package manager. */
   readonly packages: Readonly<Partial<Record<Manager, string>>>;
-  /** Where the newest is, for every platform. */
+  /** The download page with the latest version for all platforms. */
   readonly home: string;
-  /** What tells where it is, where no package has put it. */
+  /** The environment variable that points to a manual installation. */
   readonly variable?: string;
 }
 
@@ -28,7 +28,7 @@ export const javaPackages: InstallSource = {
   home: 'https://adoptium.net/',
 };
 
-/** Of containers. */
+/** Packages that provide a container engine. */
 export const dockerPackages: InstallSource = {
   packages: {
     apt: 'docker.io',
@@ -51,19 +51,19 @@ function manager(): Manager | undefined {
 }
 
 /**
- * Podman has no daemon: something has to listen where Docker's would.
+ * Podman has no daemon, so its Docker-compatible API socket must be enabled.
  * Source: https://docs.podman.io/en/latest/markdown/podman-system-service.1.html
  */
 const startPodman = `systemctl ${process.getuid?.() === 0 ? '' : '--user '}enable --now podman.socket`;
 
 const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
 
-/** Whether a program is on the PATH. */
+/** Returns whether a program is on the PATH. */
 function installed(program: string): boolean {
   return (process.env.PATH ?? '').split(delimiter).some((folder) => folder && existsSync(join(folder, program)));
 }
 
-/** What starts a container engine that is installed but does not run; undefined where none is installed. */
+/** Returns the command that starts the installed container engine, or undefined if none is installed. */
 export function startCommand(): string | undefined {
   if (process.platform === 'darwin') {
     if (existsSync('/Applications/Docker.app')) return 'open -a Docker';
@@ -75,21 +75,21 @@ export function startCommand(): string | undefined {
 }
 
 /**
- * What lets us use an engine that refuses us. The package 'podman-docker' leads Docker's socket to root's Podman, which no group
- * opens: everybody has a Podman of their own.
+ * Returns advice for when access to the container engine is denied. The 'podman-docker' package links Docker's socket
+ * to root's Podman socket, which no group can access, so users must start their own Podman service.
  * Source: https://github.com/podman-container-tools/podman/issues/10770 and /18480
- * @param socket its path
+ * @param socket the socket's path
  */
 export function accessHint(socket: string): Text {
-  if (leadsTo(socket).endsWith('podman.sock'))
-    return text(`Start your own: ${startPodman}`, `请启动你自己的 Podman：${startPodman}`);
+  if (linkTarget(socket).endsWith('podman.sock'))
+    return text(`Start Podman for your user: ${startPodman}`, `请为当前用户启动 Podman：${startPodman}`);
   return text(
-    'sudo usermod -aG docker $USER, then log in again.',
+    'Run sudo usermod -aG docker $USER, then log in again.',
     '请执行 sudo usermod -aG docker $USER，然后重新登录。',
   );
 }
 
-function leadsTo(link: string): string {
+function linkTarget(link: string): string {
   try {
     return readlinkSync(link);
   } catch {
@@ -97,30 +97,30 @@ function leadsTo(link: string): string {
   }
 }
 
-/** The command, or undefined where no package of this platform has it. */
-export function installCommand(what: InstallSource): string | undefined {
-  const by = manager();
-  const name = by && what.packages[by];
+/** Returns the install command, or undefined if there is no package for this platform. */
+export function installCommand(source: InstallSource): string | undefined {
+  const packageManager = manager();
+  const name = packageManager && source.packages[packageManager];
   if (!name) return undefined;
   return {
     apt: `${sudo}apt-get install -y ${name}`,
-    dnf: `${sudo}dnf install -y ${name}${what === dockerPackages ? ` && ${startPodman}` : ''}`,
+    dnf: `${sudo}dnf install -y ${name}${source === dockerPackages ? ` && ${startPodman}` : ''}`,
     pacman: `${sudo}pacman -S --noconfirm ${name}`,
     apk: `${sudo}apk add ${name}`,
-    brew: `brew install ${name}${what === dockerPackages ? ' && colima start' : ''}`,
+    brew: `brew install ${name}${source === dockerPackages ? ' && colima start' : ''}`,
     winget: `winget install ${name}`,
-  }[by];
+  }[packageManager];
 }
 
-/** What to do to have it: the command, or where to get it. */
-export function installHint(what: InstallSource): Text {
-  const start = what === dockerPackages ? startCommand() : undefined;
+/** Returns the next step for an unavailable program: a command to start or install it, or its download page. */
+export function installHint(source: InstallSource): Text {
+  const start = source === dockerPackages ? startCommand() : undefined;
   if (start) return text(`Start it: ${start}`, `启动命令：${start}`);
-  const command = installCommand(what);
+  const command = installCommand(source);
   if (command) return text(`Install it: ${command}`, `安装命令：${command}`);
-  const variable = what.variable === undefined ? '' : ` (${what.variable})`;
+  const variable = source.variable === undefined ? '' : ` (${source.variable})`;
   return text(
-    `Install it from ${what.home}${variable}, or choose another runtime in the settings.`,
-    `请从 ${what.home} 安装${variable}，或在设置中换一种运行方式。`,
+    `Install it from ${source.home}${variable}, or choose another runtime in the settings.`,
+    `请从 ${source.home} 安装${variable}，或在设置中换一种运行方式。`,
   );
 }

@@ -3,8 +3,9 @@ import { join, resolve } from 'node:path';
 import { expandHome } from './user-path.ts';
 
 /**
- * The folder of everything that outlives a run and can be made again: prepared data directories, code-server, images.
- * `DISTRIBUTED_LAB_CACHE` if set, else where the platform keeps caches. It need not exist yet.
+ * Returns the folder for files that outlive a run but can be recreated, such as prepared data directories, code-server
+ * and images. This is `DISTRIBUTED_LAB_CACHE` if set, or else a folder in the platform's cache location. It may not
+ * exist yet.
  * Source: XDG Base Directory Specification 0.8; `%LOCALAPPDATA%` on Windows, `~/Library/Caches` on macOS.
  */
 export function cacheFolder(): string {

@@ -1,13 +1,13 @@
-/** What clients run, where Node runs it. */
+/** Copies client code to a location where Node can run it. */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { cacheFolder } from './cache-folder.ts';
 
 /**
- * Node strips no types below node_modules, where npm has put this package. So what clients run is copied out of there, once a
- * version. Source: https://nodejs.org/api/typescript.html#type-stripping-in-dependencies
- * @param folder with `labs/`, `patterns/` and a package.json that says which ones they are
- * @returns the folder itself where it is not below node_modules
+ * Copies client code into the cache, once per version, because Node does not strip types under node_modules.
+ * Source: https://nodejs.org/api/typescript.html#type-stripping-in-dependencies
+ * @param folder contains `labs/`, `patterns/` and a package.json that identifies their version
+ * @returns the copy, or the folder itself if it is not under node_modules
  */
 export function outsideNodeModules(folder: string, cache: string = cacheFolder()): string {
   if (!folder.split(sep).includes('node_modules')) return folder;
@@ -16,16 +16,16 @@ export function outsideNodeModules(folder: string, cache: string = cacheFolder()
   const copy = join(copies, version);
   if (existsSync(copy)) return copy;
   mkdirSync(copies, { recursive: true });
-  const made = mkdtempSync(join(copies, 'new-'));
+  const staging = mkdtempSync(join(copies, 'new-'));
   try {
     for (const name of ['package.json', 'patterns', 'labs'])
-      cpSync(join(folder, name), join(made, name), { recursive: true });
-    renameSync(made, copy);
+      cpSync(join(folder, name), join(staging, name), { recursive: true });
+    renameSync(staging, copy);
   } catch (error) {
-    // Another `dlab` was as fast.
+    // Another `dlab` process may have finished its copy first.
     if (!existsSync(copy)) throw error;
   } finally {
-    rmSync(made, { recursive: true, force: true });
+    rmSync(staging, { recursive: true, force: true });
   }
   return copy;
 }

@@ -1,27 +1,27 @@
-/** Where an exercise lies in a workspace. */
+/** Locates exercises in a workspace. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join, parse } from 'node:path';
 import { extensionOf, languages } from '../programming-languages.ts';
 
 /**
- * Name of the folder in the workspace, which labs of the workspace are in, too. Compilers leave hidden folders out.
+ * The workspace folder for exercises and workspace labs. It is hidden so that the project's compiler skips it.
  * Source: https://github.com/microsoft/TypeScript/pull/9528
  */
 export const folderName = '.distributed-lab';
-/** Where it was before. Who has exercises there goes on there. */
+/** The folder name from earlier versions. Workspaces that have this folder continue to use it. */
 export const legacyFolderName = 'distributed-lab';
 
-/** The folder of exercises and progress of a workspace. */
+/** Returns the folder that contains a workspace's exercises and progress. */
 export function exerciseFolder(workspace: string): string {
-  const earlier = join(workspace, legacyFolderName);
-  // One with a history of its own is a checkout of Distributed Lab.
-  const isExercises = existsSync(earlier) && !existsSync(join(earlier, '.git'));
-  return isExercises ? earlier : join(workspace, folderName);
+  const legacy = join(workspace, legacyFolderName);
+  // A folder with its own Git repository is a checkout of Distributed Lab.
+  const isExercises = existsSync(legacy) && !existsSync(join(legacy, '.git'));
+  return isExercises ? legacy : join(workspace, folderName);
 }
 
 /**
- * The learner's file for a lab, which may not exist yet. A file in another language, such as `redis-lock.py`, takes precedence
- * over TypeScript. The extension of an existing file may be in any case.
+ * Returns the path of the learner's file for a lab, which may not exist yet. A file in another language, such as
+ * `redis-lock.py`, takes precedence over TypeScript. Extensions are matched case-insensitively.
  * @param extension restricts the search to one language
  */
 export function exerciseFile(workspace: string, lab: string, extension?: string): string {
@@ -42,7 +42,7 @@ function namesIn(folder: string): string[] {
   try {
     return readdirSync(folder);
   } catch {
-    // Creating the exercise reports what is wrong with the folder.
+    // Any problem with the folder is reported when the exercise is created.
     return [];
   }
 }

@@ -14,7 +14,7 @@ export const maxBytes = {
   text: 4 * mebibyte,
   history: 1024 * mebibyte,
   historyLine: 256 * mebibyte,
-  /** A page is decoded into one string, and V8's strings end just below 512 MiB. */
+  /** A page is decoded into one string, and V8 limits strings to just under 512 MiB. */
   page: 500 * mebibyte,
 } as const;
 
@@ -31,8 +31,8 @@ export const nestedTooDeeply: Text = text(
 );
 
 /**
- * Streams a file. An oversized regular file is refused before it is read, and a pipe as soon as it passes the limit.
- * @throws HumanError 'file-too-large'; file system errors are passed on unchanged
+ * Streams a file. An oversized regular file is rejected before it is read, and a pipe as soon as it exceeds the limit.
+ * @throws HumanError 'file-too-large', or an unchanged file system error.
  */
 export async function* streamUserFile(file: string, limit: number): AsyncGenerator<Buffer> {
   const handle = await open(file);
@@ -51,7 +51,7 @@ export async function* streamUserFile(file: string, limit: number): AsyncGenerat
 
 /**
  * Reads a whole file of at most `limit` bytes.
- * @throws as {@link streamUserFile}
+ * @throws the same errors as {@link streamUserFile}.
  */
 export async function readUserFile(file: string, limit: number = maxBytes.text): Promise<Buffer> {
   const chunks: Buffer[] = [];
@@ -73,7 +73,9 @@ export function checkNesting(json: string, file: string): void {
   if (excessNestingAt(json) !== undefined) throw fileTooDeep(file);
 }
 
-/** The offset of the first bracket in JSON or JSON5 text that is nested deeper than `limit`, if there is one. */
+/**
+ * Returns the offset of the first bracket in JSON or JSON5 text that is nested deeper than `limit`, if there is one.
+ */
 export function excessNestingAt(json: string, limit: number = maxNesting): number | undefined {
   if (json.length <= limit) return undefined;
   const tokens = /[[\]{}"']|\/\/.*|\/\*/g;

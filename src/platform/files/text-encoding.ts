@@ -1,9 +1,12 @@
-/** The text of a file that a person keeps, however an editor, a shell or Windows has saved it. */
+/** Decodes user-edited text files in the encodings that editors, shells and Windows produce. */
 import { isUtf8 } from 'node:buffer';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 
-/** By the byte-order mark; without one, by the zeros beside the Latin letter that such a file begins with. */
+/**
+ * Detects the encoding from the byte-order mark. Without one, UTF-16 is recognized by the zero byte in a leading ASCII
+ * character.
+ */
 export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
@@ -11,9 +14,9 @@ export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 
 }
 
 /**
- * Without its byte-order mark, and with '\n' at the end of each line.
- * @param file its name, for the error
- * @throws HumanError 'not-unicode', as for what Notepad saves as ANSI
+ * Decodes text, removing the byte-order mark and normalizing line endings to '\n'.
+ * @param file the file name, for the error message
+ * @throws HumanError 'not-unicode' if the text is neither UTF-8 nor UTF-16, such as a file that Notepad saved as ANSI.
  */
 export function decodeText(bytes: Uint8Array, file: string): string {
   try {

@@ -57,7 +57,10 @@ export function userPath(typed: string, name: string, workspace: string = proces
   return path;
 }
 
-/** The settings with an absolute history folder. @throws HumanError 'bad-path' */
+/**
+ * Returns the settings with the history folder resolved to an absolute path.
+ * @throws HumanError 'bad-path' if the path is invalid.
+ */
 export function withResolvedPaths(settings: Settings, workspace: string): Settings {
   const typed = settings.historyFolder;
   const folder = typed.trim() && resolve(workspace, userPath(typed, 'distributedLab.historyFolder', workspace));

@@ -65,7 +65,7 @@ export function explainUnwritable(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const { code, path, syscall = '' } = error as NodeJS.ErrnoException;
   if (typeof path !== 'string' || !reasons.has(code) || syscall.startsWith('spawn')) return error;
-  // A missing file says nothing about write access.
+  // A missing file does not indicate a lack of write access.
   if (code === 'ENOENT' && !syscall.startsWith('mkd')) return error;
   const cache = cacheFolder();
   // A recursive mkdir can report the first missing ancestor.

@@ -1,48 +1,48 @@
-/** How late a process gets its turns: a machine that is busy with something else delays whatever a run waits for. */
+/** Measures event loop lag, which shows when an overloaded machine is delaying a run. */
 
-/** A turn is asked for so often, ms. */
-const step = 20;
-/** Less is not worth telling, ms: it is what timers and short work take anywhere. */
-const least = 40;
+/** Sampling interval in milliseconds. */
+const interval = 20;
+/** Minimum lag to report, in milliseconds. Timers and short tasks cause smaller delays on any machine. */
+const minLag = 40;
 
 export class LagMonitor {
   readonly #notify: (late: number) => void;
-  readonly #excused: () => number;
+  readonly #excludedTime: () => number;
   readonly #timer: NodeJS.Timeout;
   #last = 0;
   #used = 0;
 
   /**
-   * Watches the main thread from now on.
-   * @param notify called with each delay that is worth telling, ms
-   * @param excused a clock of what does not count as a delay, ms: {@link threadCpuTime}
+   * Starts monitoring the main thread.
+   * @param notify called with each significant delay, in milliseconds
+   * @param excludedTime returns the total milliseconds that do not count as lag, such as {@link threadCpuTime}
    */
-  constructor(notify: (late: number) => void, excused: () => number = () => 0) {
+  constructor(notify: (late: number) => void, excludedTime: () => number = () => 0) {
     this.#notify = notify;
-    this.#excused = excused;
+    this.#excludedTime = excludedTime;
     this.reset();
-    this.#timer = setInterval(() => this.#turn(), step);
+    this.#timer = setInterval(() => this.#sample(), interval);
     this.#timer.unref();
   }
 
-  /** What was since the last turn does not count: the thread stood still on purpose. */
+  /** Discards the time since the last sample, for example after an injected pause. */
   reset(): void {
     this.#last = performance.now();
-    this.#used = this.#excused();
+    this.#used = this.#excludedTime();
   }
 
   end(): void {
     clearInterval(this.#timer);
   }
 
-  #turn(): void {
-    const late = performance.now() - this.#last - step - (this.#excused() - this.#used);
+  #sample(): void {
+    const late = performance.now() - this.#last - interval - (this.#excludedTime() - this.#used);
     this.reset();
-    if (late >= least) this.#notify(late);
+    if (late >= minLag) this.#notify(late);
   }
 }
 
-/** What this thread has used of a processor so far, ms. */
+/** Returns the CPU time that this thread has used, in milliseconds. */
 export function threadCpuTime(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;

@@ -1,15 +1,18 @@
-/** The build puts this before all else into processes of ours: there Node 20 has what it lacks where newer ones have it. */
+/** Installs the APIs that Node 20 lacks. The build makes this the first module in Distributed Lab's own processes. */
 import { groupBy, withResolvers } from './polyfills.ts';
 
-/** Adds what is not there. */
-function complete<T extends object>(target: T, lacking: Partial<T>): void {
-  for (const [name, value] of Object.entries(lacking)) {
+/** Adds the properties that the target does not already have. */
+function addMissing<T extends object>(target: T, polyfills: Partial<T>): void {
+  for (const [name, value] of Object.entries(polyfills)) {
     if (!(name in target)) Object.defineProperty(target, name, { value, writable: true, configurable: true });
   }
 }
 
-complete(Promise, { withResolvers });
-complete(Map, { groupBy });
-// Of all threads: so a delay may pass for work of its own, and is then not told.
-complete(process, { threadCpuUsage: () => process.cpuUsage() });
-complete(process.getBuiltinModule('node:module'), { flushCompileCache: () => {}, getCompileCacheDir: () => undefined });
+addMissing(Promise, { withResolvers });
+addMissing(Map, { groupBy });
+// This fallback counts the CPU time of all threads, so some lag may be mistaken for work and go unreported.
+addMissing(process, { threadCpuUsage: () => process.cpuUsage() });
+addMissing(process.getBuiltinModule('node:module'), {
+  flushCompileCache: () => {},
+  getCompileCacheDir: () => undefined,
+});

@@ -1,4 +1,4 @@
-/** What the standard library of Node 20 lacks, for what is packaged: sources run on the Node of VS Code, which has it. */
+/** Node 20 polyfills for the packaged build. The sources run on VS Code's version of Node, which has these APIs. */
 
 export function withResolvers<T>(): PromiseWithResolvers<T> {
   let resolve: PromiseWithResolvers<T>['resolve'] = () => {};

@@ -1,12 +1,15 @@
-/** Which lines are a client's own code, and how they are named on a history. */
+/** Finds the client's own code in stack traces and converts its paths to the form used in histories. */
 import { dirname, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { SourceLine } from '../../protocol/history.ts';
 
-/** What was made of a file that a stack has named: every command has a stack, and all stacks name the same few. */
+/** Cache of resolved file names. Every command captures a stack trace, and the same few files appear in all of them. */
 const known = new Map<string, string | undefined>();
 
-/** The first line of a stack that is neither ours nor a package's; `labs` is the folder of the labs. */
+/**
+ * Returns the first stack frame in the client's code, skipping Distributed Lab internals and installed packages.
+ * @param labs the labs folder
+ */
 export function clientSourceLine(stack: string, labs: string): SourceLine | undefined {
   for (const frame of stack.split('\n')) {
     const found = /(?:^|[\s(])((?:file:\/\/|\/|[A-Za-z]:\\)[^()]*?):(\d+)(?::\d+)?\)?$/.exec(frame);
@@ -19,14 +22,14 @@ export function clientSourceLine(stack: string, labs: string): SourceLine | unde
   return undefined;
 }
 
-/** A file (a path or a URL) as lines name it; undefined for one that is not the client's code. */
+/** Converts a path or URL to the file name used in histories. Returns undefined if the file is not client code. */
 export function clientSourceFile(from: string, labs: string): string | undefined {
   const file = from.startsWith('file:') ? fileURLToPath(from) : from;
   const path = file.split(sep).join('/');
-  // What was built lies beside this, also when the labs are those of the sources.
+  // Bundled internals are in this module's folder, even when the labs are loaded from source.
   if (path.includes('/node_modules/') || dirname(file) === import.meta.dirname) return undefined;
   const below = relative(dirname(labs), file).split(sep).join('/');
-  // The learner's own is told by its whole path.
+  // The learner's files are identified by their absolute paths.
   if (below.startsWith('..')) return path;
   return /^(labs|patterns)\//.test(below) ? relative(labs, file).split(sep).join('/') : undefined;
 }

@@ -1,20 +1,33 @@
-/** Where the native client of ZooKeeper is: made on the machine by the project's scripts, as there is no build of it for every Node. */
+/**
+ * Locates the native ZooKeeper client. The setup scripts compile it locally, because not every Node version has a
+ * prebuilt binary.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../files/cache-folder.ts';
 
-/** Of the package `zookeeper` on npm. */
+/** Version of the `zookeeper` npm package. */
 export const addonVersion = '7.3.0';
-/** Grows with each change to our mends of it (`scripts/setup/zookeeper-addon.ts`), and makes another folder. */
-const mend = 2;
+/**
+ * Revision of the patches in `scripts/setup/zookeeper-addon.ts`. Increment it when they change, to build in a new
+ * folder.
+ */
+const patchRevision = 2;
 
-/** The folder that it is installed in, for the Node that runs this: an addon fits one ABI. It need not exist. */
+/**
+ * Returns the installation folder for the running Node version, because an addon supports only one ABI. The folder may
+ * not exist.
+ */
 export function addonFolder(): string {
   const { platform, arch, versions } = process;
-  return join(cacheFolder(), 'zookeeper', `${addonVersion}-mend${mend}-${platform}-${arch}-abi${versions.modules}`);
+  return join(
+    cacheFolder(),
+    'zookeeper',
+    `${addonVersion}-mend${patchRevision}-${platform}-${arch}-abi${versions.modules}`,
+  );
 }
 
-/** The package in that folder; undefined when it was not made for this Node. */
+/** Returns the path of the installed package, or undefined if it has not been built for this Node version. */
 export function addonPackage(): string | undefined {
   const dir = join(addonFolder(), 'node_modules', 'zookeeper');
   return existsSync(dir) ? dir : undefined;

@@ -1,47 +1,52 @@
-/** What is made of a main thread that is looked at every 50 ms: by a thread beside it, or by the lab process. */
+/**
+ * Detects stalls and excessive memory use in a client, from samples taken by its watchdog thread or by the lab process.
+ */
 import { readFileSync } from 'node:fs';
 import { clientHeap, controlLine } from '../../protocol/client-control-channel.ts';
 
-/** Time between two looks, ms. */
+/** Interval between samples in milliseconds. */
 export const sampleInterval = 50;
-/** A main thread that makes no turn for so long is paused, ms. */
+/** Time without a heartbeat after which the main thread counts as paused, in milliseconds. */
 const pauseThreshold = 250;
-/** Memory of the whole process, bytes; its JavaScript heap has a lower limit of its own. */
+/** Memory limit for the whole process, in bytes. The JavaScript heap has its own, lower limit. */
 export const memoryLimit = 640 * 2 ** 20;
 /**
- * A main thread that has stood still for so long, ms, in a process of this size, bytes, is collecting garbage in a heap that is
- * full: V8 gives up in the end, but on a busy machine that can take longer than an endless loop is given.
+ * Stall duration (milliseconds) and process size (bytes) that together indicate garbage collection on a full heap. V8
+ * eventually aborts, but on a busy machine that can take longer than the timeout for an infinite loop.
  */
-const struggle = { time: 2500, memory: (clientHeap + 40) * 2 ** 20 };
+const thrashing = { time: 2500, memory: (clientHeap + 40) * 2 ** 20 };
 
 export class HealthCheck {
   readonly #notify: (line: 'paused' | 'resumed' | 'memory') => void;
   #turns = -1;
-  #still = 0;
+  #stalledFor = 0;
   #paused = false;
 
-  /** @param notify called when the main thread stands still by itself, runs again, or when the process has too much memory */
+  /**
+   * @param notify called when the main thread stalls unexpectedly or resumes, or when the process uses too much memory
+   */
   constructor(notify: (line: 'paused' | 'resumed' | 'memory') => void) {
     this.#notify = notify;
   }
 
   /**
-   * @param turns grows with the turns of the main thread
-   * @param frozen whether it stands still because it was told to
-   * @param memory of the process, bytes
+   * @param turns the main thread's heartbeat counter
+   * @param frozen whether the process is frozen by an injected fault
+   * @param memory the process's memory use in bytes
    */
   sample(turns: number, frozen: boolean, memory: number): void {
-    this.#still = frozen || turns !== this.#turns ? 0 : this.#still + sampleInterval;
+    this.#stalledFor = frozen || turns !== this.#turns ? 0 : this.#stalledFor + sampleInterval;
     this.#turns = turns;
-    if (this.#paused !== this.#still >= pauseThreshold) {
+    if (this.#paused !== this.#stalledFor >= pauseThreshold) {
       this.#paused = !this.#paused;
       this.#notify(this.#paused ? controlLine.paused : controlLine.resumed);
     }
-    if (memory > (this.#still >= struggle.time ? struggle.memory : memoryLimit)) this.#notify(controlLine.memory);
+    if (memory > (this.#stalledFor >= thrashing.time ? thrashing.memory : memoryLimit))
+      this.#notify(controlLine.memory);
   }
 }
 
-/** Bytes; 0: it has ended, or the system is no Linux. */
+/** Returns a process's resident memory in bytes, or 0 if it has exited or the system is not Linux. */
 export function memoryOf(pid: number): number {
   try {
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0) * 1024;

@@ -82,5 +82,5 @@ export async function serveRequests<Request extends AnyRequest>(
 }
 
 function cancelled(): HumanError {
-  return new HumanError('cancelled', text('Cancelled.', '已取消。'));
+  return new HumanError('cancelled', text('Canceled.', '已取消。'));
 }

@@ -22,7 +22,7 @@ export async function killMarked(entry: string): Promise<number> {
       try {
         process.kill(target, 'SIGKILL');
       } catch {
-        // The process has exited, or leads no group.
+        // The process has exited or is not a process group leader.
       }
     }
     for (const pid of pids) killed.add(pid);

@@ -40,7 +40,10 @@ let file: { readonly path: string; readonly descriptor: number } | undefined;
 let startWatcher: ((record: string) => () => Promise<void>) | undefined;
 let stopWatcher: (() => Promise<void>) | undefined;
 
-/** Sets a function that starts a watcher when the record file is created, and returns a function that stops it. */
+/**
+ * Registers a callback that starts a watcher when the record file is created. The callback returns a function that
+ * stops the watcher.
+ */
 export function watchRecordWith(start: typeof startWatcher): void {
   startWatcher = start;
 }
@@ -68,7 +71,10 @@ export function recordProcess(pid: number): void {
   write({ note: 'process', ...process });
 }
 
-/** Variables that mark a child process, and everything it starts, to be killed after this process. */
+/**
+ * Returns environment variables that mark a child process and its descendants, so that they are killed when this
+ * process exits.
+ */
 export function ownerEnvironment(): Record<string, string> {
   if (ownedResources.marker === undefined) {
     const marker = randomBytes(16).toString('hex');
@@ -82,7 +88,7 @@ export async function killMarkedOf({ marker }: OwnedResources): Promise<number> 
   return marker === undefined ? 0 : killMarked(`${markerVariable}=${marker}`);
 }
 
-/** The process has ended. */
+/** Records that a child process has exited. */
 export function forgetProcess(pid: number): void {
   if (ownedResources.processes.delete(pid)) write({ note: 'ended', pid });
 }
@@ -95,7 +101,7 @@ export async function temporaryFolder(name: string): Promise<string> {
   return path;
 }
 
-/** Removes a folder of {@link temporaryFolder} with all it holds. */
+/** Recursively removes a folder created by {@link temporaryFolder}. */
 export async function removeFolder(path: string): Promise<void> {
   await removeTree(path);
   if (ownedResources.folders.delete(path)) write({ note: 'removed', path });
@@ -108,7 +114,10 @@ export function recordEngine(address: string): void {
   write({ note: 'engine', address });
 }
 
-/** Removes a folder only if it has our prefix. It retries, because an exiting server may still create files. */
+/**
+ * Removes a folder only if its name starts with {@link folderPrefix}. Retries, because an exiting server may still
+ * create files.
+ */
 export async function removeTree(path: string): Promise<void> {
   if (!basename(path).startsWith(folderPrefix)) return;
   await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 });
@@ -130,7 +139,7 @@ async function allRecords(): Promise<string[]> {
   return files.filter((name) => name.endsWith('.jsonl')).map((name) => join(recordsFolder(), name));
 }
 
-/** The records of dead processes on this machine. */
+/** Returns the records of dead processes on this machine. */
 export async function deadRecords(records?: readonly string[]): Promise<[path: string, holdings: OwnedResources][]> {
   const dead: [string, OwnedResources][] = [];
   for (const path of records ?? (await allRecords())) {
@@ -140,14 +149,14 @@ export async function deadRecords(records?: readonly string[]): Promise<[path: s
     const rebooted = owner.boot !== boot;
     if (!rebooted && !(await isDead(owner))) continue;
     const holdings = holdingsOf(notes);
-    // After a restart of the machine the same ids and start times are other processes.
+    // After a reboot, the same IDs and start times refer to different processes.
     if (rebooted) holdings.processes.clear();
     dead.push([path, holdings]);
   }
   return dead;
 }
 
-/** The notes of a file, without a last line that was cut off. */
+/** Parses a record file, skipping invalid lines such as a truncated last line. */
 function parse(content: string): Note[] {
   return content.split('\n').flatMap((line) => {
     const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), note), line);

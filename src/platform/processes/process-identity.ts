@@ -1,6 +1,6 @@
 /**
- * Who owns what we start: a process, named by its id and its start time, since ids are used again. What belongs to a
- * process that is no more is a leftover.
+ * Identifies the process that owns a resource. An identity includes the start time, because process IDs are reused.
+ * Resources whose owner has exited are leftovers.
  */
 import { createHash } from 'node:crypto';
 import { readlinkSync } from 'node:fs';
@@ -8,54 +8,63 @@ import { hostname } from 'node:os';
 import { readStat, readSystemFile } from './procfs.ts';
 import { runCommand } from './run-command.ts';
 
-/** For whom servers are started. */
+/** The editor window or CLI command for which servers are started. */
 export interface Owner {
-  /** Identifies the editor's window or the command; on labels and records. */
+  /** The ID of the window or command, as used in labels and records. */
   readonly window: string;
 }
 
 /**
- * When a process began. On Linux the kernel's own number, exact: clock ticks since boot ('t123456'). Elsewhere finding it
- * out takes a program, so it is the wall clock in ms ('m1700000000000'), compared with a tolerance.
+ * A process's start time. On Linux, this is the kernel's exact value in clock ticks since boot ('t123456'). Other
+ * systems require an external command to look it up, so they use wall-clock milliseconds ('m1700000000000'), compared
+ * with a tolerance.
  */
 export type StartTime = string;
 
-/** A process that cannot be mistaken for a later one with the same id. */
+/** An identity that distinguishes a process from a later one with the same ID. */
 export interface ProcessIdentity {
   readonly pid: number;
   readonly start: StartTime;
 }
 
-/** The start time on Linux. Undefined for a missing process or a zombie. */
+/** Returns the start time on Linux, or undefined for a missing process or a zombie. */
 function ticksOf(pid: number): StartTime | undefined {
   const { state, startTicks } = readStat(pid);
   return state === 'Z' || state === 'X' ? undefined : `t${startTicks}`;
 }
 
 /**
- * The identity of a process that was started just now; of one that has ended already, one that is never alive.
- * Cheap: one small file on Linux, nothing elsewhere.
+ * Returns the identity of a newly started process. If the process has already exited, the identity matches no live
+ * process. This is cheap, since it reads one small file on Linux and does no I/O elsewhere.
  */
 export function identify(pid: number): ProcessIdentity {
   return { pid, start: process.platform === 'linux' ? (ticksOf(pid) ?? 't0') : `m${Date.now()}` };
 }
 
-/** This process. */
+/** The identity of this process. */
 export const self: ProcessIdentity = {
   pid: process.pid,
   start:
     (process.platform === 'linux' && ticksOf(process.pid)) || `m${Math.round(Date.now() - process.uptime() * 1000)}`,
 };
 
-/** Start times are this near to what was recorded, ms: `ps` counts in seconds, and recording comes after starting. */
+/**
+ * Allowed difference between recorded and actual start times, in milliseconds. `ps` reports whole seconds, and a
+ * process is recorded shortly after it starts.
+ */
 const tolerance = 3000;
 
-/** Whether just this process still runs, for certain. Takes up to a second on Windows, where it has to ask PowerShell. */
+/**
+ * Returns whether the process is definitely still running. Takes up to a second on Windows, where it uses PowerShell.
+ */
 export async function isAlive(process: ProcessIdentity): Promise<boolean> {
   return (await runs(process)) === true;
 }
 
-/** Whether it is no more, for certain. Where that cannot be told, it is neither dead nor ours to end. */
+/**
+ * Returns whether the process has definitely exited. A process in an unknown state counts as neither dead nor alive, so
+ * cleanup leaves it alone.
+ */
 export async function isDead(process: ProcessIdentity): Promise<boolean> {
   return (await runs(process)) === false;
 }
@@ -81,7 +90,7 @@ async function wallClockStart(pid: number): Promise<number | undefined> {
         ['-NoProfile', '-NonInteractive', '-Command', script],
         limits,
       );
-      // Of a process that is not ours to look at, PowerShell tells nothing, and ends well.
+      // If access to the process is denied, PowerShell prints no start time but still exits successfully.
       return Number(stdout.trim()) || undefined;
     }
     const { stdout } = await runCommand('ps', ['-o', 'lstart=', '-p', String(pid)], {
@@ -104,13 +113,13 @@ function pidNamespace(): string {
 }
 
 /**
- * This machine, as far as process ids go: two machines, or two containers on one, must never judge each other's processes.
- * A short digest, since it is put on containers.
+ * Identifies this machine and PID namespace, so that process IDs from another machine or container are never looked up
+ * here. It is a short digest because it is used in container labels.
  */
 export const machine: string = createHash('sha256')
   .update([hostname(), readSystemFile('/etc/machine-id'), pidNamespace()].join('\n'))
   .digest('hex')
   .slice(0, 16);
 
-/** This boot of the machine; '' where that is not known. */
+/** The ID of the current boot, or an empty string if it is unavailable. */
 export const boot: string = readSystemFile('/proc/sys/kernel/random/boot_id');

@@ -1,4 +1,4 @@
-/** Ending and freezing processes with all their children, on Linux, macOS and Windows. */
+/** Kills process trees on Linux, macOS and Windows, and freezes them on Linux and macOS. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ProcessIdentity } from './process-identity.ts';
 import { isAlive } from './process-identity.ts';
@@ -6,7 +6,7 @@ import { listIds, readStat } from './procfs.ts';
 import { runCommand } from './run-command.ts';
 import { releaseSharedMemory } from './shared-memory.ts';
 
-/** Sends a signal; a process that is gone is no error. */
+/** Sends a signal. Does nothing if the process has already exited. */
 export function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
@@ -16,8 +16,8 @@ export function signal(pid: number, name: NodeJS.Signals): void {
 }
 
 /**
- * Ids of all descendants of these processes. A process group would not do: each of Postgres's backends makes its own.
- * Not for Windows, where ending a process ends its tree.
+ * Returns the IDs of all descendants of the processes. Process groups are not enough, because each Postgres backend
+ * creates its own. Not available on Windows, where `taskkill` handles the whole tree.
  */
 export async function descendants(...pids: number[]): Promise<number[]> {
   const parents = process.platform === 'linux' ? parentsFromProc() : await parentsFromPs();
@@ -46,8 +46,8 @@ async function parentsFromPs(): Promise<[child: number, parent: number][]> {
 }
 
 /**
- * Freezes a process and its descendants, the parent first so that it cannot make more. Resolves when none of them runs any
- * more. Returns all their ids.
+ * Freezes a process and its descendants, parent first so that it cannot fork again. Waits until all have stopped and
+ * returns their IDs.
  */
 export async function freezeTree(pid: number): Promise<number[]> {
   signal(pid, 'SIGSTOP');
@@ -58,7 +58,10 @@ export async function freezeTree(pid: number): Promise<number[]> {
   return [pid, ...children];
 }
 
-/** On a busy machine a process runs on for a while after SIGSTOP is sent: one of its threads has to get its turn to take it. */
+/**
+ * Waits for SIGSTOP to take effect. On a busy machine, a process keeps running until one of its threads is scheduled to
+ * handle the signal.
+ */
 async function untilStopped(pid: number): Promise<void> {
   const limit = performance.now() + 2000;
   while (!(await isStopped(pid)) && performance.now() < limit) await delay(2);
@@ -72,7 +75,7 @@ async function isStopped(pid: number): Promise<boolean> {
   return /^([TZ]|$)/.test(stdout.trim());
 }
 
-/** The state of each thread, as /proc has it; none for a process that is gone. */
+/** Returns the state of each thread from /proc, or an empty array if the process has exited. */
 function threadStates(pid: number): string[] {
   try {
     return listIds(pid).map((thread) => readStat(`${pid}/task/${thread}`).state);
@@ -81,7 +84,10 @@ function threadStates(pid: number): string[] {
   }
 }
 
-/** SIGKILL to a process and all its descendants, at once as far as anybody can tell. */
+/**
+ * Kills a process and all of its descendants. Except on Windows, they are frozen first, so that they appear to die
+ * simultaneously.
+ */
 export async function killTree(pid: number): Promise<void> {
   if (process.platform === 'win32') {
     await runCommand('taskkill', ['/PID', String(pid), '/T', '/F'], { windowsHide: true, timeout: 5000 }).catch(
@@ -93,8 +99,8 @@ export async function killTree(pid: number): Promise<void> {
 }
 
 /**
- * Ends a recorded process with its descendants and waits, up to 5 s, until it is gone.
- * @returns whether there was anything to end; false also when the id belongs to another process by now
+ * Kills a recorded process and its descendants, then waits up to 5 s for it to exit.
+ * @returns false if the process had already exited, even if its ID has since been reused
  */
 export async function killRecordedProcess(target: ProcessIdentity): Promise<boolean> {
   if (!(await isAlive(target))) return false;

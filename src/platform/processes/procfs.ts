@@ -1,13 +1,18 @@
 /** Reads process information from /proc on Linux. */
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** The IDs of all processes, or of one process's threads. @throws if that process has exited */
+/**
+ * Returns the IDs of all processes, or of one process's threads.
+ * @throws Error if that process has exited.
+ */
 export function listIds(threadsOf?: number): number[] {
   const names = readdirSync(threadsOf === undefined ? '/proc' : `/proc/${threadsOf}/task`);
   return names.map(Number).filter(Number.isInteger);
 }
 
-/** The trimmed text of a system file, or '' if it cannot be read, for example because the process has exited. */
+/**
+ * Returns the trimmed text of a system file, or '' if it cannot be read, for example because the process has exited.
+ */
 export function readSystemFile(path: string): string {
   try {
     return readFileSync(path, 'utf8').trim();
@@ -16,7 +21,7 @@ export function readSystemFile(path: string): string {
   }
 }
 
-/** Fields 3, 4 and 22 of /proc/<entry>/stat. A missing process has the state 'X' (dead). */
+/** Reads fields 3, 4 and 22 of /proc/<entry>/stat. A missing process has the state 'X' (dead). */
 export function readStat(entry: number | string): { state: string; parent: number; startTicks: string | undefined } {
   const stat = readSystemFile(`/proc/${entry}/stat`);
   // Fields are counted after the name, which may contain spaces.

@@ -1,10 +1,13 @@
 /**
- * Postgres keeps a few bytes of System V shared memory, to notice a second server on its data. One that is killed leaves
- * them, and macOS has room for 32 of such segments in all.
+ * Postgres uses a small System V shared memory segment to detect a second server on the same data directory. A killed
+ * server leaks its segment, and macOS allows only 32 segments in total.
  */
 import { runCommand } from './run-command.ts';
 
-/** Removes the segments that a process, which has ended, had made. Does nothing on Windows, which has no such thing. */
+/**
+ * Removes the segments created by a process that has exited. Does nothing on Windows, which has no System V shared
+ * memory.
+ */
 export async function releaseSharedMemory(pid: number): Promise<void> {
   if (process.platform === 'win32') return;
   const listed = await runCommand('ipcs', ['-m', '-p'], { timeout: 5000 }).catch(() => ({ stdout: '' }));

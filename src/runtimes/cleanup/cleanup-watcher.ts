@@ -8,8 +8,9 @@ const entry = join(import.meta.dirname, import.meta.filename.endsWith('.ts') ? '
 const waitThenRun = 'read -r line; exec "$@"';
 
 /**
- * Not on Windows, where libuv's job object ends child processes together with their parent.
- * @param record the absolute path of the file that lists what this process has started
+ * Starts the watcher. Does nothing on Windows, where libuv's job object terminates child processes together with their
+ * parent.
+ * @param record the absolute path of the file that lists this process's resources
  * @returns a function that stops the watcher without any cleanup
  */
 export function startCleanupWatcher(record: string): () => Promise<void> {
@@ -17,13 +18,13 @@ export function startCleanupWatcher(record: string): () => Promise<void> {
   const command = [process.execPath, entry, record, String(self.pid), self.start];
   const watcher = spawn('/bin/sh', ['-c', waitThenRun, 'distributed-lab-cleanup', ...command], {
     cwd: '/',
-    // Signals for the terminal or the process group must not reach it.
+    // Signals from the terminal or to the process group must not reach the watcher.
     detached: true,
     // Where sh is Bash, TMOUT would end the wait early, and SHELLOPTS could make the shell exit after it.
     env: { ...process.env, TMOUT: undefined, SHELLOPTS: undefined, NODE_OPTIONS: undefined, ELECTRON_RUN_AS_NODE: '1' },
     stdio: ['pipe', 'ignore', 'ignore'],
   });
-  // If it cannot start, the next start of Distributed Lab removes the leftovers.
+  // If the watcher cannot start, Distributed Lab removes the leftovers the next time it starts.
   const ended = new Promise((resolve) => watcher.once('exit', resolve).on('error', resolve));
   watcher.unref();
   return async () => {

@@ -20,8 +20,9 @@ export function cleanUpWhenKilled(): void {
 }
 
 /**
- * Ends whatever this process has recorded and not forgotten: processes (SIGKILL), containers with their networks, folders. For the end of the
- * lab process; safe to call at any time and more than once. Takes no longer than about 10 s, even if the engine is silent.
+ * Releases this process's remaining resources by killing its child processes and removing its containers, networks and
+ * folders. It is intended for shutdown, but is safe to call at any time and more than once. Requests to an unresponsive
+ * engine time out.
  */
 export async function releaseAll(): Promise<void> {
   const { processes, folders, engines } = ownedResources;
@@ -34,7 +35,7 @@ export async function releaseAll(): Promise<void> {
   await closeRecord([...ended, ...removed].every(({ status }) => status === 'fulfilled'));
 }
 
-/** What a sweep has ended. */
+/** The numbers of resources that a sweep removed. */
 export interface SweepResult {
   readonly processes: number;
   readonly folders: number;
@@ -42,8 +43,9 @@ export interface SweepResult {
 }
 
 /**
- * Ends what owners of this machine that are no more have left. What belongs to a living owner, to another machine, or to
- * nobody we know is never touched. Does not throw for what it cannot end; that stays recorded for the next time.
+ * Removes resources left behind by dead processes on this machine. Resources whose owner is alive, unknown or on
+ * another machine are never touched. A failed removal is logged instead of thrown, and its record is kept for the next
+ * sweep.
  * @param records limits the sweep to these files
  */
 export async function sweep(log: (line: string) => void = () => {}, records?: readonly string[]): Promise<SweepResult> {
@@ -56,17 +58,20 @@ export async function sweep(log: (line: string) => void = () => {}, records?: re
         await removeTree(folder);
         swept.folders += 1;
       }
-      for (const engine of holdings.engines) swept.containers += await sweepIfThere(engine);
+      for (const engine of holdings.engines) swept.containers += await sweepIfRunning(engine);
       await rm(path, { force: true });
     } catch (error) {
-      log(`Could not sweep ${path}: ${errorMessage(error)}`);
+      log(`Could not clean up the resources listed in ${path}: ${errorMessage(error)}`);
     }
   }
   return swept;
 }
 
-/** An engine that is not there is swept when containers are next started on it; there is no use in asking every time. */
-async function sweepIfThere(engine: EngineAddress): Promise<number> {
+/**
+ * Sweeps an engine if it is running. A stopped engine needs no retry, because it is swept the next time containers
+ * start on it.
+ */
+async function sweepIfRunning(engine: EngineAddress): Promise<number> {
   try {
     return await sweepContainers(engine);
   } catch (error) {
@@ -75,7 +80,7 @@ async function sweepIfThere(engine: EngineAddress): Promise<number> {
   }
 }
 
-/** How many owners have left something; for the doctor. */
+/** Counts the dead processes that left resources behind, for the Doctor report. */
 export async function countStaleRecords(): Promise<number> {
   return (await deadRecords()).length;
 }

@@ -1,6 +1,6 @@
 /**
- * The network between the containers of a group: one of the engine's own that leads nowhere else. A container's ports are
- * published from another, so its clients reach it while it is off this one.
+ * The internal network that connects a cluster's containers. Their ports are published on a different network, so
+ * clients can still reach a container that is disconnected from this one.
  */
 import { randomBytes, randomUUID } from 'node:crypto';
 import * as v from 'valibot';
@@ -11,15 +11,15 @@ import { removeNetwork } from './labels-and-removal.ts';
 const created = v.object({ Id: v.string() });
 const inspected = v.object({ IPAM: v.object({ Config: v.array(v.object({ Subnet: v.string() })) }) });
 
-/** Somebody else may take the addresses that the engine has found free: then others. */
+/** Maximum number of attempts to create the network, because another process may take the free subnet first. */
 const tries = 5;
 
 export class ContainerNetwork {
   readonly #engine: DockerApi;
   readonly #id: string;
-  /** Random; the password among the members, where their kind has one. */
+  /** A random password shared by the members, for server types that authenticate their peers. */
   readonly secret = randomBytes(18).toString('base64url');
-  /** Of each member, by its id. They are fixed: a server must not come back at the address of another. */
+  /** IP addresses by member ID. They are static, so that a restarted server cannot get another member's address. */
   readonly addresses: ReadonlyMap<string, string>;
 
   private constructor(engine: DockerApi, id: string, addresses: ReadonlyMap<string, string>) {
@@ -39,7 +39,8 @@ export class ContainerNetwork {
       return v.parse(created, await engine.requestOk('/networks/create', { method: 'POST', body })).Id;
     };
     for (let left = tries; ; left -= 1) {
-      // The engine knows which addresses are free, and gives fixed ones only from a range that was asked for.
+      // The engine allows static addresses only in an explicitly requested subnet, so create a temporary network to
+      // find a free subnet.
       const draft = await create({});
       const { IPAM } = v.parse(inspected, await engine.requestOk(`/networks/${draft}`));
       await removeNetwork(engine, draft);
@@ -54,18 +55,21 @@ export class ContainerNetwork {
     }
   }
 
-  /** Joins a container to it, running or not. */
+  /** Connects a running or stopped container to the network. */
   async connect(container: string, member: string): Promise<void> {
     const EndpointConfig = { IPAMConfig: { IPv4Address: this.addresses.get(member) } };
     await this.#change('connect', { Container: container, EndpointConfig });
   }
 
-  /** Takes a container off it, running or not; nothing passes. Rootless Podman also closes connections to its published ports. */
+  /**
+   * Disconnects a running or stopped container, blocking all peer traffic. Rootless Podman also closes connections to
+   * its published ports.
+   */
   async disconnect(container: string): Promise<void> {
     await this.#change('disconnect', { Container: container, Force: true });
   }
 
-  /** Removes it; its containers have to be gone. */
+  /** Removes the network. Its containers must be removed first. */
   async remove(): Promise<void> {
     await removeNetwork(this.#engine, this.#id);
   }
@@ -75,7 +79,7 @@ export class ContainerNetwork {
   }
 }
 
-/** The address of the i-th member; the first in a range is the network's own, the second the engine's. */
+/** Returns the address of member `i`, skipping the subnet's network and gateway addresses. */
 function addressIn(subnet: string, i: number): string {
   const bytes = (subnet.split('/')[0] ?? '').split('.').map(Number);
   const number = bytes.reduce((sum, byte) => sum * 256 + byte, 0) + 2 + i;

@@ -1,4 +1,4 @@
-/** One server in one container. */
+/** A server that runs in a container. */
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
 import type { Owner } from '../../platform/processes/process-identity.ts';
@@ -18,7 +18,9 @@ import type { PublishedHost } from './published-host.ts';
 import type { ImageSpec } from './testcontainers.ts';
 import { container } from './testcontainers.ts';
 
-/** From 'create' to 'runs', ms; an engine that takes longer has stopped working. */
+/**
+ * Timeout for creating and starting a container, in milliseconds. An engine that takes longer is assumed to be hung.
+ */
 const startLimit = 60_000;
 
 const inspected = v.object({
@@ -28,7 +30,7 @@ const inspected = v.object({
   }),
 });
 
-/** The network of a server's group, and who it is there. */
+/** A server's cluster network and member ID. */
 interface Membership {
   readonly id: string;
   readonly network: ContainerNetwork;
@@ -48,15 +50,15 @@ export class ContainerInstance implements ServerInstance {
   readonly #spec: ImageSpec;
   readonly #labels: Record<string, string>;
   readonly #log: ContainerLog;
-  /** Ends the long requests: the one that waits for the container's end, and its log. */
-  readonly #over = new AbortController();
+  /** Cancels the long-running requests that wait for the container's exit and stream its log. */
+  readonly #cancellation = new AbortController();
   #id: string | undefined;
   #creating: Promise<unknown> | undefined;
   #ended: Promise<string> = Promise.resolve('');
   #endpoint: Endpoint | undefined;
   readonly #membership: Membership | undefined;
-  /** Off the network of its group. */
-  #apart = false;
+  /** Whether the container is disconnected from its cluster network. */
+  #isolated = false;
   readonly #networkChanges = serialQueue();
 
   constructor(
@@ -80,58 +82,63 @@ export class ContainerInstance implements ServerInstance {
   }
 
   get peers(): PeerNetwork | undefined {
-    return this.#membership && { cut: () => this.#setApart(true), heal: () => this.#setApart(false) };
+    return this.#membership && { cut: () => this.#setIsolated(true), heal: () => this.#setIsolated(false) };
   }
 
   async boot(signal: AbortSignal): Promise<Running> {
     const before = new Date();
     const started = this.#id ? this.#startAgain(this.#id) : this.#create(signal);
-    await within(startLimit, started, () => notStarted(this.#spec.image, 'it takes too long'), signal);
+    await within(startLimit, started, () => notStarted(this.#spec.image, 'startup timed out'), signal);
     const id = this.#id as string;
     const { State, NetworkSettings } = v.parse(
       inspected,
       await this.#engine.requestOk(`/containers/${id}/json`, { signal }),
     );
-    this.#log.follow(this.#engine, id, before, this.#over.signal);
+    this.#log.follow(this.#engine, id, before, this.#cancellation.signal);
     if (!State.Running) return { ended: Promise.resolve(`exit code ${State.ExitCode}`) };
     const port = NetworkSettings.Ports[`${this.#spec.port}/tcp`]?.[0]?.HostPort;
     this.#endpoint = { host: this.#at.host, port: Number(port), ...this.#spec.access };
     return { ended: this.#ended };
   }
 
-  /** Takes the container off its group's network or puts it back; one that is made meanwhile is off it, too. */
-  #setApart(apart: boolean): Promise<void> {
-    return this.#plug(async ({ id, network }) => {
-      if (this.#apart === apart) return;
-      this.#apart = apart;
-      if (this.#id) await (apart ? network.disconnect(this.#id) : network.connect(this.#id, id));
+  /**
+   * Disconnects the container from its cluster network, or reconnects it. The state also applies to a recreated
+   * container.
+   */
+  #setIsolated(isolated: boolean): Promise<void> {
+    return this.#changeNetwork(async ({ id, network }) => {
+      if (this.#isolated === isolated) return;
+      this.#isolated = isolated;
+      if (this.#id) await (isolated ? network.disconnect(this.#id) : network.connect(this.#id, id));
     });
   }
 
-  /** One change of where it is plugged in after the other. */
-  #plug(change: (membership: Membership) => Promise<void>): Promise<void> {
+  /** Applies network changes one at a time. */
+  #changeNetwork(change: (membership: Membership) => Promise<void>): Promise<void> {
     return this.#networkChanges(() => this.#membership && change(this.#membership));
   }
 
   async #create(signal: AbortSignal): Promise<void> {
     const created = Promise.withResolvers<void>();
-    const made = await container(this.#engine, this.#at.host, {
+    const builder = await container(this.#engine, this.#at.host, {
       spec: this.#spec,
       labels: this.#labels,
       limits: this.#limits,
       publishAt: this.#at.publishAt,
       onCreated: async (id) => {
         this.#id = id;
-        await this.#plug(({ id: member, network }) => (this.#apart ? Promise.resolve() : network.connect(id, member)));
+        await this.#changeNetwork(({ id: member, network }) =>
+          this.#isolated ? Promise.resolve() : network.connect(id, member),
+        );
         this.#ended = this.#watchEnd(id);
         created.resolve();
       },
     });
     signal.throwIfAborted();
-    const started = made.start();
+    const started = builder.start();
     this.#creating = started;
     try {
-      // A container that ends at once would have Testcontainers wait for its ports for 10 s.
+      // If the container exits immediately, Testcontainers would wait 10 s for its ports.
       await Promise.race([started, created.promise.then(() => this.#ended)]);
     } catch (error) {
       throw notStarted(this.#spec.image, errorMessage(error));
@@ -143,15 +150,19 @@ export class ContainerInstance implements ServerInstance {
     await this.#engine.requestOk(`/containers/${id}/start`, { method: 'POST' });
   }
 
-  /** Resolves at the container's next end. */
+  /** Resolves with the reason when the container next exits. */
   async #watchEnd(id: string): Promise<string> {
     const path = `/containers/${id}/wait?condition=next-exit`;
     try {
-      const { body } = await this.#engine.request(path, { method: 'POST', limit: 0, signal: this.#over.signal });
+      const { body } = await this.#engine.request(path, {
+        method: 'POST',
+        limit: 0,
+        signal: this.#cancellation.signal,
+      });
       const code = (body as { StatusCode?: number }).StatusCode ?? 0;
       return code > 128 ? `signal ${code - 128}` : `exit code ${code}`;
     } catch {
-      return 'no answer';
+      return 'no response';
     }
   }
 
@@ -162,16 +173,19 @@ export class ContainerInstance implements ServerInstance {
   async kill(): Promise<void> {
     const id = this.#id;
     if (!id || !(await killContainer(this.#engine, id))) return;
-    await within(15_000, this.#ended, () => new Error(`Container ${id} does not end`));
+    await within(15_000, this.#ended, () => new Error(`Container ${id} did not exit after SIGKILL`));
   }
 
-  /** A new container is made by the next `boot`. */
+  /** Removes the container. The next `boot` creates a new one. */
   async clear(): Promise<void> {
     if (this.#id) await removeContainer(this.#engine, this.#id);
     this.#id = undefined;
   }
 
-  /** On a busy machine the kernel's freezer (cgroup v1) may not get hold of all threads, and runc gives up: once more, then. */
+  /**
+   * Pauses the container, with retries. On a busy machine, runc can give up before the cgroup v1 freezer has stopped
+   * all threads.
+   */
   async pause(): Promise<void> {
     const path = `/containers/${this.#id}/pause`;
     for (let left = 10; left > 0; left -= 1) {
@@ -187,10 +201,10 @@ export class ContainerInstance implements ServerInstance {
   }
 
   async remove(): Promise<void> {
-    // What Testcontainers is creating cannot be stopped, only waited for; it is found by its label.
+    // Testcontainers cannot cancel a creation in progress, so wait for it and then find the container by its labels.
     if (this.#creating) await within(startLimit, this.#creating, () => new Error('late')).catch(() => {});
     await removeContainers(this.#engine.address, this.#labels);
-    this.#over.abort();
+    this.#cancellation.abort();
   }
 
   recentOutput(): Promise<string> {
@@ -198,7 +212,10 @@ export class ContainerInstance implements ServerInstance {
   }
 }
 
-/** Sends SIGKILL. @returns false if the container had already exited */
+/**
+ * Sends SIGKILL.
+ * @returns false if the container had already exited
+ */
 export async function killContainer(engine: DockerApi, id: string): Promise<boolean> {
   // For a container that has already exited, Docker returns 409 and Podman 4 returns 500.
   const { status, body } = await engine.request(`/containers/${id}/kill?signal=KILL`, { method: 'POST' });
@@ -210,9 +227,9 @@ export async function killContainer(engine: DockerApi, id: string): Promise<bool
 function notStarted(image: string, message: string): HumanError {
   return new HumanError(
     'container-not-started',
-    text(`A container of ${image} could not be started: ${message}`, `无法启动镜像 ${image} 的容器：${message}`),
+    text(`Cannot start a container from the image ${image}: ${message}`, `无法启动镜像 ${image} 的容器：${message}`),
     text(
-      'Run "Distributed Lab: Doctor", or choose the runtime "processes".',
+      'Run "Distributed Lab: Doctor", or choose the "processes" runtime.',
       '请运行“Distributed Lab: 环境诊断”，或把运行方式改为“processes”。',
     ),
   );

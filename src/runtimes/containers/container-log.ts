@@ -1,4 +1,4 @@
-/** What a container writes, line by line as it comes. */
+/** Streams a container's output line by line. */
 import { createInterface } from 'node:readline';
 import { Transform } from 'node:stream';
 import { unlessAborted } from '../../platform/timeouts.ts';
@@ -15,7 +15,10 @@ export class ContainerLog {
     this.#log = log;
   }
 
-  /** Follows a container from its latest start to its end, or until the signal aborts. What goes wrong ends it quietly. */
+  /**
+   * Follows a container's log from its latest start until it exits or the signal is aborted. An error ends the stream
+   * silently.
+   */
   follow(engine: DockerApi, id: string, since: Date, signal: AbortSignal): void {
     const from = (since.getTime() / 1000).toFixed(3);
     this.#following = this.#read(
@@ -25,7 +28,10 @@ export class ContainerLog {
     ).catch(() => {});
   }
 
-  /** The last lines; of a container that has ended, all of its last lines. */
+  /**
+   * Returns the most recent lines. Waits for the stream to end or for `limit` to abort, so that an exited container's
+   * final output is included.
+   */
   async lastLines(limit: AbortSignal): Promise<string> {
     await unlessAborted(limit, this.#following).catch(() => {});
     return this.#lines.join('\n');
@@ -45,7 +51,8 @@ export class ContainerLog {
 }
 
 /**
- * Takes the engine's frames apart: eight bytes, of which the last four are the length, then the text.
+ * Decodes the engine's log frames. Each has an eight-byte header, whose last four bytes are the length of the text that
+ * follows.
  * Source: Engine API, "Attach to a container", stream format.
  */
 function demultiplexed(): Transform {

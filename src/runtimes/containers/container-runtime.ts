@@ -1,4 +1,4 @@
-/** Servers in containers, through Testcontainers. */
+/** Runs servers in containers, using Testcontainers. */
 import { randomBytes } from 'node:crypto';
 import { recordEngine } from '../../platform/processes/owned-resources.ts';
 import type { Owner } from '../../platform/processes/process-identity.ts';
@@ -20,13 +20,13 @@ import type { PublishedHost } from './published-host.ts';
 import { findPublishedHost } from './published-host.ts';
 import { hasImage, pullImage } from './pull-image.ts';
 
-/** Starts containers on one engine, on ports of loopback where the engine is on this machine. */
+/** Starts containers on one engine. If the engine is local, ports are published on the loopback interface. */
 export class ContainerRuntime implements Runtime {
   readonly kind = 'containers';
   readonly #settings: Settings;
   readonly #owner: Owner;
   readonly #nodes = new NodeSet();
-  /** Of groups, by the ids of their members. */
+  /** Cluster networks, keyed by their member IDs. */
   readonly #networks = new Map<string, Promise<ContainerNetwork>>();
   #engine: Promise<{ readonly engine: DockerApi; readonly at: PublishedHost }> | undefined;
 
@@ -50,10 +50,10 @@ export class ContainerRuntime implements Runtime {
       const peers = membership && { id, addresses: membership.network.addresses, secret: membership.network.secret };
       for (const secret of [password, peers?.secret]) registerPassword(secret);
       const settings = this.#settings;
-      const told = servers[kind].container(password, peers, purpose);
-      const spec = { image: settings.images[kind], ...told };
-      const body = new ContainerInstance(engine, at, spec, { settings, owner: this.#owner, membership, log });
-      return ManagedNode.start(id, adminOf(kind), body, { ...options, signal });
+      const config = servers[kind].container(password, peers, purpose);
+      const spec = { image: settings.images[kind], ...config };
+      const instance = new ContainerInstance(engine, at, spec, { settings, owner: this.#owner, membership, log });
+      return ManagedNode.start(id, adminOf(kind), instance, { ...options, signal });
     });
   }
 
@@ -62,7 +62,7 @@ export class ContainerRuntime implements Runtime {
     const networks = [...this.#networks.values()];
     this.#networks.clear();
     const removed = await Promise.allSettled(networks.map(async (network) => (await network).remove()));
-    // The first is the cause: a container that stays keeps its network.
+    // The first error is the root cause, because a network cannot be removed while a container still uses it.
     const failed = [...stopped, ...removed].find((each) => each.status === 'rejected');
     if (failed) throw failed.reason;
   }
@@ -78,19 +78,20 @@ export class ContainerRuntime implements Runtime {
   async #connect(log: (line: string) => void): Promise<{ engine: DockerApi; at: PublishedHost }> {
     const engine = await findContainerEngine();
     const at = await findPublishedHost(engine);
-    log(`Containers run on ${engine.address}; their ports are reached at ${at.host}.`);
+    log(`Containers run on ${engine.address}, and their ports are reachable at ${at.host}.`);
     if (at.publishAt === undefined) {
       log(
-        `${at.host} is another machine: its containers' ports are open to its network, behind random passwords where the server has one.`,
+        `${at.host} is a remote machine, so container ports are exposed to its network. Servers that use a password have a random one.`,
       );
     }
     recordEngine(engine.address);
     try {
       const swept = await sweepContainers(engine.address);
-      if (swept > 0) log(`Removed ${swept} containers that an earlier window had left.`);
+      if (swept > 0)
+        log(`Removed ${swept} ${swept === 1 ? 'container' : 'containers'} left over from earlier sessions.`);
     } catch (error) {
-      // Another window may be sweeping, too; and a new server does not need the place of an old one.
-      log(`What an earlier window had left could not be removed: ${errorMessage(error)}`);
+      // Another window may be sweeping at the same time, and old containers do not prevent new ones from starting.
+      log(`Could not remove leftovers from earlier sessions: ${errorMessage(error)}`);
     }
     return { engine, at };
   }
@@ -98,7 +99,7 @@ export class ContainerRuntime implements Runtime {
   async #provideImage(engine: DockerApi, kind: ServerKind, { signal, progress }: StartOptions): Promise<void> {
     const image = this.#settings.images[kind];
     if (await hasImage(engine, image, signal)) return;
-    progress({ text: text(`Fetching ${image}`, `正在拉取 ${image}`) });
+    progress({ text: text(`Pulling ${image}`, `正在拉取 ${image}`) });
     await pullImage(engine, image, { signal, progress, stallLimit: this.#settings.containers.pullTimeout * 1000 });
   }
 }

@@ -1,4 +1,4 @@
-/** Where container engines are to be found. */
+/** Discovers and parses container engine addresses. */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -6,10 +6,13 @@ import { join } from 'node:path';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 
-/** As in DOCKER_HOST: 'unix:///var/run/docker.sock', 'tcp://host:2375', 'npipe:////./pipe/docker_engine'. */
+/**
+ * An address in DOCKER_HOST format, such as 'unix:///var/run/docker.sock', 'tcp://host:2375' or
+ * 'npipe:////./pipe/docker_engine'.
+ */
 export type EngineAddress = string;
 
-/** What `node:http` needs to reach an engine. */
+/** The options that `node:http` needs to connect to an engine. */
 export interface EngineTransport {
   readonly socketPath?: string;
   readonly host?: string;
@@ -23,21 +26,21 @@ export interface Certificates {
   readonly key?: Buffer;
 }
 
-/** Where the docker command keeps what it is told. */
+/** Returns the Docker CLI's configuration folder. */
 function dockerFolder(): string {
   return process.env.DOCKER_CONFIG || join(homedir(), '.docker');
 }
 
 /**
- * Addresses to try, in order. DOCKER_HOST is meant: where it is set, nothing else is tried. Otherwise the context of the
- * docker command, then the sockets of Docker, rootless Docker, Docker Desktop, Colima and Podman.
+ * Returns the addresses to try, in order. If DOCKER_HOST is set, it is the only address. Otherwise, the current Docker
+ * context comes first, followed by the sockets of Docker, rootless Docker, Docker Desktop, Colima and Podman.
  */
 export async function engineAddresses(): Promise<readonly EngineAddress[]> {
   if (process.env.DOCKER_HOST) return [process.env.DOCKER_HOST];
   const context = await contextAddress();
   if (process.platform === 'win32') return unique([context, 'npipe:////./pipe/docker_engine']);
   const home = homedir();
-  // Without a login session, as after `su`, the variable is missing and the folder is there.
+  // Without a login session, such as after `su`, the variable is unset even though the folder exists.
   const run = process.env.XDG_RUNTIME_DIR || `/run/user/${process.getuid?.()}`;
   return unique([
     context,
@@ -55,7 +58,10 @@ function unique(addresses: readonly (string | undefined)[]): EngineAddress[] {
   return [...new Set(addresses.filter((address): address is string => Boolean(address)))];
 }
 
-/** The endpoint of `docker context use`; the docker command keeps it under the digest of the context's name. */
+/**
+ * Returns the endpoint selected with `docker context use`. The Docker CLI stores it under a digest of the context's
+ * name.
+ */
 async function contextAddress(): Promise<EngineAddress | undefined> {
   const folder = dockerFolder();
   try {
@@ -73,11 +79,11 @@ async function contextAddress(): Promise<EngineAddress | undefined> {
 }
 
 /**
- * As the docker command reads them: after 'unix://' and 'npipe://' comes a path as it is, not a part of a URL, and TLS is on where
- * DOCKER_TLS_VERIFY is anything but empty.
- * Source: github.com/docker/cli, cli/flags/options.go; github.com/moby/moby, client.ParseHostURL; for the form of the pipe's name,
- * https://nodejs.org/api/net.html#identifying-paths-for-ipc-connections
- * @throws HumanError 'bad-engine-address'
+ * Parses an address as the Docker CLI does. The text after 'unix://' or 'npipe://' is a literal path rather than a URL
+ * component, and any non-empty DOCKER_TLS_VERIFY enables TLS.
+ * Sources: cli/flags/options.go in github.com/docker/cli, client.ParseHostURL in github.com/moby/moby and, for pipe
+ * names, https://nodejs.org/api/net.html#identifying-paths-for-ipc-connections
+ * @throws HumanError 'bad-engine-address' if the address is malformed or unsupported.
  */
 export function parseEngineAddress(address: EngineAddress): EngineTransport {
   const [, scheme, rest = ''] = /^(unix|npipe):\/\/(.+)$/.exec(address) ?? [];
@@ -88,7 +94,7 @@ export function parseEngineAddress(address: EngineAddress): EngineTransport {
   return { host: url.hostname.replace(/^\[|\]$/g, ''), port: Number(url.port || (secure ? 2376 : 2375)), secure };
 }
 
-/** What the engine is shown, and shows, where it is reached by TLS; a file that is not there is not needed. */
+/** Reads the CA certificate and client credentials for a TLS connection to the engine. Missing files are skipped. */
 export async function certificates(): Promise<Certificates> {
   const folder = process.env.DOCKER_CERT_PATH || dockerFolder();
   const read = (name: string): Promise<Buffer | undefined> => readFile(join(folder, name)).catch(() => undefined);
@@ -100,16 +106,19 @@ function badAddress(address: EngineAddress): HumanError {
   const [what, next] = address.startsWith('ssh:')
     ? [
         text(
-          `The container engine at ${address} cannot be used over SSH: its containers' ports open on that machine, not here.`,
+          `The container engine at ${address} cannot be used over SSH, because container ports would be published on the remote machine instead of this one.`,
           `无法通过 SSH 使用 ${address} 上的容器引擎：容器的端口开在那台机器上，而不在本机。`,
         ),
         text(
-          'Open your folder on that machine (VS Code: Remote - SSH), or choose the runtime "processes".',
+          'Open your folder on that machine (VS Code: Remote - SSH), or choose the "processes" runtime.',
           '请在那台机器上打开你的文件夹（VS Code 的 Remote - SSH），或把运行方式改为“processes”。',
         ),
       ]
     : [
-        text(`The container engine's address '${address}' cannot be used.`, `无法使用容器引擎地址“${address}”。`),
+        text(
+          `The container engine address '${address}' is invalid or unsupported.`,
+          `无法使用容器引擎地址“${address}”。`,
+        ),
         text(
           'Set DOCKER_HOST to unix:///path or tcp://host:port.',
           '请把 DOCKER_HOST 设为 unix:///路径 或 tcp://主机:端口。',

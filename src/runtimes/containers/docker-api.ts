@@ -1,6 +1,7 @@
 /**
- * A container engine over its HTTP interface, every request limited in time. Testcontainers creates and starts
- * containers; all else (is it there, pull, kill, pause, sweep) is asked here, because its own requests can wait for ever.
+ * A client for the container engine's HTTP API, with request timeouts. Testcontainers only creates and starts
+ * containers, because its requests can hang indefinitely. Everything else (ping, pull, kill, pause and cleanup) uses
+ * this client.
  * Source: https://docs.docker.com/reference/api/engine/
  */
 import type { IncomingMessage, RequestOptions } from 'node:http';
@@ -10,26 +11,26 @@ import { text } from '../../protocol/text.ts';
 import type { EngineAddress } from './docker-address.ts';
 import { certificates, engineAddresses, parseEngineAddress } from './docker-address.ts';
 
-/** ms; a busy engine takes its time, a silent one must not hold anybody up. */
+/** Default request timeout in milliseconds. It allows for a busy engine without letting a hung engine block callers. */
 const requestLimit = 15_000;
 
 export interface EngineRequest {
   readonly method?: 'GET' | 'POST' | 'DELETE';
-  /** ms until the answer is complete (until its head, for a stream); 0: none. */
+  /** Timeout for the complete response in milliseconds, or 0 for no timeout. */
   readonly limit?: number;
-  /** Sent as JSON. */
+  /** The request body, sent as JSON. */
   readonly body?: object;
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface EngineResponse {
   readonly status: number;
-  /** Parsed JSON, or the text as it is. */
+  /** The parsed body, or the raw text if it is not JSON. */
   readonly body: unknown;
 }
 
-/** The engine did not answer in time. */
-class Silence extends Error {}
+/** Thrown when the engine does not respond in time. */
+class EngineTimeout extends Error {}
 
 export class DockerApi {
   readonly address: EngineAddress;
@@ -42,7 +43,7 @@ export class DockerApi {
   async request(path: string, options: EngineRequest = {}): Promise<EngineResponse> {
     const limit = options.limit ?? requestLimit;
     const timer = new AbortController();
-    const timeout = limit > 0 ? setTimeout(() => timer.abort(new Silence('no answer')), limit) : undefined;
+    const timeout = limit > 0 ? setTimeout(() => timer.abort(new EngineTimeout('no response')), limit) : undefined;
     const signal = options.signal ? AbortSignal.any([timer.signal, options.signal]) : timer.signal;
     try {
       const response = await this.stream(path, options.method ?? 'GET', signal, options.body);
@@ -58,18 +59,18 @@ export class DockerApi {
   }
 
   /**
-   * Like `request`, for what has to succeed.
-   * @throws HumanError 'engine-refused' with the engine's own words; 'engine-silent'
+   * Sends a request that must succeed, and returns the response body.
+   * @throws HumanError 'engine-refused' with the engine's error message, or 'engine-silent' on a timeout.
    */
   async requestOk(path: string, options: EngineRequest = {}): Promise<unknown> {
-    let answer: EngineResponse;
+    let reply: EngineResponse;
     try {
-      answer = await this.request(path, options);
+      reply = await this.request(path, options);
     } catch (error) {
       throw options.signal?.aborted ? error : unreachable(this.address, error);
     }
-    if (answer.status >= 400) throw refused(engineMessage(answer.body));
-    return answer.body;
+    if (reply.status >= 400) throw refused(engineMessage(reply.body));
+    return reply.body;
   }
 
   /** @throws HumanError 'no-engine', 'engine-silent', 'engine-denied' */
@@ -84,13 +85,13 @@ export class DockerApi {
 
   /** Resolves when the response headers arrive. Only the signal limits the wait. */
   async stream(path: string, method: string, signal: AbortSignal, body?: object): Promise<IncomingMessage> {
-    const { secure, ...reach } = parseEngineAddress(this.address);
+    const { secure, ...transport } = parseEngineAddress(this.address);
     const headers = { Host: 'docker', ...(body && { 'Content-Type': 'application/json' }) };
-    const options: RequestOptions = { ...reach, path, method, signal, agent: false, headers };
+    const options: RequestOptions = { ...transport, path, method, signal, agent: false, headers };
     const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
-    // An import of it would load all that it offers, WebSockets too: a fifth of a second at each start.
-    const { request: ask } = process.getBuiltinModule(secure ? 'node:https' : 'node:http');
-    const request = ask(secure ? { ...options, ...(await certificates()) } : options);
+    // Importing node:http would load all of its exports, including WebSocket, which adds about 200 ms to startup.
+    const { request: send } = process.getBuiltinModule(secure ? 'node:https' : 'node:http');
+    const request = send(secure ? { ...options, ...(await certificates()) } : options);
     request.once('response', resolve);
     request.on('error', reject);
     request.end(body && JSON.stringify(body));
@@ -106,13 +107,13 @@ function jsonOr(raw: string): unknown {
   }
 }
 
-/** The engine's own words for what went wrong. */
+/** Extracts the error message from an engine response. */
 export function engineMessage(body: unknown): string {
   const message = (body as { message?: unknown } | null)?.message ?? body;
   return (typeof message === 'string' ? message : JSON.stringify(message)).trim();
 }
 
-/** The product and its version, such as 'Podman 4.3.1'. */
+/** Returns the product name and version, such as 'Podman 4.3.1'. */
 export async function engineName(engine: DockerApi): Promise<string> {
   const {
     Version = '?',
@@ -128,7 +129,10 @@ export async function engineName(engine: DockerApi): Promise<string> {
   return `${isPodman ? 'Podman' : Platform?.Name || 'Docker'} ${Version}`;
 }
 
-/** The first engine that answers within `limit` ms each. @throws HumanError, that of the most telling address */
+/**
+ * Returns the first engine that responds, allowing `limit` milliseconds for each address.
+ * @throws HumanError with the most informative failure if no engine responds.
+ */
 export async function findContainerEngine(limit = 2000): Promise<DockerApi> {
   let failure: HumanError | undefined;
   for (const address of await engineAddresses()) {
@@ -138,7 +142,7 @@ export async function findContainerEngine(limit = 2000): Promise<DockerApi> {
       return engine;
     } catch (error) {
       if (!(error instanceof HumanError)) throw error;
-      // One that is there but silent or forbidden says more than one that is not there.
+      // An unresponsive or inaccessible engine is more useful to report than a missing one.
       if (!failure || (failure.code === 'no-engine' && error.code !== 'no-engine')) failure = error;
     }
   }
@@ -148,8 +152,8 @@ export async function findContainerEngine(limit = 2000): Promise<DockerApi> {
 function refused(message: string): HumanError {
   return new HumanError(
     'engine-refused',
-    text(`The container engine refused: ${message}`, `容器引擎拒绝了请求：${message}`),
-    text('Try again, or choose the runtime "processes".', '请重试，或把运行方式改为“processes”。'),
+    text(`The container engine rejected the request: ${message}`, `容器引擎拒绝了请求：${message}`),
+    text('Try again, or choose the "processes" runtime.', '请重试，或把运行方式改为“processes”。'),
   );
 }
 
@@ -158,21 +162,24 @@ function unreachable(address: EngineAddress, error: unknown): HumanError {
   const cause = error instanceof Error ? error : new Error(String(error));
   const { code } = cause as NodeJS.ErrnoException;
   const where = process.env.DOCKER_HOST === address ? `${address} (DOCKER_HOST)` : address;
-  if (cause instanceof Silence) {
+  if (cause instanceof EngineTimeout) {
     return new HumanError(
       'engine-silent',
       text(
-        `The container engine at ${where} accepts connections but does not answer.`,
+        `The container engine at ${where} accepts connections but is not responding.`,
         `${where} 上的容器引擎接受连接，但没有任何响应。`,
       ),
-      text('Restart it, or choose the runtime "processes".', '请重启容器引擎，或把运行方式改为“processes”。'),
+      text('Restart it, or choose the "processes" runtime.', '请重启容器引擎，或把运行方式改为“processes”。'),
       { cause },
     );
   }
   if (code === 'EACCES' || code === 'EPERM') {
     return new HumanError(
       'engine-denied',
-      text(`You may not use the container engine at ${where}.`, `当前用户无权访问 ${where} 上的容器引擎。`),
+      text(
+        `You do not have permission to use the container engine at ${where}.`,
+        `当前用户无权访问 ${where} 上的容器引擎。`,
+      ),
       accessHint(parseEngineAddress(address).socketPath ?? ''),
       { cause },
     );
@@ -180,7 +187,7 @@ function unreachable(address: EngineAddress, error: unknown): HumanError {
   return new HumanError(
     'no-engine',
     text(
-      `No container engine answers at ${where}: ${cause.message}`,
+      `Cannot connect to a container engine at ${where}: ${cause.message}`,
       `${where} 上没有可用的容器引擎：${cause.message}`,
     ),
     installHint(engineOrigin),

@@ -1,4 +1,4 @@
-/** Whose a container or a network is, by its labels, and the removal of those that belong to nobody any more. */
+/** Labels containers and networks with their owner, and removes those whose owner has exited. */
 import * as v from 'valibot';
 import type { Owner } from '../../platform/processes/process-identity.ts';
 import { boot, isDead, machine, self } from '../../platform/processes/process-identity.ts';
@@ -8,7 +8,7 @@ import { DockerApi, engineMessage } from './docker-api.ts';
 
 const prefix = 'distributed-lab';
 
-/** Labels of every container and network of this process; enough to find them all. */
+/** Returns the labels that identify all of this process's containers and networks. */
 export function ownLabels(): Record<string, string> {
   return {
     [`${prefix}.machine`]: machine,
@@ -18,12 +18,15 @@ export function ownLabels(): Record<string, string> {
   };
 }
 
-/** Labels of what is started for a window. */
+/** Returns the labels for a window's resources. */
 export function windowLabels(owner: Owner): Record<string, string> {
   return { ...ownLabels(), [`${prefix}.window`]: owner.window };
 }
 
-/** Labels of one container: the window's, and a name of its own by which it is found if its start is given up. */
+/**
+ * Returns a container's labels: the window's labels plus a unique name, which locates the container if its startup is
+ * canceled.
+ */
 export function labelsFor(owner: Owner, node: string): Record<string, string> {
   return { ...windowLabels(owner), [`${prefix}.node`]: node };
 }
@@ -41,24 +44,26 @@ async function list(
   return v.parse(listed, await engine.requestOk(`${path}filters=${encodeURIComponent(JSON.stringify(filters))}`));
 }
 
-/** Removes a container by force, with its anonymous volumes; one that is gone already is no error. */
+/** Force-removes a container and its anonymous volumes. Does nothing if the container no longer exists. */
 export async function removeContainer(engine: DockerApi, id: string): Promise<void> {
-  // An engine that removes dozens at once takes longer over each than over any other request.
+  // Removal needs a longer timeout than other requests, because the engine may be removing dozens of containers at
+  // once.
   const limit = 60_000;
   let { status, body } = await engine.request(`/containers/${id}?force=1&v=1`, { method: 'DELETE', limit });
-  // 409: somebody else is removing it. It is on its network until that is done.
+  // 409 means that a removal is already in progress. Wait for it, because the container stays on its network until
+  // then.
   if (status === 409)
     ({ status, body } = await engine.request(`/containers/${id}/wait?condition=removed`, { method: 'POST', limit }));
   if (status >= 400 && status !== 404) throw new Error(`Container ${id}: ${engineMessage(body)}`);
 }
 
-/** Removes a network that no container is on; one that is gone already is no error. */
+/** Removes an unused network. Does nothing if the network no longer exists. */
 export async function removeNetwork(engine: DockerApi, id: string): Promise<void> {
   const { status, body } = await engine.request(`/networks/${id}`, { method: 'DELETE' });
   if (status >= 400 && status !== 404) throw new Error(`Network ${id}: ${engineMessage(body)}`);
 }
 
-/** Removes all containers that have these labels. @returns how many */
+/** Removes all containers that have these labels, and returns how many there were. */
 export async function removeContainers(address: EngineAddress, labels: Record<string, string>): Promise<number> {
   const engine = new DockerApi(address);
   const found = await list(engine, 'containers', labels);
@@ -66,7 +71,7 @@ export async function removeContainers(address: EngineAddress, labels: Record<st
   return found.length;
 }
 
-/** Removes all that this process has on an engine: containers, then the networks that they were on. */
+/** Removes this process's containers from an engine, and then their networks. */
 export async function removeOwn(address: EngineAddress): Promise<void> {
   await removeContainers(address, ownLabels());
   const engine = new DockerApi(address);
@@ -74,9 +79,10 @@ export async function removeOwn(address: EngineAddress): Promise<void> {
 }
 
 /**
- * Removes containers of this machine whose owner is no more, and their networks. It tries all before it throws.
- * @returns how many containers
- * @throws HumanError when the engine does not answer; Error with its words when it has refused to remove one
+ * Removes this machine's containers and networks whose owner has exited. Attempts every removal before throwing.
+ * @returns the number of containers removed
+ * @throws HumanError if the engine does not respond.
+ * @throws Error with the engine's message if a removal fails.
  */
 export async function sweepContainers(address: EngineAddress): Promise<number> {
   const engine = new DockerApi(address);
@@ -100,6 +106,7 @@ async function isOrphan(address: EngineAddress, labels: Record<string, string>):
   const owner = { pid: Number(labels[`${prefix}.pid`]), start: labels[`${prefix}.start`] ?? '' };
   if (!Number.isInteger(owner.pid) || owner.pid < 2 || owner.start === '') return false;
   if (labels[`${prefix}.boot`] === boot) return isDead(owner);
-  // Of another boot: an earlier one of ours, unless the engine is shared and the machine a copy of ours.
+  // On a local engine, a different boot ID means an earlier boot. On a shared engine, it could belong to a clone of
+  // this machine.
   return parseEngineAddress(address).socketPath !== undefined;
 }

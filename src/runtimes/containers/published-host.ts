@@ -1,4 +1,4 @@
-/** How containers of an engine are reached from here. */
+/** Determines how this process can reach an engine's containers. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import * as v from 'valibot';
@@ -6,9 +6,9 @@ import { parseEngineAddress } from './docker-address.ts';
 import type { DockerApi } from './docker-api.ts';
 
 export interface PublishedHost {
-  /** The host at which published ports answer us. */
+  /** The host on which this process can reach published ports. */
   readonly host: string;
-  /** The engine's address to publish them at; undefined: all, which only another machine's engine needs. */
+  /** The address that the engine binds ports to. Undefined means all interfaces, which only a remote engine needs. */
   readonly publishAt: string | undefined;
 }
 
@@ -17,11 +17,11 @@ const info = v.object({ Name: v.optional(v.string(), ''), OperatingSystem: v.opt
 const bridge = v.object({ IPAM: v.object({ Config: v.array(v.object({ Gateway: v.optional(v.string()) })) }) });
 
 /**
- * Loopback, where the engine is on this machine. In a container that uses the engine of its host through the socket (a
- * dev container), loopback is not the engine's: there ports are published at the bridge's gateway, which the machine and
- * its containers reach and the network does not. Docker Desktop cannot publish there, since its engine is in a virtual machine;
- * but its containers reach the loopback of the machine by a name.
- * Source: https://github.com/docker/for-mac/issues/4209 and
+ * Chooses where to publish ports. A local engine uses the loopback interface. A dev container that uses its host's
+ * engine socket has a separate loopback interface, so ports are published on the bridge gateway, which is reachable
+ * from the host and its containers but not from the network. Docker Desktop cannot publish there because its engine
+ * runs in a virtual machine, but its containers can reach the host's loopback interface as `host.docker.internal`.
+ * Sources: https://github.com/docker/for-mac/issues/4209 and
  * https://docs.docker.com/desktop/features/networking/networking-how-tos/
  */
 export async function findPublishedHost(

@@ -1,6 +1,6 @@
 /**
- * Images: is it there, and fetching it with progress and an end. Testcontainers' own pull never settles when the engine
- * or the registry falls silent, and swallows errors that come inside the stream.
+ * Checks for images and pulls them with progress reporting and a timeout. The pull in Testcontainers hangs if the
+ * engine or registry stops responding, and swallows errors reported in the response stream.
  */
 import { createInterface } from 'node:readline';
 import { errorMessage, HumanError } from '../../protocol/errors.ts';
@@ -13,11 +13,11 @@ import { engineMessage } from './docker-api.ts';
 export interface PullOptions {
   readonly signal: AbortSignal;
   readonly progress: (progress: Progress) => void;
-  /** Given up after so many ms in which nothing new is told. */
+  /** Time without progress after which the pull is aborted, in milliseconds. */
   readonly stallLimit: number;
 }
 
-/** Whether the engine has the image already. */
+/** Returns whether the engine already has the image. */
 export async function hasImage(engine: DockerApi, image: string, signal?: AbortSignal): Promise<boolean> {
   const { status, body } = await engine.request(`/images/${encodeURI(image)}/json`, { signal });
   if (status === 200) return true;
@@ -25,7 +25,10 @@ export async function hasImage(engine: DockerApi, image: string, signal?: AbortS
   throw failed('image-refused', image, engineMessage(body));
 }
 
-/** Whether the registry would give the image, asked through the engine, within `limit` ms. */
+/**
+ * Checks through the engine whether the registry can provide the image. Each request times out after `limit`
+ * milliseconds.
+ */
 export async function canPull(engine: DockerApi, image: string, limit: number, signal?: AbortSignal): Promise<boolean> {
   try {
     const { status } = await engine.request(`/distribution/${encodeURI(image)}/json`, { limit, signal });
@@ -46,7 +49,7 @@ function withRegistry(image: string): string {
   return /^(localhost|[^/]*[.:][^/]*)\//.test(image) ? image : `docker.io/${image}`;
 }
 
-/** A line of the engine's report. */
+/** A line of the engine's progress stream. */
 interface Line {
   readonly id?: string;
   readonly status?: string;
@@ -56,9 +59,11 @@ interface Line {
 }
 
 /**
- * Fetches an image.
- * @throws HumanError 'image-refused' (the registry or the engine says no), 'image-reset' (the connection broke),
- *   'image-stalled' (nothing new for `stallLimit`); the signal's reason when it aborts
+ * Pulls an image.
+ * @throws HumanError 'image-refused' if the registry or engine rejects the pull.
+ * @throws HumanError 'image-reset' if the connection is lost.
+ * @throws HumanError 'image-stalled' if there is no progress for `stallLimit` milliseconds.
+ * @throws the signal's reason if it is aborted.
  */
 export async function pullImage(engine: DockerApi, image: string, options: PullOptions): Promise<void> {
   const stall = new AbortController();
@@ -70,7 +75,7 @@ export async function pullImage(engine: DockerApi, image: string, options: PullO
     timer = setTimeout(onStall, options.stallLimit);
   };
   try {
-    // Without a tag the engine would fetch all tags.
+    // Without a tag, the engine would pull all tags.
     const reference = /[:@][^/]+$/.test(image) ? image : `${image}:latest`;
     const path = `/images/create?fromImage=${encodeURIComponent(reference)}`;
     const response = await engine.stream(path, 'POST', signal);
@@ -104,7 +109,7 @@ export async function pullImage(engine: DockerApi, image: string, options: PullO
     stall.abort();
   }
   if (!(await hasImage(engine, image, options.signal)))
-    throw failed('image-refused', image, 'it is not there after the download');
+    throw failed('image-refused', image, 'the image is still missing after the download');
 }
 
 function parse(raw: string): Line {
@@ -115,7 +120,7 @@ function parse(raw: string): Line {
   }
 }
 
-/** Adds up the layers of an image to one figure. */
+/** Combines the progress of an image's layers into one figure. */
 class Layers {
   readonly #image: string;
   readonly #progress: (progress: Progress) => void;
@@ -136,7 +141,7 @@ class Layers {
     const sum = (of: 'current' | 'total'): number =>
       [...this.#layers.values()].reduce((all, each) => all + each[of], 0);
     const [fetched, all] = [sum('current'), sum('total')];
-    // Layers become known one after the other; the figure must not run backwards.
+    // The total grows as layers are discovered, but the reported progress must not decrease.
     if (all > 0) this.#fraction = Math.max(this.#fraction, fetched / all);
     this.#progress({ text: this.#text(status ?? '', fetched, all), ...(all > 0 && { fraction: this.#fraction }) });
   }
@@ -144,7 +149,7 @@ class Layers {
   #text(status: string, fetched: number, all: number): Text {
     if (status === 'Extracting') return text(`Unpacking ${this.#image}`, `正在解压 ${this.#image}`);
     const amount = all > 0 ? `: ${megabytes(fetched)} / ${megabytes(all)} MB` : '';
-    return text(`Fetching ${this.#image}${amount}`, `正在拉取 ${this.#image}${amount}`);
+    return text(`Pulling ${this.#image}${amount}`, `正在拉取 ${this.#image}${amount}`);
   }
 }
 
@@ -154,7 +159,7 @@ function megabytes(bytes: number): string {
 
 function nextStep(image: string): Text {
   return text(
-    `Try \`docker pull ${image}\`, set another image in distributedLab.images, or choose the runtime "processes".`,
+    `Try \`docker pull ${image}\`, set another image in distributedLab.images, or choose the "processes" runtime.`,
     `请尝试 \`docker pull ${image}\`，在 distributedLab.images 中换一个镜像，或把运行方式改为“processes”。`,
   );
 }
@@ -163,9 +168,9 @@ function failed(code: 'image-refused' | 'image-reset', image: string, message: s
   return new HumanError(
     code,
     code === 'image-refused'
-      ? text(`The image ${image} cannot be fetched: ${message}`, `无法拉取镜像 ${image}：${message}`)
+      ? text(`Cannot pull the image ${image}: ${message}`, `无法拉取镜像 ${image}：${message}`)
       : text(
-          `The connection broke while the image ${image} was being fetched: ${message}`,
+          `The connection was lost while pulling the image ${image}: ${message}`,
           `拉取镜像 ${image} 时连接中断：${message}`,
         ),
     nextStep(image),
@@ -177,7 +182,7 @@ function stalled(image: string, limit: number): HumanError {
   return new HumanError(
     'image-stalled',
     text(
-      `The image ${image} stopped coming: nothing for ${seconds} s.`,
+      `The download of the image ${image} stalled, with no progress for ${seconds} s.`,
       `镜像 ${image} 的拉取停滞：${seconds} 秒内没有任何进展。`,
     ),
     nextStep(image),

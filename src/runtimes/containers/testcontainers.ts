@@ -1,11 +1,11 @@
-/** Testcontainers, loaded when the first container is started, and made to behave. */
+/** Loads and configures Testcontainers when the first container is started. */
 import type { GenericContainer } from 'testcontainers';
 import type { Settings } from '../../protocol/settings.ts';
 import type { ContainerSpec } from '../../servers/core/container.ts';
 import { certificates, parseEngineAddress } from './docker-address.ts';
 import type { DockerApi } from './docker-api.ts';
 
-/** An image, and what it is told. */
+/** An image and its container configuration. */
 export interface ImageSpec extends ContainerSpec {
   readonly image: string;
 }
@@ -14,47 +14,48 @@ export interface ContainerOptions {
   readonly spec: ImageSpec;
   readonly labels: Readonly<Record<string, string>>;
   readonly limits: Settings['containers'];
-  /** The engine's address at which ports are published; undefined: all of them. */
+  /** The address that the engine binds ports to, or undefined for all interfaces. */
   readonly publishAt: string | undefined;
-  /** Called with its id before it is started, which waits for it. */
+  /** Called with the new container's ID. The container starts after the returned promise resolves. */
   readonly onCreated: (id: string) => Promise<void>;
 }
 
 let loading: Promise<typeof import('testcontainers')> | undefined;
 
-/** What Testcontainers would choose an engine by; it takes the first that it finds. */
-const choosing = ['DOCKER_HOST', 'DOCKER_TLS_VERIFY', 'DOCKER_CERT_PATH'];
+/** The environment variables that Testcontainers uses to select an engine. It takes the first engine that it finds. */
+const engineVariables = ['DOCKER_HOST', 'DOCKER_TLS_VERIFY', 'DOCKER_CERT_PATH'];
 
 /**
- * Loads Testcontainers and ties it to the engine that has answered us, whatever its own settings, DOCKER_HOST or a Docker Desktop
- * beside it say: the client under it (docker-modem) asks that one. Its reaper stays off (its port is open to the network and it
- * outlives no crash of its own); what it would do is done by our records and labels.
+ * Loads Testcontainers and pins it to the chosen engine by redirecting its underlying client, docker-modem. This
+ * overrides its own settings, DOCKER_HOST and any Docker Desktop installation. Its reaper (Ryuk) is disabled, because
+ * it exposes a port to the network and cannot recover from its own crash. Cleanup relies on ownership records and
+ * labels instead.
  */
 async function load(engine: DockerApi, host: string): Promise<typeof import('testcontainers')> {
   const [{ default: module }, { default: Modem }] = await Promise.all([
-    // From 'default': a bundled CommonJS package has no other export.
+    // A bundled CommonJS package has only a default export.
     import('testcontainers'),
     import('docker-modem'),
   ]);
-  const { secure, ...reach } = parseEngineAddress(engine.address);
-  const target = { ...reach, protocol: secure ? 'https' : 'http', ...(secure && (await certificates())) };
+  const { secure, ...transport } = parseEngineAddress(engine.address);
+  const target = { ...transport, protocol: secure ? 'https' : 'http', ...(secure && (await certificates())) };
   const { dial } = Modem.prototype;
   Modem.prototype.dial = function (...args): void {
     Object.assign(this, { host: undefined, socketPath: undefined, port: undefined }, target);
     dial.apply(this, args);
   };
   const before = { ...process.env };
-  const during = { TESTCONTAINERS_RYUK_DISABLED: 'true', TESTCONTAINERS_HOST_OVERRIDE: host };
-  for (const name of choosing) delete process.env[name];
-  Object.assign(process.env, during, { DOCKER_HOST: 'tcp://engine' });
+  const overrides = { TESTCONTAINERS_RYUK_DISABLED: 'true', TESTCONTAINERS_HOST_OVERRIDE: host };
+  for (const name of engineVariables) delete process.env[name];
+  Object.assign(process.env, overrides, { DOCKER_HOST: 'tcp://engine' });
   try {
     const { container: client } = await module.getContainerRuntimeClient();
     const inspect = client.inspect.bind(client);
     client.inspect = async (container) => withoutUnpublishedPorts(await inspect(container));
     return module;
   } finally {
-    // It has read what it needs; our children should not.
-    for (const name of [...choosing, ...Object.keys(during)]) {
+    // Testcontainers has read the overrides, so restore the environment before child processes inherit it.
+    for (const name of [...engineVariables, ...Object.keys(overrides)]) {
       if (before[name] === undefined) delete process.env[name];
       else process.env[name] = before[name];
     }
@@ -68,8 +69,8 @@ export function withoutUnpublishedPorts<T extends { HostConfig: { PortBindings?:
 }
 
 /**
- * A container, ready to be started with `start()`, which resolves when it runs; whether the server in it answers is for
- * the caller to find out.
+ * Returns a configured container. Its `start()` resolves once the container is running, so the caller must still wait
+ * for the server inside to become ready.
  */
 export async function container(engine: DockerApi, host: string, options: ContainerOptions): Promise<GenericContainer> {
   loading ??= load(engine, host);
@@ -79,7 +80,7 @@ export async function container(engine: DockerApi, host: string, options: Contai
   const { GenericContainer, PullPolicy, StartupCheckStrategy } = await loading;
   const { spec, limits, publishAt } = options;
 
-  /** Resolves at once. */
+  /** A wait strategy that succeeds immediately. */
   class Started extends StartupCheckStrategy {
     override async checkStartupState(): Promise<'SUCCESS'> {
       return 'SUCCESS';
@@ -87,7 +88,7 @@ export async function container(engine: DockerApi, host: string, options: Contai
   }
 
   class LabContainer extends GenericContainer {
-    /** Testcontainers has no options for these. */
+    /** Applies settings for which Testcontainers has no options. */
     protected override async beforeContainerCreated(): Promise<void> {
       this.autoCleanup = false;
       this.hostConfig.Memory = limits.memory * 1024 * 1024;
@@ -103,7 +104,7 @@ export async function container(engine: DockerApi, host: string, options: Contai
     }
   }
 
-  const made = new LabContainer(spec.image)
+  const builder = new LabContainer(spec.image)
     .withPullPolicy(PullPolicy.neverPull())
     .withExposedPorts(spec.port)
     .withEnvironment({ ...spec.environment })
@@ -111,5 +112,5 @@ export async function container(engine: DockerApi, host: string, options: Contai
     .withCopyContentToContainer((spec.files ?? []).map((file) => ({ ...file, mode: 0o444 })))
     .withCopyDirectoriesToContainer([...(spec.folders ?? [])])
     .withWaitStrategy(new Started());
-  return spec.command ? made.withCommand([...spec.command]) : made;
+  return spec.command ? builder.withCommand([...spec.command]) : builder;
 }

@@ -1,4 +1,4 @@
-/** Addresses of servers as people write them in settings. */
+/** Parses the server addresses that users enter in the settings. */
 import { HumanError } from '../../protocol/errors.ts';
 import type { CommonKind } from '../../protocol/server-kinds.ts';
 import { text } from '../../protocol/text.ts';
@@ -20,8 +20,8 @@ const schemes: Record<CommonKind, readonly string[]> = {
 };
 
 /**
- * One address or several, separated by commas. Redis and ZooKeeper may be given as 'host:port' alone.
- * @throws HumanError 'bad-address'
+ * Parses a comma-separated list of addresses. For Redis and ZooKeeper, a plain 'host:port' is accepted.
+ * @throws HumanError 'bad-address' if an address is malformed or unsupported.
  */
 export function parseAddresses(kind: CommonKind, setting: string): readonly Endpoint[] {
   registerPasswordsIn(setting);
@@ -38,7 +38,7 @@ export function parseAddresses(kind: CommonKind, setting: string): readonly Endp
 function parseAddress(kind: CommonKind, address: string): Endpoint {
   const url = new URL(address.includes('://') ? address : `${schemes[kind][0]}//${address}`);
   const path = decodeURIComponent(url.pathname.slice(1));
-  // Labs use database 0 of Redis and the root of ZooKeeper; neither TLS nor another database goes through their links.
+  // Labs use Redis database 0 and the ZooKeeper root. Their links support neither TLS nor other Redis databases.
   const wrongPath = kind === 'postgres' ? path === '' : path !== '' && !(kind === 'redis' && path === '0');
   if (!schemes[kind].includes(url.protocol) || url.hostname === '' || wrongPath || url.search !== '') {
     throw new Error('Unsupported address');
@@ -62,7 +62,7 @@ function badAddress(kind: CommonKind, address: string): HumanError {
       `${setting} 中的“${shown}”不符合格式 ${forms[kind]}。`,
     ),
     text(
-      'TLS, options and other databases of Redis are not supported; for TLS give the address of a tunnel.',
+      'TLS, URL parameters and Redis databases other than 0 are not supported. For a TLS server, use the address of a tunnel.',
       '不支持 TLS、附加参数以及 Redis 的其他数据库；如需 TLS，请填写隧道的地址。',
     ),
   );

@@ -1,4 +1,4 @@
-/** Servers that the user has and gives the addresses of. They are used, never started or stopped. */
+/** Connects to the user's own servers at configured addresses. This runtime never starts or stops them. */
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import type { Owner } from '../../platform/processes/process-identity.ts';
@@ -16,11 +16,11 @@ import { NodeSet } from '../node-set.ts';
 import type { Runtime, ServerNode, StartOptions } from '../runtime.ts';
 import { parseAddresses } from './addresses.ts';
 
-/** A server that is there answers in less, ms. */
-const answerLimit = 5000;
+/** Timeout for connecting to a server and for its first response, in milliseconds. */
+const responseTimeout = 5000;
 
 const useManagedRuntime = text(
-  'For this choose the runtime "containers" or "processes".',
+  'Switch to the "containers" or "processes" runtime.',
   '如需此操作，请把运行方式改为“containers”或“processes”。',
 );
 
@@ -83,7 +83,7 @@ function notOwned(id: string, endpoint: Endpoint): HumanError {
   return new HumanError(
     'not-ours',
     text(
-      `${id} at ${at} is a server of yours: Distributed Lab does not stop or freeze it.`,
+      `${id} at ${at} is an external server, so Distributed Lab will not stop or freeze it.`,
       `${at} 上的 ${id} 是你自己的服务器，Distributed Lab 不会停止或冻结它。`,
     ),
     useManagedRuntime,
@@ -91,8 +91,8 @@ function notOwned(id: string, endpoint: Endpoint): HumanError {
 }
 
 /**
- * Uses the addresses of the settings. A server is taken for one window at a time, has to be empty (or hold what Distributed
- * Lab has left), and loses only the lab's own data when it is released.
+ * Uses the server addresses from the settings. Only one window can claim a server at a time, and the server must be
+ * empty apart from data left by Distributed Lab. Releasing a server deletes only the lab's data.
  */
 export class ExternalRuntime implements Runtime {
   readonly kind = 'external';
@@ -111,19 +111,19 @@ export class ExternalRuntime implements Runtime {
     if (options.logins) return Promise.reject(noLogins(id));
     return this.#nodes.start(options.signal, async (signal) => {
       const endpoint = this.#take(id, kind);
-      const giveBack = (): void => void this.#taken.delete(hostAndPort(endpoint));
+      const releaseAddress = (): void => void this.#taken.delete(hostAndPort(endpoint));
       try {
         options.progress({ text: text(`Connecting to ${hostAndPort(endpoint)}`, `正在连接 ${hostAndPort(endpoint)}`) });
         const service = adminOf(kind);
-        const version = await answering(kind, endpoint, signal);
+        const version = await probeVersion(kind, endpoint, signal);
         const claim = await service.claim(endpoint, `${this.#owner.window}@${machine}`).catch((error: unknown) => {
           throw error instanceof HumanError ? error : refused(kind, endpoint, error);
         });
         if (signal.aborted) await claim.release();
         signal.throwIfAborted();
-        return new ExternalNode(id, kind, version, claim, giveBack);
+        return new ExternalNode(id, kind, version, claim, releaseAddress);
       } catch (error) {
-        giveBack();
+        releaseAddress();
         throw error;
       }
     });
@@ -133,7 +133,7 @@ export class ExternalRuntime implements Runtime {
     return this.#nodes.close();
   }
 
-  /** The first address of this kind that no other node of ours has. */
+  /** Reserves the first address of this server type that the runtime is not already using. */
   #take(id: string, kind: CommonKind): Endpoint {
     const all = parseAddresses(kind, this.#settings.external[kind]);
     const free = all.find((endpoint) => !this.#taken.has(hostAndPort(endpoint)));
@@ -143,22 +143,27 @@ export class ExternalRuntime implements Runtime {
   }
 }
 
-/** The version of a server that answers. One that cannot be reached is told at once, one that is silent after a while. */
-async function answering(kind: ServerKind, endpoint: Endpoint, signal: AbortSignal): Promise<string> {
+/**
+ * Returns the server's version. Fails immediately if the connection is refused, or after a timeout if the server does
+ * not respond.
+ */
+async function probeVersion(kind: ServerKind, endpoint: Endpoint, signal: AbortSignal): Promise<string> {
   const attempt = new AbortController();
   const either = AbortSignal.any([signal, attempt.signal]);
   try {
     const socket = createConnection({ host: endpoint.host, port: endpoint.port });
-    const connected = within(answerLimit, once(socket, 'connect'), undefined, either).finally(() => socket.destroy());
+    const connected = within(responseTimeout, once(socket, 'connect'), undefined, either).finally(() =>
+      socket.destroy(),
+    );
     await connected.catch((error: Error) => {
       signal.throwIfAborted();
       throw unreachable(kind, endpoint, error.message);
     });
-    const late = (): HumanError => unreachable(kind, endpoint, `no answer within ${answerLimit / 1000} s`);
-    const { version } = await within(answerLimit, adminOf(kind).ready(endpoint, either), late, signal);
+    const late = (): HumanError => unreachable(kind, endpoint, `no response within ${responseTimeout / 1000} s`);
+    const { version } = await within(responseTimeout, adminOf(kind).ready(endpoint, either), late, signal);
     return version;
   } finally {
-    attempt.abort(new Error('given up'));
+    attempt.abort(new Error('Probe canceled'));
   }
 }
 
@@ -172,49 +177,58 @@ function noAddress(id: string, kind: ServerKind, given: number): HumanError {
           `没有 ${id} 的地址：设置项 ${setting} 为空。`,
         )
       : text(
-          `There is no address for ${id}: the setting ${setting} has ${given}, and the lab needs more.`,
+          `There is no address for ${id}: the setting ${setting} lists only ${given}, and the lab needs more.`,
           `没有 ${id} 的地址：设置项 ${setting} 只有 ${given} 个，而实验需要更多。`,
         ),
     text(
-      'Give it there, several separated by commas, or choose another runtime.',
+      'Add addresses to that setting, separated by commas, or choose another runtime.',
       '请在该设置项中填写（多个用逗号分隔），或换一种运行方式。',
     ),
   );
 }
 
-/** Servers of the user know of others of theirs, and what lies between them is not ours to cut. */
+/**
+ * Returns the error for a cluster member. External servers have their own peers, and a lab must not partition their
+ * network.
+ */
 function noGroup(id: string): HumanError {
   return new HumanError(
     'no-group',
     text(
-      `${id} is one of several servers that know of one another and that the lab kills and cuts off from each other: they cannot be servers of yours.`,
+      `${id} cannot be an external server, because it belongs to a cluster whose members the lab kills and partitions.`,
       `${id} 属于一组彼此相连的服务器，实验要停掉它们、切断它们之间的网络，因此不能使用你自己的服务器。`,
     ),
     useManagedRuntime,
   );
 }
 
-/** Logins are the whole server's, and in a server of the user's nothing is ours but one database. */
+/**
+ * Returns the error for a lab that creates login roles. Roles are server-wide, but a lab may use only one database on
+ * an external server.
+ */
 function noLogins(id: string): HumanError {
   return new HumanError(
     'no-logins',
     text(
-      `The lab makes logins of its own in ${id}, which belong to the whole server: it cannot be a server of yours.`,
+      `${id} cannot be an external server, because the lab creates server-wide login roles on it.`,
       `实验要在 ${id} 里创建自己的登录角色，这些角色属于整台服务器，因此不能使用你自己的服务器。`,
     ),
     useManagedRuntime,
   );
 }
 
-/** It answers but cannot be used: a read-only replica, a cluster, a user with too few rights. */
+/**
+ * Returns the error for a reachable but unusable server, such as a read-only replica, a cluster or one where the user
+ * lacks privileges.
+ */
 function refused(kind: ServerKind, endpoint: Endpoint, cause: unknown): HumanError {
   const at = hostAndPort(endpoint);
   const message = errorMessage(cause);
   return new HumanError(
     'server-refused',
-    text(`The ${kind} at ${at} cannot be used: ${message}`, `${at} 上的 ${kind} 无法使用：${message}`),
+    text(`The ${kind} server at ${at} cannot be used: ${message}`, `${at} 上的 ${kind} 无法使用：${message}`),
     text(
-      'A lab needs a single server that may be written to, and a user who may do everything there.',
+      'Use a writable standalone server and an account with full privileges.',
       '实验需要一台可写的单机服务器，以及拥有全部权限的用户。',
     ),
     { cause },
@@ -225,9 +239,9 @@ function unreachable(kind: ServerKind, endpoint: Endpoint, cause: string): Human
   const at = hostAndPort(endpoint);
   return new HumanError(
     'unreachable',
-    text(`No ${kind} answers at ${at}: ${cause}.`, `${at} 上没有可用的 ${kind}：${cause}。`),
+    text(`Cannot connect to ${kind} at ${at}: ${cause}.`, `${at} 上没有可用的 ${kind}：${cause}。`),
     text(
-      `Check that it runs and that the address in distributedLab.external.${kind} is right.`,
+      `Check that the server is running and that the address in distributedLab.external.${kind} is correct.`,
       `请确认它正在运行，并检查 distributedLab.external.${kind} 中的地址。`,
     ),
   );

@@ -1,4 +1,7 @@
-/** The network between the servers of a group that run as processes: links of ours, so that it can be cut. */
+/**
+ * The network between cluster members that run as local processes. Peer traffic goes through links, so that it can be
+ * partitioned.
+ */
 import { randomBytes } from 'node:crypto';
 import { type Address, Link } from '../../network/link.ts';
 import { PeerGateways } from '../../network/peer-gateways.ts';
@@ -8,10 +11,10 @@ import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
 import type { Peers } from '../../servers/core/executable.ts';
 
-/** Where nobody listens: the address of a server that has never started. */
+/** An unreachable placeholder address for a server that has not started yet. */
 const nowhere: Address = { host: '127.0.0.1', port: 0 };
-/** Some member, when nothing tells which. */
-const somebody = '';
+/** The sender ID for traffic whose source cannot be determined. */
+const unknownMember = '';
 
 interface PeerLink {
   readonly from: string;
@@ -24,20 +27,20 @@ interface PeerLink {
 export class ClusterLinks {
   readonly #members: readonly string[];
   readonly #secret = randomBytes(18).toString('base64url');
-  /** Where each member listens for the others, by its id and the port's name; anew at each of its starts. */
+  /** Peer addresses, keyed by member ID and port name. They are updated each time a member starts. */
   readonly #listening = new Map<string, Address>();
-  readonly #ways = new Map<string, Promise<PeerLink>>();
+  readonly #peerLinks = new Map<string, Promise<PeerLink>>();
   readonly #open: PeerLink[] = [];
   readonly #exits = new Map<string, Promise<SocksProxy>>();
-  readonly #apart = new Set<string>();
+  readonly #isolated = new Set<string>();
   #gates: Promise<PeerGateways> | undefined;
 
-  /** @param members ids of the group's servers */
+  /** @param members the IDs of the cluster's servers */
   constructor(members: readonly string[]) {
     this.#members = members;
   }
 
-  /** What the program of one member is told. */
+  /** Returns the peer configuration for one member. */
   peersOf(id: string): Peers {
     return {
       id,
@@ -45,7 +48,7 @@ export class ClusterLinks {
       secret: this.#secret,
       listens: (port, at) => void this.#listening.set(`${id} ${port}`, at),
       reach: async (to, port) => {
-        const { link } = await this.#way(id, to, port);
+        const { link } = await this.#peerLink(id, to, port);
         return { host: '127.0.0.1', port: link.port };
       },
       gateways: async <Name extends string>(names: readonly Name[]) => {
@@ -64,48 +67,55 @@ export class ClusterLinks {
     };
   }
 
-  /** Nothing passes any more between this member and the others. */
+  /** Blocks all traffic between this member and its peers. */
   cut(id: string): void {
-    this.#apart.add(id);
-    for (const way of this.#open) if (this.#isCut(way)) way.link.cut();
+    this.#isolated.add(id);
+    for (const peerLink of this.#open) if (this.#isCut(peerLink)) peerLink.link.cut();
   }
 
-  /** What was kept goes on its way, except to and from those that are cut off themselves. */
+  /**
+   * Heals the member's partition and delivers buffered traffic, except on links to or from members that are still
+   * isolated.
+   */
   heal(id: string): void {
-    this.#apart.delete(id);
-    for (const way of this.#open) if (!this.#isCut(way)) way.link.flow();
+    this.#isolated.delete(id);
+    for (const peerLink of this.#open) if (!this.#isCut(peerLink)) peerLink.link.flow();
   }
 
   async close(): Promise<void> {
     for (const exit of this.#exits.values()) await (await exit).close();
     await (await this.#gates?.catch(() => undefined))?.close();
-    for (const way of this.#ways.values()) await (await way).link.close();
+    for (const peerLink of this.#peerLinks.values()) await (await peerLink).link.close();
   }
 
-  #way(from: string, to: string, port: string): Promise<PeerLink> {
+  #peerLink(from: string, to: string, port: string): Promise<PeerLink> {
     const name = `${from}>${to} ${port}`;
-    const way = this.#ways.get(name) ?? this.#openWay(from, to, port);
-    this.#ways.set(name, way);
-    return way;
+    const peerLink = this.#peerLinks.get(name) ?? this.#openPeerLink(from, to, port);
+    this.#peerLinks.set(name, peerLink);
+    return peerLink;
   }
 
-  async #openWay(from: string, to: string, port: string): Promise<PeerLink> {
+  async #openPeerLink(from: string, to: string, port: string): Promise<PeerLink> {
     const link = await Link.open(`${from}>${to}`, () => this.#listening.get(`${to} ${port}`) ?? nowhere);
-    const way = { from, to, port, link };
-    this.#open.push(way);
-    if (this.#isCut(way)) link.cut();
-    return way;
+    const peerLink = { from, to, port, link };
+    this.#open.push(peerLink);
+    if (this.#isCut(peerLink)) link.cut();
+    return peerLink;
   }
 
-  /** What comes from somebody may come from who is cut off, as long as anybody is. */
+  /**
+   * Returns whether a link is cut. Traffic from an unknown sender is blocked during any partition, because it could
+   * come from an isolated member.
+   */
   #isCut({ from, to }: Pick<PeerLink, 'from' | 'to'>): boolean {
-    return this.#apart.has(from) || this.#apart.has(to) || (from === somebody && this.#apart.size > 0);
+    return this.#isolated.has(from) || this.#isolated.has(to) || (from === unknownMember && this.#isolated.size > 0);
   }
 
   async #openGates(count: number): Promise<PeerGateways> {
     const ports = await Promise.all(Array.from({ length: count }, freePort));
     const passage = {
-      link: async (from: string = somebody, to: string, port: number) => (await this.#way(from, to, `${port}`)).link,
+      link: async (from: string = unknownMember, to: string, port: number) =>
+        (await this.#peerLink(from, to, `${port}`)).link,
       isOpen: (from: string, to: string) => !this.#isCut({ from, to }),
     };
     return PeerGateways.open(this.#members, ports, passage).catch((error: NodeJS.ErrnoException) => {
@@ -113,11 +123,15 @@ export class ClusterLinks {
     });
   }
 
-  /** A member's link for a port: the link's own, which it was told, or the true one, which a peer has told it. */
+  /**
+   * Finds a member's link by port. The member uses either the link's port from its configuration or the real port
+   * advertised by a peer.
+   */
   #route(from: string, port: number): Link | undefined {
-    const ways = this.#open.filter((way) => way.from === from);
-    const way = ways.find(({ link }) => link.port === port) ?? ways.find(({ link }) => link.target.port === port);
-    return way?.link;
+    const peerLinks = this.#open.filter((peerLink) => peerLink.from === from);
+    const peerLink =
+      peerLinks.find(({ link }) => link.port === port) ?? peerLinks.find(({ link }) => link.target.port === port);
+    return peerLink?.link;
   }
 }
 
@@ -125,9 +139,9 @@ function oneAddress(): HumanError {
   return new HumanError(
     'one-address',
     text(
-      'These servers need several addresses of this machine (127.0.0.0/8), and it has only 127.0.0.1, as every Mac.',
-      '这些服务器需要本机的多个回环地址（127.0.0.0/8），而本机只有 127.0.0.1，Mac 都是这样。',
+      'These servers need several loopback addresses (127.0.0.0/8), but this machine has only 127.0.0.1, which is the default on macOS.',
+      '这些服务器需要多个回环地址（127.0.0.0/8），而本机只有 127.0.0.1（macOS 默认如此）。',
     ),
-    text('For this choose the runtime "containers".', '如需此操作，请把运行方式改为“containers”。'),
+    text('Switch to the "containers" runtime.', '如需此操作，请把运行方式改为“containers”。'),
   );
 }

@@ -1,4 +1,4 @@
-/** Servers as processes of this machine, on ports of loopback, with their data in a temporary folder each. */
+/** Runs servers as local processes on loopback ports, each with its own temporary data folder. */
 import { randomBytes } from 'node:crypto';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -61,7 +61,9 @@ class ProcessInstance implements ServerInstance {
     return process;
   }
 
-  /** The port it had, if that is still free. */
+  /**
+   * Returns the requested port, if any. Otherwise, reuses the previous port if it is still free, or picks a new one.
+   */
   async #choosePort(): Promise<number> {
     if (this.#options.port !== undefined) {
       if (await isFree(this.#options.port)) return this.#options.port;
@@ -71,7 +73,7 @@ class ProcessInstance implements ServerInstance {
     return before !== undefined && (await isFree(before)) ? before : freePort();
   }
 
-  /** Somebody may have taken the port between our choosing it and the server's listening on it. */
+  /** Allows a retry if another process took the chosen port before the server could bind it. */
   async canRetry(): Promise<boolean> {
     return !(await isFree(this.endpoint.port));
   }
@@ -112,22 +114,22 @@ function portTaken(id: string, port: number): HumanError {
   return new HumanError(
     'port-taken',
     text(
-      `${id} is to listen on 127.0.0.1:${port}, which is taken by another program.`,
+      `${id} cannot listen on 127.0.0.1:${port}, because another program is using that port.`,
       `${id} 要监听的 127.0.0.1:${port} 已被其他程序占用。`,
     ),
-    text('End that program, or choose another port.', '请结束占用该端口的程序，或换一个端口。'),
+    text('Stop that program, or choose another port.', '请结束占用该端口的程序，或换一个端口。'),
   );
 }
 
-/** Runs servers as they are installed. */
+/** Runs locally installed servers. */
 export class ProcessRuntime implements Runtime {
   readonly kind = 'processes';
   readonly #programs: Partial<Record<ServerKind, ServerExecutable>>;
   readonly #nodes = new NodeSet();
-  /** By the ids of their members. */
+  /** Cluster networks, keyed by their member IDs. */
   readonly #groups = new Map<string, ClusterLinks>();
 
-  /** @param programs to be run in the place of those that are installed */
+  /** @param programs executables to run instead of the installed ones */
   constructor(programs: Partial<Record<ServerKind, ServerExecutable>> = {}) {
     this.#programs = programs;
   }
@@ -138,8 +140,8 @@ export class ProcessRuntime implements Runtime {
       await program.find();
       await servers[kind].fetch?.(signal, options.progress);
       options.progress({ text: text(`Starting ${id}`, `正在启动 ${id}`) });
-      const body = new ProcessInstance(id, program, this.#groupOf(options), options);
-      return ManagedNode.start(id, adminOf(kind), body, { ...options, signal });
+      const instance = new ProcessInstance(id, program, this.#groupOf(options), options);
+      return ManagedNode.start(id, adminOf(kind), instance, { ...options, signal });
     });
   }
 

@@ -1,4 +1,4 @@
-/** One run of a server program. */
+/** A server's operating system process, from start to exit. */
 import type { ChildProcess } from 'node:child_process';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,7 +19,7 @@ export class ServerProcess {
   readonly #pid: number;
   readonly #leavesSharedMemory: boolean;
   #frozen: readonly number[] = [];
-  /** Resolves with the reason of its end. */
+  /** Resolves with the reason when the process exits. */
   readonly ended: Promise<string>;
 
   private constructor(child: ChildProcess, pid: number, launch: Launch, log: (line: string) => void) {
@@ -43,8 +43,9 @@ export class ServerProcess {
   }
 
   /**
-   * Starts it, in a group of its own so that Ctrl+C in a terminal does not reach it, and records it.
-   * @throws HumanError 'server-not-started' when the system refuses
+   * Starts the server and records it for cleanup. It gets its own process group, so that Ctrl+C in a terminal does not
+   * reach it.
+   * @throws HumanError 'server-not-started' if the process cannot be spawned.
    */
   static async start(launch: Launch, cwd: string, log: (line: string) => void): Promise<ServerProcess> {
     const { command, args, account } = launch;
@@ -64,7 +65,7 @@ export class ServerProcess {
     const [error] = (await once(child, 'error')) as [Error];
     throw new HumanError(
       'server-not-started',
-      text(`${command} cannot be run: ${error.message}`, `无法运行 ${command}：${error.message}`),
+      text(`Cannot run ${command}: ${error.message}`, `无法运行 ${command}：${error.message}`),
       text('Run "Distributed Lab: Doctor".', '请运行“Distributed Lab: 环境诊断”。'),
       { cause: error },
     );
@@ -74,13 +75,14 @@ export class ServerProcess {
     return this.#lines.join('\n');
   }
 
-  /** SIGKILL to it and to all its children; resolves when all are gone, with what they have left in memory. */
+  /** Kills the server and its children, waits for them to exit and releases any shared memory that they leaked. */
   async kill(): Promise<void> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) {
       const children = (await this.#children()).map(identify);
       await killTree(this.#pid);
       await this.ended;
-      // They are not our children, so there is no event; SIGKILL takes a moment where much memory is to be given back.
+      // Poll, because only direct children emit an exit event. A killed process can take a moment to free a large
+      // amount of memory.
       await waitForExit(children);
     }
     if (this.#leavesSharedMemory) await releaseSharedMemory(this.#pid);
@@ -89,19 +91,19 @@ export class ServerProcess {
   }
 
   /**
-   * SIGSTOP to it and to all its children.
-   * @throws HumanError 'cannot-pause' on Windows, which has no such thing
+   * Sends SIGSTOP to the server and its children.
+   * @throws HumanError 'cannot-pause' on Windows, which has no SIGSTOP.
    */
   async pause(): Promise<void> {
     if (process.platform === 'win32') {
       throw new HumanError(
         'cannot-pause',
         text('Windows cannot freeze a server that runs as a process.', 'Windows 无法冻结以进程方式运行的服务器。'),
-        text('Choose the runtime "containers".', '请把运行方式改为“containers”。'),
+        text('Choose the "containers" runtime.', '请把运行方式改为“containers”。'),
       );
     }
     const frozen = await freezeTree(this.#pid);
-    // A frozen child does not notice that its parent is gone, so it has to be ended by its own id.
+    // A frozen child cannot detect that its parent has exited, so record each child for cleanup.
     for (const pid of frozen) if (pid !== this.#pid) recordProcess(pid);
     this.#frozen = frozen.filter((pid) => pid !== this.#pid);
   }

@@ -13,11 +13,11 @@ interface Notice {
   readonly body: 'paid' | 'refunded';
 }
 
-const mostTries = 5;
+const maxAttempts = 5;
 
 export const accountService = ({ database, call, pause }: ServiceTools) => {
   /** Stores a notification, which commits or rolls back together with the payment change. */
-  async function note({ query }: Session, { key, version, body }: Notice): Promise<void> {
+  async function storeNotification({ query }: Session, { key, version, body }: Notice): Promise<void> {
     await query('INSERT INTO notification (key, version, body) VALUES ($1, $2, $3)', [
       key,
       version,
@@ -25,7 +25,7 @@ export const accountService = ({ database, call, pause }: ServiceTools) => {
     ]);
   }
 
-  async function end({ key, version }: Notice, state: 'acknowledged' | 'given up'): Promise<void> {
+  async function setFinalState({ key, version }: Notice, state: 'acknowledged' | 'given up'): Promise<void> {
     await database.query('UPDATE notification SET state = $3 WHERE key = $1 AND version = $2', [key, version, state]);
   }
 
@@ -38,14 +38,14 @@ export const accountService = ({ database, call, pause }: ServiceTools) => {
     );
     await Promise.all(
       rows.map(async ({ tries, ...notice }) => {
-        if (tries > mostTries) return end(notice, 'given up');
+        if (tries > maxAttempts) return setFinalState(notice, 'given up');
         try {
           await call('order-service', 'notify', notice);
         } catch {
-          if (tries === mostTries) await end(notice, 'given up');
+          if (tries === maxAttempts) await setFinalState(notice, 'given up');
           return;
         }
-        await end(notice, 'acknowledged');
+        await setFinalState(notice, 'acknowledged');
       }),
     );
   }
@@ -54,7 +54,7 @@ export const accountService = ({ database, call, pause }: ServiceTools) => {
     async pay({ order, customer, amount }: Payment) {
       await database.transaction(async (session) => {
         await session.query("INSERT INTO payment VALUES ($1, $2, $3, 'paid', 1)", [order, customer, amount]);
-        await note(session, { key: order, version: 1, body: 'paid' });
+        await storeNotification(session, { key: order, version: 1, body: 'paid' });
       });
       return { order, state: 'paid' };
     },
@@ -65,7 +65,7 @@ export const accountService = ({ database, call, pause }: ServiceTools) => {
           "UPDATE payment SET state = 'refunded', version = version + 1 WHERE order_id = $1 RETURNING version",
           [order],
         );
-        await note(session, { key: order, version: rows[0]?.version ?? 0, body: 'refunded' });
+        await storeNotification(session, { key: order, version: rows[0]?.version ?? 0, body: 'refunded' });
       });
       return { order, state: 'refunded' };
     },
@@ -89,28 +89,28 @@ export const accountService = ({ database, call, pause }: ServiceTools) => {
 
 export const orderService = ({ database, call }: ServiceTools) => {
   /** Applies a notification, unless the same or a newer version has already been applied. */
-  async function takeIn({ key, version, body }: Notice): Promise<void> {
+  async function applyNotification({ key, version, body }: Notice): Promise<void> {
     await database.transaction(async ({ query }) => {
-      const { rowCount: news } = await query(
+      const { rowCount: changed } = await query(
         `INSERT INTO received (key, version) VALUES ($1, $2)
          ON CONFLICT (key) DO UPDATE SET version = EXCLUDED.version WHERE received.version < EXCLUDED.version`,
         [key, version],
       );
-      if (news === 0) return;
+      if (changed === 0) return;
       await query('UPDATE orders SET status = $2 WHERE id = $1', [key, body]);
       if (body === 'paid') await query('INSERT INTO shipment (order_id) VALUES ($1)', [key]);
     });
   }
 
   return {
-    notify: takeIn,
+    notify: applyNotification,
 
     async reconcile() {
       // A refund is final. Any other order may have changed.
       const { rows } = await database.query<{ id: string }>("SELECT id FROM orders WHERE status <> 'refunded'");
       for (const { id } of rows) {
         const latest = await call<Notice | null>('account-service', 'payment', { order: id });
-        if (latest) await takeIn(latest);
+        if (latest) await applyNotification(latest);
       }
     },
   };

@@ -5,7 +5,7 @@ type Answer = { address: string } | { unknown: string };
 /** Returns 'unknown' if the read fails or takes longer than one second. */
 async function within(pause: Tools['pause'], reading: Promise<string | undefined>): Promise<Answer> {
   const address = await Promise.race([reading.catch(() => undefined), pause(1000)]);
-  return address ? { address } : { unknown: 'It could not be found out.' };
+  return address ? { address } : { unknown: 'The lookup failed or timed out.' };
 }
 
 export const onZooKeeper = ({ zookeeper, pause }: ZooKeeperPartTools) => {

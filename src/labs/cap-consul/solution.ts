@@ -7,12 +7,14 @@ type Registered = { ServiceAddress: string; ServicePort: number };
 type Answer = { address: string } | { unknown: string };
 
 export const discovery = ({ consul, pause }: ConsulPartTools) => {
-  async function confirmed(service: string): Promise<Answer> {
+  async function consistentRead(service: string): Promise<Answer> {
     try {
       // The leader confirms its leadership with a quorum before it responds.
       const { body } = await consul.get<Registered[]>(`/v1/catalog/service/${service}?consistent`);
       const [found] = body;
-      return found ? { address: `${found.ServiceAddress}:${found.ServicePort}` } : { unknown: 'It is not registered.' };
+      return found
+        ? { address: `${found.ServiceAddress}:${found.ServicePort}` }
+        : { unknown: 'The service is not registered.' };
     } catch (error) {
       return { unknown: String(error) };
     }
@@ -20,8 +22,8 @@ export const discovery = ({ consul, pause }: ConsulPartTools) => {
 
   return {
     async lookup({ service }: { service: string }): Promise<Answer> {
-      const late = pause(1000).then((): Answer => ({ unknown: 'no answer within 1 s' }));
-      return Promise.race([confirmed(service), late]);
+      const timeout = pause(1000).then((): Answer => ({ unknown: 'The lookup timed out after 1 s.' }));
+      return Promise.race([consistentRead(service), timeout]);
     },
   };
 };

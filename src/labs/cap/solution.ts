@@ -6,7 +6,7 @@ import type { ZooKeeperPartTools } from 'distributed-lab';
 type Answer = { address: string } | { unknown: string };
 
 export const discovery = ({ zookeeper, pause }: ZooKeeperPartTools) => {
-  async function confirmed(service: string): Promise<Answer> {
+  async function consistentRead(service: string): Promise<Answer> {
     try {
       // A write needs a quorum. Once it returns, this server has applied all earlier writes too.
       await zookeeper.set('/services', '');
@@ -19,8 +19,8 @@ export const discovery = ({ zookeeper, pause }: ZooKeeperPartTools) => {
 
   return {
     async lookup({ service }: { service: string }): Promise<Answer> {
-      const late = pause(1000).then((): Answer => ({ unknown: 'no answer within 1 s' }));
-      return Promise.race([confirmed(service), late]);
+      const timeout = pause(1000).then((): Answer => ({ unknown: 'The lookup timed out after 1 s.' }));
+      return Promise.race([consistentRead(service), timeout]);
     },
   };
 };

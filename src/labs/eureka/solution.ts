@@ -17,7 +17,7 @@ export const checkout = ({ eurekas, call }: EurekasTools) => {
           }
         }
       }
-      throw new Error('No instance of payments has answered.');
+      throw new Error('No instance of payments responded.');
     },
   };
 };

@@ -55,7 +55,7 @@ async function replay({ query }: Session, payment: Payment): Promise<Answer> {
     [payment.key],
   );
   const [first] = rows;
-  if (!first) return { status: 409, body: { error: 'It is in progress.' } };
+  if (!first) return { status: 409, body: { error: 'A request with this key is in progress.' } };
   if (first.fingerprint !== fingerprintOf(payment)) {
     return { status: 422, body: { error: 'The key was used for another request.' } };
   }

@@ -3,7 +3,7 @@ import type { WritingLockFactory } from 'distributed-lab';
 
 // Acquires the lock and increments the counter atomically, so a later holder always gets a higher
 // fencing token.
-const takeAndCount = `
+const acquireAndIncrement = `
 if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
   return redis.call('incr', KEYS[2])
 end
@@ -30,20 +30,20 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
    * Renews the lease every `ttl / 3`. The returned signal is aborted if Redis rejects a renewal, or
    * if no renewal succeeds before the lease expires.
    */
-  function watch(key: string, ttl: number, sent: number): AbortSignal {
+  function startWatchdog(key: string, ttl: number, sent: number): AbortSignal {
     const lost = new AbortController();
-    const own = token;
+    const ownToken = token;
     let validUntil = sent + ttl;
     const renew = async (): Promise<void> => {
-      const asked = performance.now();
-      if (asked >= validUntil) return lose();
+      const renewalSent = performance.now();
+      if (renewalSent >= validUntil) return markLost();
       // If the response never arrives, a later timer tick still detects that the lease expired.
-      const kept = await redis.eval(compareAndExtend, 1, key, own, ttl).catch(() => undefined);
-      if (kept === 1) validUntil = Math.max(validUntil, asked + ttl);
-      if (kept === 0) lose();
+      const renewed = await redis.eval(compareAndExtend, 1, key, ownToken, ttl).catch(() => undefined);
+      if (renewed === 1) validUntil = Math.max(validUntil, renewalSent + ttl);
+      if (renewed === 0) markLost();
     };
     const timer = setInterval(() => void renew(), ttl / 3);
-    const lose = (): void => {
+    const markLost = (): void => {
       clearInterval(timer);
       lost.abort();
     };
@@ -56,8 +56,8 @@ const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
       token = randomBytes(20).toString('hex');
       for (;;) {
         const sent = performance.now();
-        fence = Number(await redis.eval(takeAndCount, 2, key, `fence:${key}`, token, ttl));
-        if (fence > 0) return { token, fence, validUntil: sent + ttl, lost: watch(key, ttl, sent) };
+        fence = Number(await redis.eval(acquireAndIncrement, 2, key, `fence:${key}`, token, ttl));
+        if (fence > 0) return { token, fence, validUntil: sent + ttl, lost: startWatchdog(key, ttl, sent) };
         await pause(25 + Math.random() * 25);
       }
     },

@@ -16,7 +16,7 @@ interface Message {
 
 type Entries = readonly (readonly [id: string, fields: readonly string[]])[];
 
-const mostTries = 5;
+const maxAttempts = 5;
 
 export const orderService = ({ database }: ServiceTools & BrokerTools) => ({
   async order(order: Order) {
@@ -36,13 +36,13 @@ export const orderService = ({ database }: ServiceTools & BrokerTools) => ({
 export const stockService = ({ database, broker, pause }: ServiceTools & BrokerTools) => {
   /** Processes a message unless it is a duplicate. Parks it if its key has a parked message. */
   async function handle({ query }: Session, { key, number, payload }: Message): Promise<void> {
-    const { rowCount: stands } = await query('SELECT FROM inbox_trouble WHERE key = $1 AND parked LIMIT 1', [key]);
-    if (stands > 0) return park(query, { key, number, payload }, 0, 'waits behind another');
-    const { rowCount: first } = await query('INSERT INTO inbox (key, number) VALUES ($1, $2) ON CONFLICT DO NOTHING', [
-      key,
-      number,
-    ]);
-    if (first === 0) return;
+    const { rowCount: parked } = await query('SELECT FROM inbox_trouble WHERE key = $1 AND parked LIMIT 1', [key]);
+    if (parked > 0) return park(query, { key, number, payload }, 0, 'waits behind another');
+    const { rowCount: inserted } = await query(
+      'INSERT INTO inbox (key, number) VALUES ($1, $2) ON CONFLICT DO NOTHING',
+      [key, number],
+    );
+    if (inserted === 0) return;
     const { id, item, quantity }: Order = JSON.parse(payload);
     await query('INSERT INTO withdrawal (order_id, item, quantity) VALUES ($1, $2, $3)', [id, item, quantity]);
   }
@@ -57,12 +57,12 @@ export const stockService = ({ database, broker, pause }: ServiceTools & BrokerT
   }
 
   /** Retries a message a few times, then parks it for an operator to inspect. */
-  async function take(message: Message): Promise<void> {
+  async function handleWithRetries(message: Message): Promise<void> {
     for (let tries = 1; ; tries += 1) {
       try {
         return await database.transaction((session) => handle(session, message));
       } catch (error) {
-        if (tries === mostTries) return park(database.query, message, tries, String(error));
+        if (tries === maxAttempts) return park(database.query, message, tries, String(error));
         await pause(20);
       }
     }
@@ -79,7 +79,7 @@ export const stockService = ({ database, broker, pause }: ServiceTools & BrokerT
         const entries = answer?.[0]?.[1] ?? [];
         if (entries.length === 0) from = '>';
         for (const [id, fields] of entries) {
-          await take(messageOf(fields));
+          await handleWithRetries(messageOf(fields));
           await broker.xack('messages', 'stock', id);
         }
       }

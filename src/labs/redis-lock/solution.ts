@@ -14,19 +14,19 @@ const lock: LockFactory = ({ redis, pause }) => {
     async acquire(key, ttl) {
       // The token is random and unique, so a key that contains it must be our lock.
       const token = randomBytes(20).toString('hex');
-      let firstUnsure: number | undefined;
+      let firstFailedAttempt: number | undefined;
       for (;;) {
         const sent = performance.now();
         try {
           const granted = (await redis.set(key, token, 'PX', ttl, 'NX')) === 'OK';
           // If the key contains our token, an earlier SET succeeded but its response was lost.
-          const found = !granted && firstUnsure !== undefined && (await redis.get(key)) === token;
+          const found = !granted && firstFailedAttempt !== undefined && (await redis.get(key)) === token;
           if (granted || found) {
             tokens.set(key, token);
-            return { token, validUntil: (found ? (firstUnsure ?? sent) : sent) + ttl };
+            return { token, validUntil: (found ? (firstFailedAttempt ?? sent) : sent) + ttl };
           }
         } catch {
-          firstUnsure ??= sent;
+          firstFailedAttempt ??= sent;
         }
         await pause(25 + Math.random() * 25);
       }

@@ -3,7 +3,7 @@ import type { LockFactory } from 'distributed-lab';
 
 // Acquires the lock or joins the queue. A free lock always goes to the first waiter, even if that
 // is not the caller. Returns [1 if the caller holds the lock or else 0, remaining lease in ms].
-const take = `
+const tryAcquire = `
 if redis.call('get', KEYS[1]) ~= ARGV[1] then
   if not redis.call('lpos', KEYS[2], ARGV[1]) then redis.call('rpush', KEYS[2], ARGV[1]) end
   if redis.call('exists', KEYS[1]) == 0 then
@@ -29,26 +29,26 @@ return 1`;
 
 const lock: LockFactory = ({ redis, pause }) => {
   // This ID prefixes all our tokens and names our channel, so one subscription is enough.
-  const me = randomBytes(20).toString('hex');
-  const ears = redis.duplicate();
+  const clientId = randomBytes(20).toString('hex');
+  const subscriber = redis.duplicate();
   const held = new Map<string, { token: string; ttl: number }>();
   let count = 0;
   let wake = (): void => {};
-  ears.on('message', () => wake());
-  const listening = ears.subscribe(`wake:${me}`);
+  subscriber.on('message', () => wake());
+  const subscribed = subscriber.subscribe(`wake:${clientId}`);
 
   return {
     async acquire(key, ttl) {
-      const token = `${me}.${++count}`;
+      const token = `${clientId}.${++count}`;
       // Subscribe before requesting the lock, or we could miss the notification.
-      await listening;
+      await subscribed;
       for (;;) {
         const woken = new Promise<void>((resolve) => {
           wake = resolve;
         });
         const sent = performance.now();
         try {
-          const [mine, left] = (await redis.eval(take, 2, key, `{${key}}:queue`, token, ttl)) as [number, number];
+          const [mine, left] = (await redis.eval(tryAcquire, 2, key, `{${key}}:queue`, token, ttl)) as [number, number];
           if (mine === 1) {
             held.set(key, { token, ttl });
             return { token, validUntil: sent + left };

@@ -14,16 +14,16 @@ const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
   let limit = 0;
 
   async function ask(redis: Redis, key: string, ttl: number): Promise<Vote> {
-    const asking = redis
+    const request = redis
       .set(key, token, 'PX', ttl, 'NX')
       .then((reply): Vote => (reply === 'OK' ? 'granted' : 'refused'));
-    return Promise.race([asking, pause(limit).then((): Vote => 'silent')]).catch((): Vote => 'silent');
+    return Promise.race([request, pause(limit).then((): Vote => 'silent')]).catch((): Vote => 'silent');
   }
 
   /** Releases the lock on every master, because a master that timed out may still have voted. */
-  async function giveBack(key: string): Promise<boolean> {
-    const told = masters.map((redis) => redis.eval(compareAndDelete, 1, key, token).catch(() => 0));
-    const answers = await Promise.all(told.map((answer) => Promise.race([answer, pause(limit)])));
+  async function releaseVotes(key: string): Promise<boolean> {
+    const releases = masters.map((redis) => redis.eval(compareAndDelete, 1, key, token).catch(() => 0));
+    const answers = await Promise.all(releases.map((answer) => Promise.race([answer, pause(limit)])));
     return answers.filter((answer) => answer === 1).length >= majority;
   }
 
@@ -39,13 +39,14 @@ const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
         // The lease starts when the requests are sent. Subtract 1% plus 2 ms for clock drift.
         const validUntil = sent + ttl - (ttl * 0.01 + 2);
         if (count('granted') >= majority && performance.now() < validUntil) return { token, validUntil };
-        await giveBack(key);
-        if (count('silent') >= majority) throw refusal(`${count('silent')} of ${masters.length} masters are silent`);
+        await releaseVotes(key);
+        if (count('silent') >= majority)
+          throw refusal(`${count('silent')} of ${masters.length} masters did not respond`);
         await pause(20 + Math.random() * 60);
       }
     },
 
-    release: giveBack,
+    release: releaseVotes,
   };
 };
 

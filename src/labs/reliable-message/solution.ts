@@ -32,10 +32,11 @@ export const orderService = ({ database, call }: ServiceTools) => ({
       return await database.transaction(async ({ query }) => {
         await query("SET LOCAL lock_timeout = '50ms'");
         // Record the rollback. Otherwise, a transaction that is merely late could still commit.
-        const deny = "INSERT INTO message_transaction (id, state) VALUES ($1, 'rolled-back') ON CONFLICT DO NOTHING";
-        await query(deny, [transaction]);
-        const found = 'SELECT state FROM message_transaction WHERE id = $1';
-        const { rows } = await query<{ state: string }>(found, [transaction]);
+        const recordRollback =
+          "INSERT INTO message_transaction (id, state) VALUES ($1, 'rolled-back') ON CONFLICT DO NOTHING";
+        await query(recordRollback, [transaction]);
+        const selectState = 'SELECT state FROM message_transaction WHERE id = $1';
+        const { rows } = await query<{ state: string }>(selectState, [transaction]);
         return { state: rows[0]?.state };
       });
     } catch (error) {

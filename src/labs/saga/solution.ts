@@ -28,22 +28,22 @@ const steps: readonly Step[] = [
 export const coordinator = ({ database, call, pause }: ServiceTools) => {
   /** Retries with backoff. Returns 'unknown' if none of the `tries` attempts gets a response. */
   async function ask(service: string, operation: string, order: Order, tries: number): Promise<Outcome> {
-    for (let tried = 1; ; tried += 1) {
+    for (let attempt = 1; ; attempt += 1) {
       try {
         return await call<Outcome>(service, operation, order);
       } catch (error) {
-        if (tried >= tries) return { state: 'unknown', reason: String(error) };
-        await pause(Math.min(20 * 2 ** tried, 200));
+        if (attempt >= tries) return { state: 'unknown', reason: String(error) };
+        await pause(Math.min(20 * 2 ** attempt, 200));
       }
     }
   }
 
-  async function become(state: State, { id }: Order): Promise<void> {
+  async function logState(state: State, { id }: Order): Promise<void> {
     await database.query('UPDATE saga_log SET state = $2 WHERE id = $1', [id, state]);
   }
 
   /** Runs every step from the start. Steps that already ran return their earlier result. */
-  async function forward(order: Order): Promise<boolean> {
+  async function runSteps(order: Order): Promise<boolean> {
     for (const { service, operation, compensation } of steps) {
       const { state } = await ask(service, operation, order, compensation ? 4 : Number.POSITIVE_INFINITY);
       if (state !== 'done') return false;
@@ -52,21 +52,21 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
   }
 
   /** Compensates every step in reverse: an unacknowledged step may have run, or may run late. */
-  async function backward(order: Order): Promise<void> {
+  async function compensate(order: Order): Promise<void> {
     for (const { service, compensation } of steps.toReversed()) {
       if (compensation) await ask(service, compensation, order, Number.POSITIVE_INFINITY);
     }
   }
 
   async function drive(order: Order, from: State) {
-    let turnedBack = from === 'compensating';
-    if (!turnedBack && !(await forward(order))) {
-      await become('compensating', order);
-      turnedBack = true;
+    let compensating = from === 'compensating';
+    if (!compensating && !(await runSteps(order))) {
+      await logState('compensating', order);
+      compensating = true;
     }
-    if (turnedBack) await backward(order);
-    const state = turnedBack ? 'rejected' : 'approved';
-    await become(state, order);
+    if (compensating) await compensate(order);
+    const state = compensating ? 'rejected' : 'approved';
+    await logState(state, order);
     return { order: order.id, state };
   }
 

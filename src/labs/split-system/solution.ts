@@ -13,14 +13,14 @@ interface Line {
 }
 
 /** The fields of an order line that the orders service stores itself. */
-interface Own {
+interface LocalLine {
   readonly order: number;
   readonly customer: number;
   readonly product: number;
   readonly quantity: number;
 }
 
-interface Known {
+interface Entity {
   readonly id: number;
 }
 
@@ -29,32 +29,32 @@ SELECT o.id AS "order", o.customer_id AS customer, l.product_id AS product, l.qu
 FROM orders o JOIN order_line l ON l.order_id = o.id ORDER BY o.id`;
 
 /** Fetches a service's records in one batch, keyed by ID. Returns null if the call fails. */
-async function ask<T extends Known>(
+async function fetchByIds<T extends Entity>(
   call: Call,
   owner: string,
   operation: string,
   ids: readonly number[],
 ): Promise<Map<number, T> | null> {
   try {
-    const known = await call<T[]>(owner, operation, { ids: [...new Set(ids)] });
-    return new Map(known.map((one) => [one.id, one]));
+    const records = await call<T[]>(owner, operation, { ids: [...new Set(ids)] });
+    return new Map(records.map((record) => [record.id, record]));
   } catch {
     return null;
   }
 }
 
-async function complete(call: Call, lines: readonly Own[], prices: Map<number, number> | null): Promise<Line[]> {
+async function enrich(call: Call, lines: readonly LocalLine[], prices: Map<number, number> | null): Promise<Line[]> {
   const products = lines.map(({ product }) => product);
   const [customers, titles, stock, purchases] = await Promise.all([
-    ask<Known & { name: string; city: string }>(
+    fetchByIds<Entity & { name: string; city: string }>(
       call,
       'users',
       'customers',
       lines.map(({ customer }) => customer),
     ),
-    ask<Known & { title: string }>(call, 'goods', 'products', products),
-    ask<Known & { quantity: number }>(call, 'stock', 'inStock', products),
-    ask<Known & { quantity: number }>(call, 'purchasing', 'arriving', products),
+    fetchByIds<Entity & { title: string }>(call, 'goods', 'products', products),
+    fetchByIds<Entity & { quantity: number }>(call, 'stock', 'inStock', products),
+    fetchByIds<Entity & { quantity: number }>(call, 'purchasing', 'arriving', products),
   ]);
   return lines.map(({ order, customer, product, quantity }) => ({
     order,
@@ -71,17 +71,17 @@ async function complete(call: Call, lines: readonly Own[], prices: Map<number, n
 
 export const roundOne = ({ database, call }: ServiceTools) => ({
   async report() {
-    const { rows: lines } = await database.query<Own>(ownLines);
+    const { rows: lines } = await database.query<LocalLine>(ownLines);
     const { rows } = await database.query<{ id: number; amount: number }>('SELECT product_id AS id, amount FROM price');
-    return complete(call, lines, new Map(rows.map(({ id, amount }) => [id, amount])));
+    return enrich(call, lines, new Map(rows.map(({ id, amount }) => [id, amount])));
   },
 });
 
 export const roundTwo = ({ database, call }: ServiceTools) => ({
   async report() {
-    const { rows: lines } = await database.query<Own>(ownLines);
+    const { rows: lines } = await database.query<LocalLine>(ownLines);
     const ids = lines.map(({ product }) => product);
-    const prices = await ask<Known & { amount: number }>(call, 'price', 'prices', ids);
-    return complete(call, lines, prices && new Map([...prices].map(([id, { amount }]) => [id, amount])));
+    const prices = await fetchByIds<Entity & { amount: number }>(call, 'price', 'prices', ids);
+    return enrich(call, lines, prices && new Map([...prices].map(([id, { amount }]) => [id, amount])));
   },
 });

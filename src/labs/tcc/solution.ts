@@ -43,13 +43,13 @@ export const accountService = ({ database }: ServiceTools) => ({
   async try({ branch, request }: Message) {
     try {
       return await database.transaction(async (session) => {
-        const { rowCount: first } = await session.query(
+        const { rowCount: inserted } = await session.query(
           `INSERT INTO tcc_fence (branch, state) VALUES ($1, 'tried') ON CONFLICT (branch) DO NOTHING`,
           [branch],
         );
         // This Try is a duplicate, or its Cancel arrived first.
-        if (first === 0) return { state: await stateOf(session, branch) };
-        if (!(await reserve(session, request))) throw new Refused(`${request.customer} has not enough money`);
+        if (inserted === 0) return { state: await stateOf(session, branch) };
+        if (!(await reserve(session, request))) throw new Refused(`${request.customer} has insufficient funds`);
         return { state: 'tried' };
       });
     } catch (error) {
@@ -60,11 +60,11 @@ export const accountService = ({ database }: ServiceTools) => ({
 
   async confirm({ branch, request }: Message) {
     return database.transaction(async (session) => {
-      const { rowCount: ended } = await session.query(
+      const { rowCount: updated } = await session.query(
         `UPDATE tcc_fence SET state = 'confirmed' WHERE branch = $1 AND state = 'tried'`,
         [branch],
       );
-      if (ended === 1) await pay(session, request);
+      if (updated === 1) await pay(session, request);
       return { state: await stateOf(session, branch) };
     });
   },
@@ -72,16 +72,16 @@ export const accountService = ({ database }: ServiceTools) => ({
   async cancel({ branch, request }: Message) {
     return database.transaction(async (session) => {
       // The tombstone blocks a late Try. If a Try is in progress, this INSERT waits for it.
-      const { rowCount: unheardOf } = await session.query(
+      const { rowCount: tombstoned } = await session.query(
         `INSERT INTO tcc_fence (branch, state) VALUES ($1, 'cancelled') ON CONFLICT (branch) DO NOTHING`,
         [branch],
       );
-      if (unheardOf === 1) return { state: 'cancelled' };
-      const { rowCount: ended } = await session.query(
+      if (tombstoned === 1) return { state: 'cancelled' };
+      const { rowCount: updated } = await session.query(
         `UPDATE tcc_fence SET state = 'cancelled' WHERE branch = $1 AND state = 'tried'`,
         [branch],
       );
-      if (ended === 1) await giveBack(session, request);
+      if (updated === 1) await giveBack(session, request);
       return { state: await stateOf(session, branch) };
     });
   },

@@ -34,7 +34,7 @@ const branches = ({ id, customer, item, quantity, amount }: Order): [Name, State
 type Outcome = 'commit' | 'abort';
 
 /** The SQLSTATE that Postgres returns when a prepared transaction does not exist. */
-const notThere = '42704';
+const undefinedObject = '42704';
 
 export const coordinator = ({ databases }: DatabasesTools<Name>) => {
   const names = ['orders', 'inventory', 'accounts'] as const;
@@ -59,27 +59,27 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     return rows[0]?.outcome ?? outcome;
   }
 
-  async function end(id: string, name: Name, outcome: Outcome): Promise<void> {
+  async function resolveBranch(id: string, name: Name, outcome: Outcome): Promise<void> {
     const verb = outcome === 'commit' ? 'COMMIT' : 'ROLLBACK';
     try {
       await databases[name].query(`${verb} PREPARED '${id}:${name}'`);
     } catch (error) {
       // A missing transaction has already been resolved according to the logged decision.
-      if ((error as { code?: string }).code !== notThere) throw error;
+      if ((error as { code?: string }).code !== undefinedObject) throw error;
     }
   }
 
   return {
     async order(order: Order) {
       const { id } = order;
-      let wanted: Outcome = 'commit';
+      let proposed: Outcome = 'commit';
       try {
         for (const [name, statements] of branches(order)) await prepare(id, name, statements);
       } catch {
-        wanted = 'abort';
+        proposed = 'abort';
       }
-      const outcome = await decide(id, wanted);
-      for (const name of names) await end(id, name, outcome);
+      const outcome = await decide(id, proposed);
+      for (const name of names) await resolveBranch(id, name, outcome);
       return { outcome: outcome === 'commit' ? 'committed' : 'aborted' };
     },
 
@@ -91,7 +91,7 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
         for (const { gid } of rows) {
           const [id = ''] = gid.split(':');
           // Log the abort first. Otherwise a slow coordinator could still decide to commit.
-          await end(id, name, await decide(id, 'abort'));
+          await resolveBranch(id, name, await decide(id, 'abort'));
         }
       }
     },

@@ -14,24 +14,24 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
    */
   function gone(path: string): Promise<void> {
     return new Promise((resolve, reject) => {
-      const leave = zookeeper.onState((state) => {
-        if (state !== 'connected') end(() => reject(new Error(state)));
+      const unsubscribe = zookeeper.onState((state) => {
+        if (state !== 'connected') finish(() => reject(new Error(state)));
       });
-      const end = (then: () => void): void => {
-        leave();
+      const finish = (then: () => void): void => {
+        unsubscribe();
         then();
       };
       zookeeper
-        .exists(path, () => end(resolve))
+        .exists(path, () => finish(resolve))
         .then(
-          (stat) => stat ?? end(resolve),
-          (error) => end(() => reject(error)),
+          (stat) => stat ?? finish(resolve),
+          (error) => finish(() => reject(error)),
         );
     });
   }
 
   /** Joins the queue and waits until our node is first. */
-  async function turn(queue: string, id: string): Promise<string> {
+  async function waitForTurn(queue: string, id: string): Promise<string> {
     await zookeeper.create(queue, '', 'persistent').catch(() => {});
     for (;;) {
       const line = (await zookeeper.children(queue)).sort((a, b) => a.slice(-10).localeCompare(b.slice(-10)));
@@ -51,7 +51,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
         if (zookeeper.session !== session || id === '') id = randomUUID();
         session = zookeeper.session;
         try {
-          mine = await turn(key, id);
+          mine = await waitForTurn(key, id);
           if (zookeeper.session === session) return { token: mine };
         } catch {
           // Retry after a network error. If our node was created, we will find it by its ID.

@@ -12,7 +12,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
   }
 
   /** Joins the queue, reusing our node if an earlier create succeeded but its response was lost. */
-  async function standIn(queue: string, guid: string): Promise<string> {
+  async function joinQueue(queue: string, guid: string): Promise<string> {
     await zookeeper.create(queue, '', 'persistent').catch((error) => {
       if (error.code !== 'NodeExists') throw error;
     });
@@ -24,30 +24,30 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
   /** Resolves when the node is gone. */
   function gone(path: string): Promise<void> {
     return new Promise((resolve, reject) => {
-      const leave = zookeeper.onState((state) => {
-        if (state !== 'connected') end(() => reject(new Error(state)));
+      const unsubscribe = zookeeper.onState((state) => {
+        if (state !== 'connected') finish(() => reject(new Error(state)));
       });
-      const end = (then: () => void): void => {
-        leave();
+      const finish = (then: () => void): void => {
+        unsubscribe();
         then();
       };
       zookeeper
-        .exists(path, () => end(resolve))
+        .exists(path, () => finish(resolve))
         .then(
-          (stat) => stat ?? end(resolve),
-          (error) => end(() => reject(error)),
+          (stat) => stat ?? finish(resolve),
+          (error) => finish(() => reject(error)),
         );
     });
   }
 
   /** Waits until the node whose name starts with `guid` is first in the queue. */
-  async function turn(queue: string, guid: string): Promise<string> {
-    const mine = await standIn(queue, guid);
+  async function waitForTurn(queue: string, guid: string): Promise<string> {
+    const mine = await joinQueue(queue, guid);
     for (;;) {
       const line = await inLine(queue);
       const place = line.indexOf(mine.slice(queue.length + 1));
       // Our session expired and our node was deleted, so rejoin at the end of the queue.
-      if (place === -1) return turn(queue, guid);
+      if (place === -1) return waitForTurn(queue, guid);
       const before = line[place - 1];
       if (before === undefined) return mine;
       // List the queue again afterward. The predecessor may leave without ever holding the lock.
@@ -62,7 +62,7 @@ const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
         // Use a new ID per session. The old session's node may still exist but is about to expire.
         if (zookeeper.session !== session) [guid, session] = [randomUUID(), zookeeper.session];
         try {
-          const mine = await turn(key, guid);
+          const mine = await waitForTurn(key, guid);
           if (zookeeper.session !== session) continue;
           held.set(key, { mine, session });
           return { token: mine };
